@@ -24,6 +24,9 @@ THINNING_RATIO: Final = 5
 PACKED_SPACING_RATIO: Final = 8
 """How many times further apart packed checkpoints lie than the newest ones."""
 
+ACTIVE_SPACING_RATIO: Final = 48
+"""The same while the user presses keys. Under heavy load, packing takes a tenth of a core."""
+
 _packing: Final = threading.Lock()
 """Packing needs about as much memory as the checkpoint, so only one is packed at a time."""
 
@@ -122,7 +125,8 @@ class PackedCheckpoints(Checkpoints[P]):
     def __init__(self, spacing: int, max_unpacked: int, time_ratio: int) -> None:
         super().__init__(spacing)
         self.yield_cpu: Callable[[], None] = lambda: None  # may block, so that a UI comes first
-        self._min_gap = PACKED_SPACING_RATIO * spacing
+        self.is_user_active: Callable[[], bool] = bool
+        self._newest_gap = spacing
         self._max_unpacked = max_unpacked
         self._unpacked: list[int] = []  # positions, in the order in which they were added
         self._throttle = Throttle(time_ratio)
@@ -147,7 +151,9 @@ class PackedCheckpoints(Checkpoints[P]):
         positions = self._positions
         is_needed = index in (0, len(positions) - 1, bisect_right(positions, self.keep) - 1)
         is_idle = self._throttle.may and not (self._packer and self._packer.is_alive())
-        if is_needed or (is_idle and positions[index] - positions[index - 1] >= self._min_gap):
+        ratio = ACTIVE_SPACING_RATIO if self.is_user_active() else PACKED_SPACING_RATIO
+        is_far = positions[index] - positions[index - 1] >= ratio * self._newest_gap
+        if is_needed or (is_idle and is_far):
             arguments = (self._checkpoints[index], self._packer)
             self._packer = threading.Thread(
                 target=self._pack, args=arguments, name="paxos-pack", daemon=True

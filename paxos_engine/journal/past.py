@@ -96,9 +96,17 @@ class Past:
         self._grown = threading.Condition(self._lock)
         self._starts.add(0, _ReplayStart(self._latest))
 
-    def set_yield_cpu(self, yield_cpu: Callable[[], None]) -> None:
-        """Call `yield_cpu` between the pieces of work that pack this journal's checkpoints."""
-        self._starts.yield_cpu = self._states.yield_cpu = yield_cpu
+    def set_yield_cpu(
+        self, yield_cpu: Callable[[], None], is_user_active: Callable[[], bool] = bool
+    ) -> None:
+        """Let the packing of this journal's checkpoints give way to a user interface.
+
+        Args:
+            yield_cpu: called between the pieces of that work.
+            is_user_active: while it returns True, fewer checkpoints are packed.
+        """
+        for checkpoints in (self._starts, self._states):
+            checkpoints.yield_cpu, checkpoints.is_user_active = yield_cpu, is_user_active
 
     # --- writing -------------------------------------------------------------------------
 

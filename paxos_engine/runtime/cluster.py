@@ -122,7 +122,7 @@ class Cluster:
             self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
             self._observers.watch.yield_cpu = self.ui_priority.wait
             if self.past is not None:
-                self.past.set_yield_cpu(self.ui_priority.wait)
+                self.past.set_yield_cpu(self.ui_priority.wait, self.ui_priority.is_user_active)
             self._loops = loops_for(
                 scheduler,
                 self._clock,

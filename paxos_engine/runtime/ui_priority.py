@@ -13,6 +13,9 @@ MAX_PAUSE: Final = 0.1
 MIN_WORK_RATIO: Final = 1 / 3
 """The minimum running time after a pause, as a fraction of that pause."""
 
+ACTIVE_SECONDS: Final = 1.0
+"""Seconds after a key for which the user counts as active."""
+
 
 class UiPriority:
     """Lets the UI thread have the GIL to itself, for up to three quarters of the time.
@@ -29,30 +32,44 @@ class UiPriority:
         self._since = self._until = 0.0  # the start of the pause, and its expiry
         self._not_before = 0.0
         self._released = threading.Event()
+        self._key_at = float("-inf")
+
+    def record_key(self) -> None:
+        """Note that the user has pressed a key."""
+        self._key_at = self._clock()
+
+    def is_user_active(self) -> bool:
+        """Return whether more keys are likely, so that work that can wait should not start."""
+        return self._clock() < self._key_at + ACTIVE_SECONDS
 
     def take(self) -> None:
         """Pause the nodes until `leave` is called, or for at most `MAX_PAUSE`.
 
-        This has no effect during a pause, or during the minimum running time after one.
+        This has no effect during a pause. After one, the next begins when the nodes have had their
+        minimum running time.
         """
         now = self._clock()
-        if now >= max(self._until, self._not_before):
+        if now >= self._until:
             self._released.clear()
-            self._since, self._until = now, now + MAX_PAUSE
+            self._since = max(now, self._not_before)
+            self._until = self._since + MAX_PAUSE
             self._not_before = self._until + MAX_PAUSE * MIN_WORK_RATIO
 
     def leave(self) -> None:
-        """End the pause."""
+        """End the pause, or cancel one that has not begun."""
         now = self._clock()
         if now < self._until:
-            self._not_before = now + (now - self._since) * MIN_WORK_RATIO
+            self._not_before = max(self._since, now + (now - self._since) * MIN_WORK_RATIO)
             self._until = 0.0
         self._released.set()
 
     @property
     def remaining(self) -> float:
         """The seconds left in the current pause; 0 if there is none."""
-        return max(0.0, self._until - self._clock()) if self._until else 0.0
+        if not self._until:
+            return 0.0
+        now = self._clock()
+        return max(0.0, self._until - now) if now >= self._since else 0.0
 
     def wait(self) -> None:
         """Block the calling thread until the current pause, if any, ends."""

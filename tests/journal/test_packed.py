@@ -10,7 +10,11 @@ import pytest
 
 from paxos_engine import SafetyChecker
 from paxos_engine.checks.run_state import NetworkState, RunState
-from paxos_engine.journal.checkpoints import PACKED_SPACING_RATIO, PackedCheckpoints
+from paxos_engine.journal.checkpoints import (
+    ACTIVE_SPACING_RATIO,
+    PACKED_SPACING_RATIO,
+    PackedCheckpoints,
+)
 from paxos_engine.journal.replay import JournalReplay
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
@@ -20,9 +24,9 @@ from paxos_engine.trace.store.packed import Packable, Shared
 from tests.journal.journaled_runs import simulate
 
 
-def filled(count: int, keep: int = -1) -> PackedCheckpoints[Packable[int]]:
+def filled(count: int, keep: int = -1, *, active: bool = False) -> PackedCheckpoints[Packable[int]]:
     checkpoints = PackedCheckpoints[Packable[int]](1, 2, 0)
-    checkpoints.keep = keep
+    checkpoints.keep, checkpoints.is_user_active = keep, lambda: active
     for place in range(count):
         checkpoints.add(place, Packable(place))
         checkpoints.wait()
@@ -34,6 +38,12 @@ def test_all_but_the_newest_are_packed_or_dropped() -> None:
     found = [(at, each.load(), each.is_packed) for at, each in filled(2 * gap + 5)]
     old, new = (0, gap, 2 * gap), (2 * gap + 3, 2 * gap + 4)
     assert found == [(at, at, at in old) for at in (*old, *new)]
+
+
+def test_fewer_are_packed_while_the_user_presses_keys_but_the_gaps_have_a_limit() -> None:
+    gap = ACTIVE_SPACING_RATIO
+    packed = [at for at, each in filled(2 * gap + 5, active=True) if each.is_packed]
+    assert packed == [0, gap, 2 * gap]
 
 
 def test_the_checkpoint_to_keep_is_neither_dropped_nor_thinned_out() -> None:
@@ -98,3 +108,9 @@ def test_packing_yields_to_the_ui_between_its_pieces() -> None:
     checkpoints.add(0, Packable([str(number) for number in range(100_000)]))
     checkpoints.wait()
     assert len(waits) > 5
+
+
+def test_packing_yields_to_the_ui_between_objects_that_fill_less_than_a_piece() -> None:
+    waits: list[None] = []
+    Packable([NetworkState() for _ in range(50)]).pack(lambda: waits.append(None))
+    assert len(waits) >= 50

@@ -53,6 +53,21 @@ def test_nodes_get_a_minimum_run_time_between_pauses(
     assert priority.remaining > 0
 
 
+def test_a_pause_that_is_asked_for_too_early_begins_after_the_minimum_run_time(
+    priority: UiPriority, virtual_time: VirtualTime
+) -> None:
+    priority.take()
+    virtual_time.now += 0.03
+    priority.leave()
+    priority.take()
+    priority.leave()  # which must not shorten that time
+    priority.take()
+    virtual_time.now += 0.03 * MIN_WORK_RATIO * 0.9
+    assert priority.remaining == 0
+    virtual_time.now += 0.03 * MIN_WORK_RATIO * 0.2
+    assert 0 < priority.remaining <= MAX_PAUSE
+
+
 @pytest.mark.real_time
 def test_a_paused_thread_resumes_when_released() -> None:
     runner = Runner()

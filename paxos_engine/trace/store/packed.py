@@ -55,11 +55,11 @@ class Packable(Generic[T]):
         return value
 
     def pack(self, yield_cpu: Callable[[], None] = lambda: None) -> None:
-        """Replace the objects with compressed bytes, calling `yield_cpu` after each piece."""
+        """Replace the objects with compressed bytes, calling `yield_cpu` every few objects."""
         value = self._content
         if not isinstance(value, _Pickle):
             output = _Compressor(yield_cpu)
-            pickler = _Pickler(output)
+            pickler = _Pickler(output, yield_cpu)
             pickler.dump(value)
             self._content = _Pickle(SpilledBytes(output.finish()), pickler.shared)
 
@@ -87,11 +87,13 @@ class _Reference:
 class _Pickler(pickle.Pickler):
     """Pickles data, but only refers to code, which may have no importable name."""
 
-    def __init__(self, output: _Compressor) -> None:
+    def __init__(self, output: _Compressor, yield_cpu: Callable[[], None]) -> None:
         super().__init__(output, pickle.HIGHEST_PROTOCOL)
         self.shared: list[object] = []
+        self._yield_cpu = yield_cpu
 
     def reducer_override(self, obj: object) -> Any:
+        self._yield_cpu()
         if not isinstance(obj, _NOT_PICKLED) or obj is _Reference:
             return NotImplemented
         self.shared.append(obj)
