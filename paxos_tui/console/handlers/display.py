@@ -1,4 +1,9 @@
-"""Actions that change the display and never affect the cluster."""
+"""Actions that change the display and never affect the cluster.
+
+The help, the scenarios and the exports are imported on first use, or every key here would wait.
+"""
+
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -7,29 +12,24 @@ import re
 from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine.ladder.rows import Row
-from paxos_engine.scenarios import Scenario, perform
-from paxos_engine.scenarios.shipped import next_scenario_id, shipped_scenario
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
-from paxos_tui.console.screens.about import AboutScreen
 from paxos_tui.console.screens.closing import OneCommandPalette
-from paxos_tui.console.screens.help import HelpScreen
 from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.screens.scenarios import ScenariosScreen
-from paxos_tui.console.screenshot import screenshot
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
-from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import ScenarioTimeline
+
+if TYPE_CHECKING:
+    from paxos_engine.scenarios import Scenario
 
 EXPORT_WIDTH: Final = 160
 """Minimum width of exported rows, so that a small screen does not truncate their labels."""
@@ -74,7 +74,7 @@ class DisplayHandler(Handler):
 
     def lists(self) -> None:
         """Open the menu of lists, and then the list that is picked."""
-        from paxos_tui.console.screens.lists import ListsScreen  # noqa: PLC0415 - seldom needed
+        from paxos_tui.console.screens.lists import ListsScreen
 
         def picked(name: str | None) -> None:
             if name is not None:
@@ -96,15 +96,22 @@ class DisplayHandler(Handler):
 
     def scenarios(self) -> None:
         """List the scenarios, and play the one that is picked."""
+        from paxos_tui.console.screens.scenarios import ScenariosScreen
+
         story = self.timeline.story
         self.dialogs.open(ScenariosScreen(story.scenario.id if story else ""), self._play)
 
     def _play(self, scenario: Scenario | None) -> None:
+        from paxos_engine.scenarios import perform
+        from paxos_tui.timeline.story import NarratedScenario
+
         if scenario is not None:
             self.viewer.switch(ScenarioTimeline(NarratedScenario(perform(scenario))))
 
     def next_story(self) -> None:
         """Play the next scenario; open the list if there is none."""
+        from paxos_engine.scenarios.shipped import next_scenario_id, shipped_scenario
+
         story = self.timeline.story
         if story is not None and (following := next_scenario_id(story.scenario)):
             self._play(shipped_scenario(following))
@@ -136,11 +143,13 @@ class DisplayHandler(Handler):
 
     def about(self) -> None:
         """Open the screen that describes the run or scenario."""
+        from paxos_tui.console.screens.about import AboutScreen
+
         self.dialogs.open(AboutScreen(self.timeline))
 
     def chart(self) -> None:
         """Open the enlarged activity chart; when it closes, move the cursor to its cursor."""
-        from paxos_tui.console.screens.chart import PRESENT, ChartScreen  # noqa: PLC0415
+        from paxos_tui.console.screens.chart import PRESENT, ChartScreen
 
         def closed(moment: int | None) -> None:
             if moment is not None:
@@ -183,6 +192,8 @@ class DisplayHandler(Handler):
         )
 
     def _save_rows(self, rows: list[Row], name: str) -> None:
+        from paxos_tui.picture.mermaid import diagram
+
         header = self.timeline.header
         notes = attach_notes([*self.timeline.ladder().rungs], self.timeline.transcript)
         width, glyphs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
@@ -192,6 +203,8 @@ class DisplayHandler(Handler):
         self._write_rows(f"paxos-tui-ladder-{name}", text, drawn)
 
     def _write_rows(self, name: str, text: str, drawn: str) -> None:
+        from paxos_tui.picture.mermaid import length_warning
+
         stem = _unused_stem(name)
         try:
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
@@ -210,6 +223,8 @@ class DisplayHandler(Handler):
 
     def screenshot(self) -> None:
         """Save the screen as an SVG file, by default in the working directory."""
+        from paxos_tui.console.screenshot import screenshot
+
         path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
             path.write_text(screenshot(self.main.app), encoding="utf-8")
@@ -233,6 +248,8 @@ class DisplayHandler(Handler):
 
     def help(self) -> None:
         """Open the help screen."""
+        from paxos_tui.console.screens.help import HelpScreen
+
         self.dialogs.open(HelpScreen(self.main.glyphs, self.timeline))
 
     def palette(self) -> None:
