@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any, ClassVar, Final
@@ -20,18 +21,28 @@ from paxos_tui.console import garbage
 from paxos_tui.console.actions import ACTIONS, QUIT_BINDING, REDRAW_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.frame_rate import FrameRateLimiter, FrameScheduler, view_fingerprint
+from paxos_tui.console.frame_rate import (
+    FrameRateLimiter,
+    FrameScheduler,
+    fault_fingerprint,
+    view_fingerprint,
+)
 from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
+from paxos_tui.console.loop import ThrottledLoop
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.textual_private.app import CrashReportingApp
-from paxos_tui.console.textual_private.compositor import repaint_now, use_occlusion
+from paxos_tui.console.textual_private.compositor import (
+    paint_without_delay,
+    repaint_now,
+    use_occlusion,
+)
 from paxos_tui.console.textual_private.driver import HangupSafeDriver
 from paxos_tui.console.textual_private.stylesheet import IncrementalStylesheet
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
@@ -48,6 +59,9 @@ from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
 """Time slice for indexing new events. A key ends it early."""
+
+SWITCH_INTERVAL: Final = 0.001
+"""Seconds for which a thread keeps the GIL from another. A key needs it several times."""
 
 MAX_FRAME_SECONDS: Final = 0.5
 """Cap on the time that one frame advances, so that playback does not jump after a suspend."""
@@ -135,7 +149,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             index_slice=self._index_new_events,
             is_index_behind=self._is_index_behind,
             call_later=self._call_after_others,
+            call_after=self._call_after,
         )
+        self.viewer.key_waits = lambda: self._scheduler.key_waits
         self._garbage = garbage.GarbageCollector(runner.clock)
         self._clock = runner.clock
         self._last_frame = runner.clock()
@@ -174,8 +190,6 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self.call_after_refresh(self.frame)
         if self._fps:
             self.set_interval(1 / self._fps, self._scheduler.on_frame_timer)
-        if not self.is_headless:
-            self.set_interval(garbage.POLL_SECONDS, self._garbage.poll)
 
     def on_unmount(self) -> None:
         """Stop the cluster."""
@@ -193,6 +207,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         gone by then, and makes the exit code 1. After a bug, it is 70: see `report_crash`.
         """
         garbage.configure_process()
+        sys.setswitchinterval(SWITCH_INTERVAL)
+        paint_without_delay()
         with deferred_log():
             return self.shutdown.run(mouse=mouse, exit_message=self._exit_message)
 
@@ -238,12 +254,27 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         if isinstance(event, events.InputEvent | events.Paste) and not self.screen_stack:
             return  # the console is closing
         if isinstance(event, events.Key | events.MouseDown):
-            self._garbage.note_input()
-        if isinstance(event, events.Key):
+            self._garbage.note_input(live=self.timeline.is_live)
+        if isinstance(event, events.Key) and not event.is_forwarded:
             self._frame_rate.record_key()
-            self.call_after_refresh(self._scheduler.on_key_painted)
+            self._call_when_painted(self._on_key_painted)
         if not await self.keyboard.enqueue(event):
             await super().on_event(event)
+
+    def _call_when_painted(self, callback: Callable[[], None]) -> None:
+        """Call `callback` when a key has had all its effects.
+
+        A key passes through several message queues, and the screen may refresh before it has left
+        the last. Only an idle loop shows that it has.
+        """
+        if isinstance(loop := asyncio.get_running_loop(), ThrottledLoop):
+            loop.call_when_idle(partial(self.call_later, callback))
+        else:
+            self.call_after_refresh(callback)
+
+    def _on_key_painted(self) -> None:
+        self._frame_rate.record_key_painted()
+        self._scheduler.on_key_painted()
 
     async def _dispatch_input(self, event: KeyOrPaste) -> None:
         """Dispatch a key or paste event; reject a paste outside an input field."""
@@ -277,8 +308,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         elif reason := refusal(self.timeline, name, args):
             self.dialogs.show_status(reason, warning=True)
         else:
-            if handler_name in ("nodes", "network") and not self.timeline.is_now:
-                self.time.now()  # jump to the present, where the effect is visible
+            if handler_name in ("nodes", "network"):
+                self._scheduler.expect_effect()
+                if not self.timeline.is_now:
+                    self.time.now()  # jump to the present, where the effect is visible
             getattr(self.handlers.usual[handler_name](), method)(*args)
 
     @on(Do)
@@ -341,6 +374,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Do the work of one frame, and repaint if the frame rate limiter allows it."""
         if not self._advance_frame():
             return
+        if not self.is_headless:
+            self._garbage.poll(self.viewer.home.indexed_count, postpone=self._expects_key)
         notes = self._notes()
         cursor_seq = 0 if self.timeline.is_now else self.timeline.seq
         state = (
@@ -353,13 +388,21 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         is_live = self.timeline.is_live and self.timeline.is_now
         step, last_step = heartbeat_step(self.timeline.view), self._heartbeat_step
         self._heartbeat_step = step
-        if self._frame_rate.is_due(state, covered=is_covered, live=is_live):
+        if self._scheduler.key_waits:
+            return  # it came during this frame
+        faults = fault_fingerprint(self.timeline.view)
+        if self._frame_rate.is_due(state, covered=is_covered, live=is_live, faults=faults):
             self._scheduler.on_paint_started()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)
         elif step != last_step and self._frame_rate.is_resting and not is_covered:
             self.main.show_heartbeats(self.timeline.view)
             repaint_now(self.main)
+
+    @property
+    def _expects_key(self) -> bool:
+        """Whether slow work should wait, because a key waits or may come at any moment."""
+        return self._scheduler.key_waits or self._frame_rate.expects_key
 
     def _end_painting(self) -> None:
         self._frame_rate.record_paint()
@@ -389,7 +432,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
-            home.postpone_checkpoints(self._scheduler.key_waits or self._frame_rate.expects_key)
+            home.postpone_checkpoints(self._expects_key)
             end = self._clock() + INDEX_SECONDS
             home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 
@@ -400,6 +443,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         would keep timers and painting waiting until it ends.
         """
         asyncio.get_running_loop().call_soon(self.call_later, callback)
+
+    def _call_after(self, seconds: float, callback: Callable[[], None]) -> None:
+        """Queue `callback` after a delay. Textual's timers skip a call that is late."""
+        asyncio.get_running_loop().call_later(seconds, self.call_later, callback)
 
     def _is_index_behind(self) -> bool:
         return self.viewer.home.is_live and not self.viewer.home.is_indexed

@@ -31,9 +31,12 @@ TYPING_SECONDS: Final = 0.3
 """Seconds after a key press during which the user counts as typing."""
 
 AFTER_KEY_SECONDS: Final = 0.025
-"""Seconds after a key press in which slow work may start: it ends before the next key comes."""
+"""Seconds after a key is painted in which slow work may start: it ends before the next comes."""
 
-TYPING_INTERVAL: Final = 2.0
+EFFECT_DELAYS: Final = (0.005, 0.015, 0.03, 0.05)
+"""Seconds after a key is painted at which extra frames look for its effect on the nodes."""
+
+TYPING_INTERVAL: Final = 1.0
 """Seconds between background repaints while the user types into a dialog.
 
 A repaint waits up to as long again for a frame right after a key.
@@ -62,7 +65,8 @@ class FrameRateLimiter:
         self._fingerprint: object = None
         self._paint_started = float("-inf")
         self._not_before = float("-inf")
-        self._typed_at = float("-inf")
+        self._faults: object = None
+        self._typed_at = self._key_painted_at = float("-inf")
 
     @property
     def is_typing(self) -> bool:
@@ -72,37 +76,57 @@ class FrameRateLimiter:
     @property
     def expects_key(self) -> bool:
         """Whether the user is typing, and the next key may come at any moment."""
-        return AFTER_KEY_SECONDS < self._clock() - self._typed_at < TYPING_SECONDS
+        return self.is_typing and self._clock() - self._key_painted_at > AFTER_KEY_SECONDS
 
     def record_key(self) -> None:
         """Record the time of a key press, and refill the budget to show its effects."""
         self._typed_at = self._paid_at = self._clock()
+
+    def record_key_painted(self) -> None:
+        """Record that a key is painted, which is the best time for slow work.
+
+        The key's paint counts as a repaint, so a slow one puts off the next.
+        """
+        now = self._key_painted_at = self._clock()
+        not_before = self._typed_at + (now - self._typed_at) / MAX_PAINT_SHARE
+        self._not_before = min(not_before, self._paint_started + MAX_INTERVAL)
 
     @property
     def is_resting(self) -> bool:
         """Whether the last call of `is_due` found nothing new but heartbeats."""
         return self._is_resting
 
-    def is_due(self, fingerprint: object, *, covered: bool = False, live: bool = False) -> bool:
+    def is_due(
+        self,
+        fingerprint: object,
+        *,
+        covered: bool = False,
+        live: bool = False,
+        faults: object = None,
+    ) -> bool:
         """Return whether to repaint now; if so, record the repaint as started.
 
         Args:
             fingerprint: a value that changes on any activity other than heartbeats.
             covered: whether a dialog covers the main screen.
             live: whether the screen follows a live cluster.
+            faults: a value that changes with the faults. After a key, that is painted at once.
         """
         now = self._clock()
         not_before = self._not_before
         if covered:
             interval = TYPING_INTERVAL if self.is_typing else MAX_INTERVAL
             not_before = self._paint_started + (2 * interval if self.expects_key else interval)
+        elif self.is_typing and faults != self._faults:
+            not_before = now
         elif live and (self._paid_at - now) * LIVE_CPU_SHARE > LIVE_CPU_BURST:
             not_before = self._paint_started + MAX_INTERVAL
         self._is_resting = fingerprint == self._fingerprint
         if now < not_before or (self._is_resting and now - self._paint_started < IDLE_INTERVAL):
             return False
-        self._fingerprint, self._paint_started = fingerprint, now
+        self._fingerprint, self._faults, self._paint_started = fingerprint, faults, now
         self._cpu_at_start = self._cpu_clock()
+        self._not_before = now + MAX_INTERVAL  # until `record_paint` knows better
         return True
 
     def record_paint(self) -> None:
@@ -119,8 +143,10 @@ class FrameScheduler:
 
     1. A key goes first. From the moment it is read until its effect is painted, the nodes pause.
     2. A paint pauses the nodes too, until it has reached the terminal.
-    3. A frame waits for a key, but only until the next frame is due.
-    4. Indexing gets the time that is left, one slice at a time, and none while a key waits.
+    3. A frame waits for a key, but only until the next frame is due. Each key is followed by a
+       frame, so that slow work is done in the gap before the next key.
+    4. Indexing gets the time that is left, one slice at a time, and none during a key or a paint.
+       While the user presses keys, it pauses the nodes, so that their effects are not shown late.
 
     Args:
         ui_priority: pauses the nodes; None if there is no cluster.
@@ -128,6 +154,7 @@ class FrameScheduler:
         index_slice: indexes new events for a short time.
         is_index_behind: returns whether there are events left to index.
         call_later: runs a function after the messages that are already queued.
+        call_after: runs a function after so many seconds.
     """
 
     def __init__(
@@ -138,54 +165,94 @@ class FrameScheduler:
         index_slice: Callable[[], None],
         is_index_behind: Callable[[], bool],
         call_later: Callable[[Callable[[], None]], object],
+        call_after: Callable[[float, Callable[[], None]], object],
     ) -> None:
         self._ui_priority = ui_priority
         self._run_frame = run_frame
         self._index_slice = index_slice
         self._is_index_behind = is_index_behind
         self._call_later = call_later
-        self.key_waits = False  # a key has been read, and its effect is not painted yet
+        self._call_after = call_after
+        self._keys_read = self._keys_painted = 0  # each is written by one thread only
+        self._expects_effect = False
         self._frame_waits = False  # a frame was due while a key waited
+        self._is_painting = False
         self._slice_queued = False
+
+    @property
+    def key_waits(self) -> bool:
+        """Whether a key has been read, and its effect is not painted yet."""
+        return self._keys_read > self._keys_painted
+
+    @property
+    def _is_screen_busy(self) -> bool:
+        return self.key_waits or self._is_painting
 
     def on_key_read(self) -> None:
         """Hold back nodes, frames and indexing; safe to call from the input thread."""
-        self.key_waits = True
+        self._keys_read += 1
+        if self._ui_priority is not None:
+            self._ui_priority.record_key()
         self._pause_nodes()
 
+    def expect_effect(self) -> None:
+        """Note that the waiting key acts on the nodes, which respond only once they resume."""
+        self._expects_effect = self.key_waits
+
     def on_key_painted(self) -> None:
-        """Resume the nodes, and run the frame that waited, or else go on indexing."""
-        self.key_waits = False
+        """After the last key that waited, resume the nodes and run a frame."""
+        was_waiting = self.key_waits
+        self._keys_painted += was_waiting
+        if self.key_waits:
+            return
         self._resume_nodes()
-        if self._frame_waits:
+        if self._expects_effect:
+            self._expects_effect = self._frame_waits = False
+            for delay in EFFECT_DELAYS:
+                self._call_after(delay, self._run_extra_frame)
+        elif was_waiting:
             self.on_frame_timer()
         else:
             self.catch_up()
 
     def on_paint_started(self) -> None:
-        """Pause the nodes."""
+        """Pause the nodes and the indexing."""
+        self._is_painting = True
         self._pause_nodes()
 
     def on_paint_ended(self) -> None:
-        """Resume the nodes, unless a key waits."""
+        """Resume the nodes and the indexing, unless a key waits."""
+        self._is_painting = False
         self._resume_nodes()
+        self.catch_up()
 
     def on_frame_timer(self) -> None:
         """Run a frame. It waits for a key to be painted, but only until the next is due."""
         if self.key_waits and not self._frame_waits:
             self._frame_waits = True
         else:
-            self.key_waits = self._frame_waits = False
+            self._keys_painted = self._keys_read
+            self._frame_waits = self._is_painting = False
             self._run_frame()
 
     def catch_up(self) -> None:
         """Queue another indexing slice while the index lags; keys run in between."""
-        if self._is_index_behind() and not (self._slice_queued or self.key_waits):
+        if self._is_index_behind() and not (self._slice_queued or self._is_screen_busy):
             self._slice_queued = True
             self._call_later(self._run_slice)
 
+    def _run_extra_frame(self) -> None:
+        if not self.key_waits:
+            self._run_frame()
+
     def _run_slice(self) -> None:
-        self._index_slice()
+        if not self._is_screen_busy:
+            is_urgent = self._ui_priority is not None and self._ui_priority.is_user_active()
+            if is_urgent:
+                self._pause_nodes()
+            self._index_slice()
+            if is_urgent:
+                self._resume_nodes()
         self._slice_queued = False
         self.catch_up()
 
@@ -196,6 +263,11 @@ class FrameScheduler:
     def _resume_nodes(self) -> None:
         if self._ui_priority is not None and not self.key_waits:
             self._ui_priority.leave()
+
+
+def fault_fingerprint(view: ClusterView) -> object:
+    """Return a value that changes when a node or the network fails or recovers."""
+    return [node.standing for node in view.nodes.values()], view.fault_text
 
 
 def view_fingerprint(view: ClusterView) -> object:

@@ -2,7 +2,8 @@
 
 A full collection visits every row and instance, and stops all threads meanwhile. A console that is
 left alone needs none, because reference counting frees whatever it drops. Closed dialogs and labs
-are reference cycles, so they are collected once the user pauses.
+are reference cycles, so they are collected once the user pauses. Young objects are collected
+often, so that there are few of them, and between two keys.
 """
 
 from __future__ import annotations
@@ -16,10 +17,15 @@ from typing import Final
 
 from textual.strip import Strip
 
-GC_THRESHOLDS: Final = (10_000, 1, 2**31 - 1)
-"""A key waits for each collection, so the young generations are small. None is a full one."""
+GC_THRESHOLDS: Final = (100_000, 1, 2**31 - 1)
+"""Python itself collects only if that many objects are made between two frames, and never all."""
 
-POLL_SECONDS: Final = 1.0
+YOUNG_SECONDS: Final = 1.0
+YOUNG_EVENTS: Final = 1_000
+"""Young objects are collected after this time, or after this many events if that is sooner."""
+
+MAX_POSTPONED_SECONDS: Final = 0.5
+"""The longest time for which keys, such as one that is held, can put off a collection."""
 
 QUIET_SECONDS: Final = 5.0
 """The time without input after which the user is taken to pause."""
@@ -29,7 +35,11 @@ MAX_GROWTH: Final = 2.0
 """The growth of the heap that causes a full collection: in a pause of the user, and at any time."""
 
 MIN_UNATTENDED_BLOCKS: Final = 3_000_000
-"""The heap size, some 250 MB, below which growth without any input is not taken for garbage."""
+"""The heap size, some 250 MB, below which growth is not taken for garbage.
+
+That holds without any input. It also holds while the user works with a live cluster, whose load
+can double the heap within seconds.
+"""
 
 MALLOC_OPTIONS: Final = {-8: 1, -3: 256 << 10}
 """For glibc: one arena (`M_ARENA_MAX`), and large blocks outside it (`M_MMAP_THRESHOLD`).
@@ -39,7 +49,7 @@ Otherwise each thread keeps the space that its largest copy of a table has ever 
 
 
 class GarbageCollector:
-    """Runs the collections of a console. Call `poll` every `POLL_SECONDS`.
+    """Runs the collections of a console. Call `poll` at every frame.
 
     Args:
         clock: a monotonic clock in seconds.
@@ -54,26 +64,49 @@ class GarbageCollector:
         self._clock, self._heap_size = clock, heap_size
         self._collected_size = heap_size()  # after the last full collection
         self._input_at: float | None = None  # None if there was no input since then
+        self._is_live = False  # whether all that input went to a live cluster
+        self._collected_at = self._sized_at = clock()
+        self._collected_events = 0
+        self._due_since: float | None = None
 
-    def note_input(self) -> None:
+    def note_input(self, *, live: bool = False) -> None:
         """Record a key or a click, which may leave reference cycles behind."""
+        self._is_live = live and (self._is_live or self._input_at is None)
         self._input_at = self._clock()
 
-    def poll(self) -> None:
-        """Collect the young generations, or all of them if that is due."""
-        if self._heap_size() < self._limit():
+    def poll(self, events: int = 0, *, postpone: bool = False) -> None:
+        """Collect the young generations, or all of them, if that is due.
+
+        Args:
+            events: the number of events that the console has indexed.
+            postpone: whether a key waits, or may come at any moment.
+        """
+        now = self._clock()
+        if self._due_since is None:
+            is_young = now < self._collected_at + YOUNG_SECONDS
+            if is_young and events < self._collected_events + YOUNG_EVENTS:
+                return
+            self._due_since = now
+        if postpone and now < self._due_since + MAX_POSTPONED_SECONDS:
+            return
+        self._collected_at, self._collected_events, self._due_since = now, events, None
+        if self._needs_full_collection(now):
+            gc.collect()
+            self._collected_size, self._input_at = self._heap_size(), None
+        else:
             # Python counts allocations minus deallocations. When rows only replace older ones,
             # that count stands still, and the young generation grows to the whole heap.
             gc.collect(1)
-        else:
-            gc.collect()
-            self._collected_size, self._input_at = self._heap_size(), None
 
-    def _limit(self) -> float:
-        if self._input_at is None:
-            return max(MAX_GROWTH * self._collected_size, MIN_UNATTENDED_BLOCKS)
-        is_quiet = self._clock() >= self._input_at + QUIET_SECONDS
-        return (QUIET_GROWTH if is_quiet else MAX_GROWTH) * self._collected_size
+    def _needs_full_collection(self, now: float) -> bool:
+        if now < self._sized_at + YOUNG_SECONDS:
+            return False  # measuring a large heap takes milliseconds
+        self._sized_at, limit = now, MAX_GROWTH * self._collected_size
+        if self._input_at is not None and now >= self._input_at + QUIET_SECONDS:
+            limit = QUIET_GROWTH * self._collected_size
+        elif self._input_at is None or self._is_live:
+            limit = max(limit, MIN_UNATTENDED_BLOCKS)
+        return self._heap_size() >= limit
 
 
 def configure_process() -> None:

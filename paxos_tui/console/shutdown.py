@@ -12,7 +12,7 @@ from typing import Final
 from textual.app import App
 from textual.binding import Binding
 
-from paxos_tui.console.loop import throttled_loop
+from paxos_tui.console.loop import ThrottledLoop
 from paxos_tui.console.terminal import HUNG_UP, ExitWatchdog, is_hung_up
 from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 from paxos_tui.signals import handle_signals
@@ -63,7 +63,7 @@ class Shutdown:
         try:
             with (
                 handle_signals(self._on_signal, signal.SIGTERM, signal.SIGHUP, signal.SIGINT),
-                asyncio.Runner(loop_factory=throttled_loop) as runner,
+                asyncio.Runner(loop_factory=ThrottledLoop) as runner,
             ):
                 try:
                     self._app.run(mouse=mouse, loop=runner.get_loop())

@@ -29,6 +29,7 @@ class Viewer:
 
     Attributes:
         labs: the labs that were displayed and still exist, each with its saved branches.
+        key_waits: returns whether a key waits, for which background work should stop.
     """
 
     def __init__(
@@ -41,6 +42,7 @@ class Viewer:
         self.home = self.timeline = home
         self.repaint = repaint
         self.runner = runner
+        self.key_waits: Callable[[], bool] = bool
         self._on_switch = on_switch
         self.labs: WeakKeyDictionary[LabTimeline, set[SavedMoves]] = WeakKeyDictionary()
         self._track_lab()

@@ -117,10 +117,13 @@ class Cursor:
         self._place: Place
         self._view: ClusterView
         self._ladder: Ladder
+        self._ladder_place: Place  # at or after `_place`
+        self._shares_ladder: bool  # with a checkpoint, so it is copied before it changes
         self._near_due: int
         self._restore(next(iter(index.checkpoints))[1])
         self._cache = EntryCache(source)
         self._near: Checkpoints[ViewCheckpoint] = Checkpoints(NEAR_SPACING)
+        self._recent: Checkpoints[ViewCheckpoint] = Checkpoints(None)  # see `stop_following`
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
 
@@ -177,7 +180,7 @@ class Cursor:
         if self._ahead is None or not (
             _covers(self._ahead[1], seq) and self.place.line <= self._ahead[0].line
         ):
-            position, ladder = self._place, self._ladder.copy()
+            position, ladder = self._ladder_place, self._ladder.copy()
             for _ in range(LOOKAHEAD_ENTRIES):
                 following = self._cache.after(position)
                 if following is None or following.line > self.index.place.line:
@@ -193,15 +196,26 @@ class Cursor:
         """Move to the newest event and keep following new ones."""
         self._clear_target()
         self.follows = True
+        self._near, self._recent = Checkpoints(NEAR_SPACING), Checkpoints(None)
+        self.index.pin_recent(False)
 
     def stop_following(self) -> None:
-        """Fix the cursor at the current event while the run continues."""
-        if self.follows:
-            line = self.index.place.line
-            self._rewind(line)
-            self.follows = False
-            while self._advance(line):
-                pass
+        """Fix the cursor at the current event while the run continues.
+
+        The cursor takes the index's state, and keeps what makes the next steps back quick: the
+        recent entries, and the recent views, which all share the present ladder.
+        """
+        if not self.follows:
+            return
+        index, ladder = self.index, self.index.ladder.copy()
+        index.pin_recent(True)
+        for place, view in index.recent_views:
+            if _covers(ladder, place.entry.seq):
+                self._recent.add(place.line, ViewCheckpoint(place, view, ladder, index.place))
+        self._place = self._ladder_place = index.place
+        self._view, self._ladder, self._shares_ladder = index.copy_view(), ladder, True
+        self._near_due = index.place.line + NEAR_SPACING
+        self.follows = False
 
     def step(self) -> bool:
         """Go one event forward; return whether there was one."""
@@ -220,7 +234,6 @@ class Cursor:
         if line < self.source.start.line:
             return False
         self._rewind(line)
-        self.follows = False
         while self._advance(line):
             pass
         return True
@@ -314,7 +327,6 @@ class Cursor:
                 self.target, self._target_line, self.missed = None, None, target.noun
                 return
             self._rewind(self._target_line)
-            self.follows = False
         for _ in range(max_entries):
             if not self._advance(self._target_line):
                 self.target, self._target_line = None, None
@@ -325,28 +337,40 @@ class Cursor:
         following = self._cache.after(self._place)
         if following is None or following.line > line:
             return False
-        for entry in self.index.entries_at(following):
+        entries = self.index.entries_at(following)
+        for entry in entries:
             self._view.apply(entry)
-            self._ladder.apply(entry)
         self._place = following
+        if following.line > self._ladder_place.line:
+            if self._shares_ladder:
+                self._ladder, self._shares_ladder = self._ladder.copy(), False
+            for entry in entries:
+                self._ladder.apply(entry)
+            self._ladder_place = following
         if self._place.line >= self._near_due and line - self._place.line < CACHED_ENTRIES:
             self._near_due = self._place.line + NEAR_SPACING
-            here = ViewCheckpoint(self._place, self._view.copy(), self._ladder.copy(ROWS_KEPT))
+            ladder = self._ladder if self._shares_ladder else self._ladder.copy(ROWS_KEPT)
+            here = ViewCheckpoint(self._place, self._view.copy(), ladder, self._ladder_place)
             self._near.add(self._place.line, here)
             self._near.keep_nearest(self._place.line, MAX_NEAR_CHECKPOINTS)
         return True
 
     def _rewind(self, line: int) -> None:
         """Restore the last checkpoint up to `line`, unless the cursor is a closer start."""
-        found = [self.index.checkpoints.before(line), self._near.before(line)]
-        _, best = max([c for c in found if c is not None], key=itemgetter(0))
+        self.stop_following()
+        recent = self._recent.before(line)
+        found = [recent, self._near.before(line)]
+        if recent is None or line > recent[1].ladder_place.line:  # else no rows need to be built
+            found.append(self.index.checkpoints.before(line))
+        _, best = max(filter(None, found), key=itemgetter(0))
         if self._place.line <= line and self._place.line >= best.place.line:
             return
         self._restore(best)
 
     def _restore(self, checkpoint: ViewCheckpoint) -> None:
-        view, ladder = checkpoint.load()
-        self._place, self._view, self._ladder = checkpoint.place, view.copy(), ladder.copy()
+        view, self._ladder = checkpoint.load()
+        self._place, self._view = checkpoint.place, view.copy()
+        self._ladder_place, self._shares_ladder = checkpoint.ladder_place, True
         self._near_due = self._place.line + NEAR_SPACING
 
     def _violation_line(self, rule: str) -> int | None:
@@ -369,8 +393,8 @@ class Cursor:
         while (last := key(self.index.place.entry)) <= limit:
             yield self._end(fallback if last < limit else None)
         start = self.source.start
-        for _, checkpoint in self.index.checkpoints:
-            if key(checkpoint.place.entry) <= limit:
+        for _, checkpoint in (*self.index.checkpoints, *self._recent):
+            if key(checkpoint.place.entry) <= limit and checkpoint.place.line > start.line:
                 start = checkpoint.place
         line, reader = start.line, self.source.read(start)
         while (entry := next(reader, None)) and key(entry) <= limit:
@@ -399,8 +423,7 @@ def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Eviden
     first = max(cursor.source.start.line, last - EVIDENCE_ENTRIES)
     if instance is not None:
         first = min(first, index.first_line_of.get(instance) or first)
-    found = index.checkpoints.before(first)
-    start = found[1].place if found is not None else cursor.source.start
+    start = index.place_before(first) or cursor.source.start
     # An old checkpoint may lie far before `first`.
     reader, recent = cursor.source.read(start), deque([start.entry], 2 * EVIDENCE_ENTRIES)
     end = min(last, first + EVIDENCE_ENTRIES)

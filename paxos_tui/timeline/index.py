@@ -6,6 +6,7 @@ The index runs ahead of the cursor, which seeks by replaying from the preceding 
 from __future__ import annotations
 
 from array import array
+from collections import deque
 from typing import Final, NamedTuple
 
 from paxos_engine import (
@@ -45,11 +46,18 @@ CHECKPOINT_SPACING: Final = 2_048
 MAX_UNPACKED: Final = 3
 """The newest checkpoints, which are not packed."""
 
+RECENT_VIEWS: Final = 16
+RECENT_VIEW_SPACING: Final = 1_024
+"""Copies of a live view, and the entries between two of them. A step back starts from one.
+
+A checkpoint costs ten times as much because of its ladder, so under load there are too few.
+"""
+
 RECORDED_PACKING_TIME_RATIO: Final = 5
 """A run that is read at full speed may spend more of the time on packing than a live one."""
 
 CHECKPOINT_TIME_RATIO: Final = 50
-"""A live console spends at most 1/N of its time on checkpoints."""
+"""A live console spends at most 1/N of its time on checkpoints, and as much on recent views."""
 
 MAX_POSTPONED: Final = 30_000
 """Entries by which a checkpoint may be postponed while the user types."""
@@ -66,11 +74,16 @@ class ViewState(NamedTuple):
 
 
 class ViewCheckpoint(Packable[ViewState]):
-    """A copy of a view and a ladder, and the position that they have reached."""
+    """A copy of a view and a ladder, and the position that they have reached.
 
-    def __init__(self, place: Place, view: ClusterView, ladder: Ladder) -> None:
+    The ladder may have reached a later one, `ladder_place`: its rows can be drawn as of any event.
+    """
+
+    def __init__(
+        self, place: Place, view: ClusterView, ladder: Ladder, ladder_place: Place | None = None
+    ) -> None:
         super().__init__(ViewState(view, ladder))
-        self.place = place
+        self.place, self.ladder_place = place, ladder_place or place
 
 
 class TraceIndex:
@@ -94,6 +107,7 @@ class TraceIndex:
         self.checkpoints = PackedCheckpoints[ViewCheckpoint](
             CHECKPOINT_SPACING, MAX_UNPACKED, packing_time_ratio
         )
+        self.recent_views: deque[tuple[Place, ClusterView]] = deque(maxlen=RECENT_VIEWS)
         self.milestones = array("Q")  # lines of notable events and deciding votes
         self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
@@ -127,6 +141,14 @@ class TraceIndex:
         """Resume indexing after the source has grown."""
         self.at_end = False
 
+    def pin_recent(self, pinned: bool) -> None:
+        """Keep the newest entries quick to read while the run goes on, or stop that."""
+
+    def place_before(self, line: int) -> Place | None:
+        """Return the nearest position up to `line` from which the source can be read."""
+        found = self.checkpoints.before(line)
+        return found[1].place if found is not None else None
+
     def entries_at(self, place: Place) -> tuple[Entry, ...]:
         """Return the entry of a line, after a `Skipped` if lines are missing before it."""
         skip = self.skips.get(place.line)
@@ -148,11 +170,15 @@ class TraceIndex:
         if instance is not None:
             self.first_line_of.add(instance, line)
 
-    def save_checkpoint(self) -> None:
-        """Save a checkpoint at the current position."""
+    def copy_view(self) -> ClusterView:
+        """Return a copy of the view, with its clock at the latest entry."""
         view = self.view.copy()
         view.now = self._t
-        checkpoint = ViewCheckpoint(self.place, view, self.ladder.copy(ROWS_KEPT))
+        return view
+
+    def save_checkpoint(self) -> None:
+        """Save a checkpoint at the current position."""
+        checkpoint = ViewCheckpoint(self.place, self.copy_view(), self.ladder.copy(ROWS_KEPT))
         self.checkpoints.add(self.place.line, checkpoint)
         self._checkpoint_due = self.place.line + CHECKPOINT_SPACING
 
@@ -245,8 +271,11 @@ class LiveIndex(TraceIndex):
         self.lag = 0.0  # seconds by which the view lags the cluster
         self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
+        self._view_throttle = Throttle(CHECKPOINT_TIME_RATIO)
+        self._view_due = RECENT_VIEW_SPACING
         super().__init__(self.source.start, cluster.new_view(INSTANCES_KEPT), PACKING_TIME_RATIO)
         self.checkpoints.yield_cpu = cluster.ui_priority.wait
+        self.checkpoints.is_user_active = cluster.ui_priority.is_user_active
 
     @property
     def unchecked(self) -> str:
@@ -265,11 +294,8 @@ class LiveIndex(TraceIndex):
             self.source.extend(entries)
         for entry in entries:
             self.apply(Place(entry.seq + 1, entry))
-        due = self._checkpoint_due + (MAX_POSTPONED if self.postpones_checkpoints else 0)
-        if entries and self.place.line >= due and self._throttle.may:
-            self._throttle.begin()
-            self.save_checkpoint()  # before the view's clock advances past this entry
-            self._throttle.end()
+        if entries:
+            self._save_copies()
         self.at_end = len(entries) < max_entries
         if self.at_end:
             self.lag = 0.0
@@ -278,6 +304,30 @@ class LiveIndex(TraceIndex):
             # Hold the view's clock while lagging, so that ages do not span unread events.
             self.lag = self._cluster.now - self.view.now
         self._record_violations()
+
+    def pin_recent(self, pinned: bool) -> None:
+        """Keep the cached entries, which would otherwise have to be replayed, or stop that."""
+        if pinned:
+            self.source.pin()
+        else:
+            self.source.unpin()
+
+    def place_before(self, line: int) -> Place | None:
+        """Return a cached position if there is one: a checkpoint may lie before the cache."""
+        return self.source.cached_place(line) or super().place_before(line)
+
+    def _save_copies(self) -> None:
+        """Save a recent view and a checkpoint, if they are due."""
+        if self.place.line >= self._view_due and self._view_throttle.may:
+            self._view_throttle.begin()
+            self.recent_views.append((self.place, self.copy_view()))
+            self._view_throttle.end()
+            self._view_due = self.place.line + RECENT_VIEW_SPACING
+        due = self._checkpoint_due + (MAX_POSTPONED if self.postpones_checkpoints else 0)
+        if self.place.line >= due and self._throttle.may:
+            self._throttle.begin()
+            self.save_checkpoint()
+            self._throttle.end()
 
     def _record_violations(self) -> None:
         found = self.view.violation or self._cluster.violation

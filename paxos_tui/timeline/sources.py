@@ -15,6 +15,9 @@ from paxos_tui.live_cluster import PastEntries
 RECENT: Final = 16_384
 """Number of a live cluster's entries that are cached; older ones come from its journal."""
 
+PINNED_AHEAD: Final = 4_096
+"""Number of later entries that are added to the pinned ones."""
+
 
 class SourceReader(Protocol):
     """An iterator over entries that tracks its line number, such as `EntryReader`."""
@@ -94,11 +97,28 @@ class LiveSource:
         self.lines = 1
         self._past = past
         self._recent: deque[Entry] = deque(maxlen=RECENT)
+        self._pinned: list[Entry] = []
 
     def extend(self, entries: Sequence[Entry]) -> None:
         """Append new entries to the cache."""
         self._recent.extend(entries)
         self.lines = self._recent[-1].seq + 1
+        if 0 < len(self._pinned) < RECENT + PINNED_AHEAD:
+            self._pinned += entries
+
+    def pin(self) -> None:
+        """Keep the cached entries until `unpin`. Under load they would be gone within seconds."""
+        self._pinned = [*self._recent]
+
+    def unpin(self) -> None:
+        """Drop the pinned entries."""
+        self._pinned = []
+
+    def cached_place(self, line: int) -> Place | None:
+        """Return the last position up to `line`, if the entries around it are cached."""
+        entries = self._cache_for(line - 1)
+        at = bisect_right(entries, line - 1, key=lambda entry: entry.seq)
+        return Place(entries[at - 1].seq + 1, entries[at - 1]) if at else None
 
     def look(self) -> bool:
         """Return False: new entries arrive through `extend`, not by polling."""
@@ -108,10 +128,14 @@ class LiveSource:
         """Return the entries that follow `place`."""
         return SparseReader(self._after(seq_after(place.entry) - 1), place.line)
 
+    def _cache_for(self, seq: int) -> Sequence[Entry]:
+        """Return the first cache that has entries after `seq`."""
+        return self._pinned if self._pinned and seq < self._pinned[-1].seq else self._recent
+
     def _after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`; `extend` may be called during the iteration."""
-        recent = self._recent
-        while recent and seq < recent[-1].seq:
+        while self._recent and seq < self._recent[-1].seq:
+            recent = self._cache_for(seq)
             last = recent[0].seq - 1
             if seq < last:
                 for entry in self._past.entries(seq + 1, last) if self._past is not None else ():

@@ -464,6 +464,10 @@ class LiveTimeline(Timeline):
         """Put off checkpoints of the index, which would delay a key, or allow them again."""
         self.index.postpones_checkpoints = postpone
 
+    def work_once(self) -> bool:
+        """Seek one chunk, if a seek is pending. New events are left to `index_until`."""
+        return self.is_seeking and super().work_once()
+
     def _unchecked(self) -> str:
         return self.index.unchecked  # the cluster's own checker knows
 

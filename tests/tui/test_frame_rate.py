@@ -88,6 +88,7 @@ def test_while_a_person_types_into_a_prompt_what_lies_behind_it_waits_but_not_fo
     for key in range(80):
         clock.now += 0.125
         pace.record_key()
+        pace.record_key_painted()
         painted += pace.is_due(key, covered=True)
     assert painted == 10.0 / TYPING_INTERVAL
     clock.now += MAX_INTERVAL
@@ -127,7 +128,30 @@ def test_while_the_user_types_the_background_is_painted_right_after_a_key() -> N
     now += 0.1
     assert not limiter.is_due(2, covered=True)
     limiter.record_key()
+    limiter.record_key_painted()
     assert limiter.is_due(2, covered=True)
+
+
+def test_a_slow_key_puts_off_the_next_repaint_unless_it_has_caused_a_fault(
+    pace: FrameRateLimiter, clock: Clock
+) -> None:
+    assert pace.is_due(1, faults="none")
+    pace.record_paint()
+    pace.record_key()
+    clock.now += 0.03
+    pace.record_key_painted()
+    assert not pace.is_due(2, faults="none")
+    assert pace.is_due(2, faults="A1 is down")
+
+
+def test_a_held_key_does_not_stop_the_repaints(pace: FrameRateLimiter, clock: Clock) -> None:
+    painted = 0
+    for key in range(160):
+        pace.record_key()
+        clock.now += 1 / 32
+        pace.record_key_painted()
+        painted += pace.is_due(key)
+    assert painted == 5.0 / MAX_INTERVAL
 
 
 def paints_in(seconds: int, *, live: bool, key_every: int = 0, cost: float = 0.02) -> list[int]:

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Callable
 
 from paxos_engine.runtime.ui_priority import UiPriority
-from paxos_tui.console.frame_rate import FrameScheduler
+from paxos_tui.console.frame_rate import EFFECT_DELAYS, FrameScheduler
 from tests.tui.driving import open_run
 
 
@@ -24,6 +24,7 @@ class Loop(UiPriority):
             index_slice=lambda: self.calls.append("index"),
             is_index_behind=lambda: self.calls.count("index") < slices,
             call_later=self.queue.append,
+            call_after=lambda seconds, callback: self.queue.append(callback),
         )
 
     def take(self) -> None:
@@ -79,9 +80,39 @@ def test_no_slice_is_queued_until_the_key_is_painted() -> None:
     loop = Loop(slices=2)
     loop.scheduler.catch_up()
     loop.scheduler.on_key_read()
-    assert loop.drain() == ["pause", "index"]
+    assert loop.drain() == ["pause"]
     loop.scheduler.on_key_painted()
-    assert loop.drain() == ["pause", "index", "resume", "index"]
+    loop.scheduler.catch_up()  # as each frame does
+    slice_for_an_active_user = ["pause", "index", "resume"]
+    assert loop.drain() == ["pause", "resume", "frame", *slice_for_an_active_user * 2]
+
+
+def test_indexing_waits_for_a_paint() -> None:
+    loop = Loop(slices=1)
+    loop.scheduler.on_paint_started()
+    loop.scheduler.catch_up()
+    assert "index" not in loop.drain()
+    loop.scheduler.on_paint_ended()
+    assert "index" in loop.drain()
+
+
+def test_keys_that_were_typed_ahead_all_go_first() -> None:
+    loop = Loop()
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_key_painted()
+    assert loop.drain() == ["pause", "pause"]
+    loop.scheduler.on_key_painted()
+    assert loop.drain() == ["pause", "pause", "resume", "frame"]
+
+
+def test_extra_frames_look_for_the_effect_of_a_fault_once_the_nodes_have_resumed() -> None:
+    loop = Loop()
+    loop.scheduler.on_key_read()
+    loop.scheduler.expect_effect()
+    loop.scheduler.on_key_painted()
+    assert loop.calls == ["pause", "resume"]
+    assert loop.drain()[2:] == ["frame"] * len(EFFECT_DELAYS)
 
 
 async def test_the_event_loop_runs_between_the_slices_of_an_index_that_lags() -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from paxos_tui.console.loop import POLL_INTERVAL, ThrottledSelector, throttled_loop
+from paxos_tui.console.loop import POLL_INTERVAL, ThrottledLoop, ThrottledSelector
 from tests.tui.clock import Clock
 
 
@@ -52,5 +52,23 @@ def test_work_that_never_ends_does_not_keep_input_out() -> None:
                 await asyncio.sleep(0)
             return received.result()
 
-    with asyncio.Runner(loop_factory=throttled_loop) as runner:
+    with asyncio.Runner(loop_factory=ThrottledLoop) as runner:
         assert runner.run(asyncio.wait_for(until_heard(), 60)) == b"key"
+
+
+def test_an_idle_callback_runs_after_a_chain_of_callbacks_and_before_a_timer() -> None:
+    order: list[object] = []
+    loop = ThrottledLoop()
+
+    def chain(left: int) -> None:
+        order.append(left)
+        if left:
+            loop.call_soon(chain, left - 1)
+
+    loop.call_later(3600, order.append, "timer")
+    loop.call_when_idle(lambda: order.append("idle"))
+    loop.call_when_idle(loop.stop)
+    loop.call_soon(chain, 2)
+    loop.run_forever()
+    loop.close()
+    assert order == [2, 1, 0, "idle"]

@@ -101,30 +101,58 @@ def test_a_painted_line_is_freed_without_the_collector(monkeypatch: pytest.Monke
     assert alive(Strip) == before
 
 
+@pytest.fixture
+def generations(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """The generation of each collection that is asked for."""
+    asked: list[int] = []
+    monkeypatch.setattr(gc, "collect", lambda generation=2: asked.append(generation))
+    return asked
+
+
 @pytest.mark.parametrize(
-    ("quiet_seconds", "size", "is_full"),
+    ("quiet_seconds", "live", "size", "is_full"),
     [
-        (None, garbage.MIN_UNATTENDED_BLOCKS - 1, False),
-        (None, garbage.MIN_UNATTENDED_BLOCKS, True),
-        (garbage.QUIET_SECONDS, 120, False),
-        (garbage.QUIET_SECONDS, 130, True),
-        (0, 130, False),
-        (0, 200, True),
+        (None, False, garbage.MIN_UNATTENDED_BLOCKS - 1, False),
+        (None, False, garbage.MIN_UNATTENDED_BLOCKS, True),
+        (garbage.QUIET_SECONDS, False, 120, False),
+        (garbage.QUIET_SECONDS, False, 130, True),
+        (garbage.QUIET_SECONDS, True, 130, True),
+        (1, False, 130, False),
+        (1, False, 200, True),
+        (1, True, 200, False),
+        (1, True, garbage.MIN_UNATTENDED_BLOCKS, True),
     ],
 )
 def test_a_full_collection_needs_growth_and_waits_for_a_pause_of_the_user(
-    monkeypatch: pytest.MonkeyPatch, quiet_seconds: float | None, size: int, is_full: bool
+    generations: list[int], quiet_seconds: float | None, live: bool, size: int, is_full: bool
 ) -> None:
-    generations: list[int] = []
-    monkeypatch.setattr(gc, "collect", lambda generation=2: generations.append(generation))
     now, heap = 0.0, 100
     collector = garbage.GarbageCollector(lambda: now, lambda: heap)
     if quiet_seconds is not None:
-        collector.note_input()
-    now, heap = quiet_seconds or 0.0, size
+        collector.note_input(live=live)
+    now, heap = quiet_seconds or 1.0, size
     collector.poll()
+    now += garbage.YOUNG_SECONDS
     collector.poll()
     assert generations == [2 if is_full else 1, 1]
+
+
+def test_young_objects_are_collected_sooner_under_load(generations: list[int]) -> None:
+    collector = garbage.GarbageCollector(lambda: 0.0, lambda: 100)
+    for events in range(0, 10 * garbage.YOUNG_EVENTS + 1, 100):
+        collector.poll(events)
+    assert generations == [1] * 10
+
+
+def test_a_held_key_puts_off_a_collection_only_up_to_a_limit(generations: list[int]) -> None:
+    now = 0.0
+    collector = garbage.GarbageCollector(lambda: now, lambda: 100)
+    while not generations:
+        now += 0.125
+        collector.note_input()
+        collector.poll(postpone=True)
+        assert now <= garbage.YOUNG_SECONDS + garbage.MAX_POSTPONED_SECONDS
+    assert now == garbage.YOUNG_SECONDS + garbage.MAX_POSTPONED_SECONDS
 
 
 def test_the_search_for_an_event_far_from_a_checkpoint_takes_many_steps(

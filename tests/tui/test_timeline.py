@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 from textual.widgets import Input
 
-from paxos_engine import ClusterConfig, ClusterView, Entry, MessageLog
+from paxos_engine import ClusterConfig, ClusterView, Entry, Ladder, MessageLog
 from paxos_engine.journal import past
 from paxos_engine.runtime import journal_writer
 from paxos_engine.scenarios import shipped_scenarios
@@ -225,6 +225,63 @@ def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
     assert timeline.cursor.place.entry == entries[oldest]
     go_to(timeline, 1)
     assert timeline.view.skipped == oldest - 1, "it says how much is gone"
+
+
+def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_moved_on(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(sources, "RECENT", 4 * CACHE_SIZE)
+    monkeypatch.setattr(index, "RECENT_VIEW_SPACING", CACHE_SIZE)
+    monkeypatch.setattr(index, "CHECKPOINT_SPACING", EVERYTHING)  # as rare as under heavy load
+    monkeypatch.setattr(index, "CHECKPOINT_TIME_RATIO", 0)
+    monkeypatch.setattr("paxos_tui.timeline.cursor.EVIDENCE_ENTRIES", CACHE_SIZE)
+    cluster = new_cluster(ClusterConfig())  # without a journal, so only caches have the events
+    timeline, reader = LiveTimeline(cluster), cluster.trace.reader()
+    applied: list[type] = []
+
+    def run_for(events: int) -> None:
+        end = timeline.indexed_count + events
+        while timeline.indexed_count < end:
+            submit_all(cluster, ["value"] * 2)
+            assert not timeline.work_once(), "only the frames index a live run"
+            timeline.index_until(lambda: False)
+
+    def count_calls(kind: type) -> None:
+        apply = kind.apply
+        monkeypatch.setattr(kind, "apply", lambda *args: (applied.append(kind), apply(*args))[1])
+
+    count_calls(ClusterView)
+    count_calls(Ladder)
+    with cluster:
+        run_for(6 * CACHE_SIZE)
+        applied.clear()
+        timeline.stop_following()
+        assert not applied
+        present = timeline.seq
+        run_for(5 * CACHE_SIZE)
+    entries = reader.drain()
+    for seq in (present, present - 1, present - 2 * CACHE_SIZE, present + 100):
+        applied.clear()
+        go_to(timeline, seq)
+        assert applied.count(ClusterView) <= 2 * CACHE_SIZE
+        assert applied.count(Ladder) == max(0, seq - present)
+        assert timeline.evidence()[1] == entries[seq - CACHE_SIZE : seq + 1]
+        view = ClusterView(kept=index.INSTANCES_KEPT)
+        view.messages = MessageLog(index.MESSAGES_KEPT)
+        view.apply_all(entries[: seq + 1])
+        assert contents(timeline.view) == contents(view)
+    ladder = Ladder()
+    ladder.apply_all(entries[: present + 101])
+    assert timeline.cursor._ladder.rungs == ladder.rungs
+
+
+async def test_indexing_a_recording_stops_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
+    async with open_run("fresh") as console:
+        chunks = iter([True] * 10)
+        monkeypatch.setattr(console.app.timeline, "work_once", lambda: next(chunks, False))
+        console.app.acquire_ui_priority()
+        console.app.time.tick(0.0)
+        assert len([*chunks]) == 9
 
 
 def test_a_moment_is_no_later_than_its_last_event_whenever_one_looked() -> None:

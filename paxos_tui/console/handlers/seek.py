@@ -19,7 +19,7 @@ WORK_SECONDS: Final = 0.05
 """Time spent seeking before the first repaint, so that short seeks appear instant."""
 
 SLICE_SECONDS: Final = 0.02
-"""Length of one slice of background work; keys are handled between slices."""
+"""Length of one slice of background work. A key ends it early."""
 
 YIELD_SECONDS: Final = 0.005
 """Pause between slices. Without it, their messages would starve keys, timers and repaints."""
@@ -227,8 +227,8 @@ class SeekHandler(Handler):
     def _work(self) -> None:
         """Run one slice of work, and schedule another if work remains."""
         end = self.clock() + SLICE_SECONDS
-        has_more = True
-        while has_more and self.clock() < end:
+        has_more = self._work_once()
+        while has_more and self.clock() < end and not self.viewer.key_waits():
             has_more = self._work_once()
         self._schedule_slice(has_more)
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, cast
 
+import textual.screen
 from textual._compositor import Compositor  # the class has no public name
 from textual.geometry import Region
 from textual.screen import Screen
@@ -64,6 +65,15 @@ class OcclusionCompositor(Compositor):
 def use_occlusion(screen: Screen[Any]) -> None:
     """Give a screen that is not shown yet an `OcclusionCompositor`."""
     screen._compositor = OcclusionCompositor()  # a screen takes no compositor as an argument
+
+
+def paint_without_delay() -> None:
+    """Let screens paint as soon as they are idle; the console paces its frames itself.
+
+    Otherwise each paint holds back the next, which may be a key's, for up to 33 ms. Textual reads
+    its public setting, `TEXTUAL_FPS`, only when it is imported.
+    """
+    textual.screen.UPDATE_PERIOD = 0.0001  # type: ignore[misc]  # too short for its timer to sleep
 
 
 def repaint_soon(widget: Widget, *regions: Region) -> None:
