@@ -45,7 +45,7 @@ MAY_IMPORT = {
 
 FOLDER_ORDER = {
     "trace": ("", "store", "view", "recording"),
-    "distributed": ("events", "", "process", "supervisor", "client", "attach", "init"),
+    "distributed": ("events", "", "process", "supervisor", "client", "attach", "backup", "init"),
 }
 """A folder may import only those before it; "" stands for the package's own modules."""
 

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 import shlex
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -54,9 +57,10 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
 @click.option(
     "--from",
     "source",
-    type=click.Path(exists=True, path_type=Path),
+    type=click.Path(exists=True, allow_dash=True, path_type=Path),
     metavar="OLD",
-    help="Take over the history and settings of this stopped cluster or --data-dir, and retire it.",
+    help="Restore this backup file; - is standard input. Or take over the history and settings of"
+    " this stopped cluster or --data-dir, and retire it.",
 )
 @click.option(
     "--accept-loss",
@@ -75,6 +79,11 @@ def init(
 
     if hosts and not merge_lists(hosts):
         raise click.UsageError("--hosts is empty: name the machines, or leave it out")
+    if source is not None and _is_backup(source):
+        if accept_loss:
+            raise click.UsageError("--accept-loss is for a directory: a backup must be whole")
+        _restore(directory, source, hosts=merge_lists(hosts), **options)
+        return
     if source is not None:
         _init_successor(
             directory, source, hosts=merge_lists(hosts), accept_loss=accept_loss, **options
@@ -88,6 +97,36 @@ def init(
     _print_summary(spec)
     start = "Copy both files to each host, and run there" if hosts else "Start it with"
     click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))} --new")
+
+
+def _is_backup(source: Path) -> bool:
+    from paxos_engine.distributed.spec import CLUSTER_FILE
+
+    return not os.path.isdir(source) and source.name != CLUSTER_FILE
+
+
+def _restore(directory: Path, source: Path, **options: Any) -> None:
+    from paxos_engine.distributed.backup.file_format import read_backup
+    from paxos_engine.distributed.init.restore import restore_cluster
+    from paxos_engine.distributed.node_store import storage_errors
+
+    is_stdin = str(source) == "-"
+    if is_stdin and sys.stdin.isatty():
+        raise click.UsageError("--from - reads a backup from standard input: redirect it")
+    with one_line_errors():
+        with (
+            storage_errors(source),
+            contextlib.nullcontext(sys.stdin.buffer) if is_stdin else source.open("rb") as stream,
+        ):
+            backup = read_backup(stream, "standard input" if is_stdin else str(source))
+        restored = restore_cluster(directory, backup, **options)
+    for warning in restored.warnings:
+        click.echo(f"paxos-tui: {warning}", err=True)
+    _print_summary(restored.spec)
+    click.echo(f"The new disks hold the history up to instance {restored.instances}.")
+    click.echo(f"It is from cluster {backup.spec.id}, at {backup.taken_at:%Y-%m-%d %H:%M:%S} UTC.")
+    click.echo("That cluster is not retired. Unless this is a drill, keep it stopped.")
+    _print_next_steps(restored.spec)
 
 
 def _init_successor(directory: Path, source: Path, **options: Any) -> None:
@@ -107,11 +146,15 @@ def _init_successor(directory: Path, source: Path, **options: Any) -> None:
         elif options["accept_loss"]:
             click.echo("Enough disks were left: no answered command is missing.")
         click.echo(f"{source} is retired. Never start a copy of it, on any machine.")
+    _print_next_steps(successor.spec)
+
+
+def _print_next_steps(spec: ClusterSpec) -> None:
     start = "Start it with"
-    if len({address.host for address in successor.spec.nodes.values()}) > 1:
+    if len({address.host for address in spec.nodes.values()}) > 1:
         click.echo("Move data/NAME and state/NAME of each node to its host.")
         start = "Copy cluster.toml and cluster.key to each host, and run there"
-    click.echo(f"{start}: paxos-tui up {shlex.quote(str(directory))}")
+    click.echo(f"{start}: paxos-tui up {shlex.quote(str(spec.directory))}")
 
 
 def _loss_lines(loss: Loss, last: int) -> Iterator[str]:

@@ -6,7 +6,7 @@ import contextlib
 import itertools
 import secrets
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from pathlib import Path
 from typing import Final
 
@@ -78,10 +78,12 @@ def host_tolerance(spec: ClusterSpec) -> tuple[int, str]:
     return min(limits, key=lambda limit: limit[0])
 
 
-def free_ports(count: int) -> int:
-    """Return the first of `count` consecutive loopback ports that are free now."""
+def free_ports(count: int, avoid: Set[int] = frozenset()) -> int:
+    """Return the first of `count` consecutive loopback ports that are free, and not in `avoid`."""
     for _ in range(100):
         first = secrets.choice(FREE_PORT_RANGE)
+        if not avoid.isdisjoint(range(first, first + count)):
+            continue
         with contextlib.suppress(OSError):
             for port in range(first, first + count):
                 Address(LOOPBACK, port).try_bind()

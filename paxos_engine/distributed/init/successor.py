@@ -83,7 +83,7 @@ def create_successor(
         if (directory / CLUSTER_FILE).exists() and load_spec(directory).id in old.retirement:
             SystemDevice().sync_directory(directory)
             return Successor(load_spec(directory))
-        spec = _resume(_plan(directory, old, options))
+        spec = resume(_plan(directory, old, options))
         if _same_key(directory, old.directory):
             raise ConfigError(f"{directory / KEY_FILE} is the old key: remove it to get a new one")
         old.lock(locks)
@@ -100,19 +100,15 @@ def create_successor(
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
         with handing_over(directory, owner, [path.name for path in modules]):
-            _write_pending(spec, history, modules)
+            write_pending(spec, history, modules)
         with storage_errors(old.directory):
             old.retire(spec)
-        device = SystemDevice()
-        device.rename(directory / PENDING_FILE, directory / CLUSTER_FILE)
-        device.sync_directory(directory)
+        activate(spec)
     return Successor(spec, history.last, tuple(old.warnings), history.loss)
 
 
 def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> ClusterSpec:
-    given = {name: value for name, value in options.items() if value not in (None, "", ())}
-    before = old.spec
-    phases = {name: given.pop(name, 0) for name in ("phase1", "phase2")}  # 0 if not given
+    given, before = given_options(options), old.spec
     inherited: dict[str, Any] = {}
     if "hosts" not in given:  # new hosts decide the numbers of nodes, as in any init
         inherited = {"leaders": len(old.leaders), "acceptors": len(old.quorums.acceptors)}
@@ -122,19 +118,32 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
                 "hosts": [*dict.fromkeys(address.host for address in before.nodes.values())],
             }
     if before is not None:
-        inherited["base_port"] = min(address.port for address in before.nodes.values())
-        inherited["machine"] = before.machine
-        inherited["options"] = msgspec.structs.replace(before.options, written_off=())
+        inherited |= {**inherited_options(before), "machine": before.machine}
     elif "machine" not in given:
         old.warnings.append("assuming the key-value store: a --data-dir does not name its machine")
-    spec = plan_cluster(directory, **inherited | given)
+    spec = plan_after(directory, old.quorums, inherited | given)
     if before and {*spec.nodes} == {*before.nodes} and not {"hosts", "base_port"} & {*given}:
         spec = replace(spec, nodes=before.nodes)
-    return replace(_with_quorums(spec, old.quorums, **phases), predecessor=old.id)
+    return replace(spec, predecessor=old.id)
 
 
-def _with_quorums(spec: ClusterSpec, old: Quorums, phase1: int, phase2: int) -> ClusterSpec:
-    """Set the quorum sizes. One that is 0 is inherited, unless the number of acceptors changes."""
+def given_options(options: dict[str, Any]) -> dict[str, Any]:
+    """Return the options of `plan_cluster` that were not left out."""
+    return {name: value for name, value in options.items() if value not in (None, "", ())}
+
+
+def inherited_options(old: ClusterSpec) -> dict[str, Any]:
+    """Return the first port and the `[options]` that a cluster passes on."""
+    return {
+        "base_port": min(address.port for address in old.nodes.values()),
+        "options": msgspec.structs.replace(old.options, written_off=()),
+    }
+
+
+def plan_after(directory: Path, old: Quorums, options: dict[str, Any]) -> ClusterSpec:
+    """Plan a cluster that inherits omitted quorum sizes, unless the number of acceptors changes."""
+    phase1, phase2 = options.get("phase1", 0), options.get("phase2", 0)
+    spec = plan_cluster(directory, **options | {"phase1": 0, "phase2": 0})
     if spec.acceptors != old.acceptors or (phase1 and phase2):
         return replace(spec, phase1=phase1, phase2=phase2)
     try:
@@ -144,7 +153,7 @@ def _with_quorums(spec: ClusterSpec, old: Quorums, phase1: int, phase2: int) -> 
         raise ConfigError(f"{error}; {kept} is inherited from the old cluster") from error
 
 
-def _resume(spec: ClusterSpec) -> ClusterSpec:
+def resume(spec: ClusterSpec) -> ClusterSpec:
     """Keep the id of an interrupted attempt, and refuse a directory with any other cluster."""
     pending = spec.directory / PENDING_FILE
     if pending.exists() and not (spec.directory / CLUSTER_FILE).exists():
@@ -198,7 +207,8 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     return [path for path in (*sorted(others), *own) if not (spec.directory / path.name).exists()]
 
 
-def _write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path]) -> None:
+def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] = ()) -> None:
+    """Write the whole cluster, with its file under a name from which no node starts."""
     device = SystemDevice()
     make_directory(spec.directory, device)
     write_atomically(spec.directory / PENDING_FILE, spec.to_toml().encode(), device)
@@ -220,3 +230,10 @@ def _write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path])
                 device.unlink(leftover)
             store.create(records.get(name, ()))
     write_key(spec.directory)
+
+
+def activate(spec: ClusterSpec) -> None:
+    """Give the pending cluster file its name, so that nodes can start."""
+    device = SystemDevice()
+    device.rename(spec.directory / PENDING_FILE, spec.directory / CLUSTER_FILE)
+    device.sync_directory(spec.directory)

@@ -1,0 +1,1 @@
+"""`backup`: copies the history of a running cluster into a file."""

@@ -1,0 +1,91 @@
+"""Takes a backup: a subscription from the first instance up to the read index."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable, Iterator
+from typing import IO, Final, NamedTuple, TypeAlias
+
+from paxos_engine.distributed.backup.file_format import BackupWriter
+from paxos_engine.distributed.backup.read_index import Unavailable, find_read_index
+from paxos_engine.distributed.client.background_loop import BackgroundLoop
+from paxos_engine.distributed.client.failure_monitor import FailureMonitor
+from paxos_engine.distributed.client.remote_subscription import FetchProgress, RemoteSubscription
+from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.runtime.failures import ClusterFailed
+from paxos_engine.runtime.subscription import ChosenCommand, StateReached
+
+WAIT_SECONDS: Final = 0.1
+
+OnProgress: TypeAlias = Callable[[FetchProgress, int], None]
+"""Called with how far the download is, and with the instance that it must reach."""
+
+
+class Downloaded(NamedTuple):
+    """The last instance that a backup covers, and its size in bytes."""
+
+    instance: int
+    size: int
+
+
+def download(
+    spec: ClusterSpec,
+    key: ClusterKey,
+    stream: IO[bytes],
+    timeout: float,
+    on_progress: OnProgress = lambda progress, target: None,
+    *,
+    may_rewind: bool = False,
+) -> Downloaded:
+    """Write a backup with every command that was answered before this call.
+
+    With `may_rewind`, a state replaces what `stream` got before it, instead of following it.
+
+    Raises:
+        Unavailable: the cluster has failed, or there was no progress for `timeout` seconds.
+        ConfigError: it runs with a different file, or is too old.
+    """
+    taken_at = int(time.time())
+    instance = find_read_index(spec, key, timeout)
+    writer = BackupWriter(stream, spec, taken_at)
+    with contextlib.closing(FailureMonitor(spec, key)) as monitor:
+        subscription = RemoteSubscription(
+            spec, key, 1, None, monitor, BackgroundLoop(), is_exempt=True
+        )
+        try:
+            for item in _read_up_to(subscription, instance, timeout, on_progress):
+                if may_rewind and isinstance(item, StateReached):
+                    writer.rewind()
+                writer.add(item)
+                instance = max(instance, item.instance)  # a state may be newer
+        except ClusterFailed as error:
+            raise Unavailable(str(error)) from error
+        finally:
+            subscription.close()
+            subscription.join()
+    writer.finish(instance)
+    return Downloaded(instance, writer.size)
+
+
+def _read_up_to(
+    subscription: RemoteSubscription, target: int, timeout: float, on_progress: OnProgress
+) -> Iterator[ChosenCommand | StateReached]:
+    """Yield the history up to `target`. Time that the caller takes is no part of `timeout`."""
+    progress, idle_since = None, time.monotonic()
+    while not subscription.has_delivered(target):
+        item = subscription.get(WAIT_SECONDS)
+        if isinstance(item, ChosenCommand) and item.instance > target:
+            return
+        if item is not None:
+            yield item
+            idle_since = time.monotonic()
+        if progress != (current := subscription.progress):
+            progress, idle_since = current, time.monotonic()
+            on_progress(current, target)
+        elif time.monotonic() - idle_since > timeout:
+            raise Unavailable(
+                f"no leader has sent the history after instance {current.instance}"
+                f" for {timeout:g} s"
+            )

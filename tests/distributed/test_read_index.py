@@ -1,0 +1,68 @@
+"""Where a backup must reach, whatever the leaders believe."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.distributed.backup.read_index import ReadIndex
+from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
+from paxos_engine.distributed.init.create import plan_cluster
+from paxos_engine.roles.values import ProposalNumber
+
+SPEC = plan_cluster(Path(), base_port=7400)
+START = 10.0
+
+
+def node(name: str, round_: int, last: int = 0, at: float = 11.0, **fields) -> NodeStatus:
+    position = ProtocolPosition(at, ProposalNumber(round_, 1), last)
+    return NodeStatus(name, **{"status": "up", "clock": 12.0, "position": position} | fields)
+
+
+def primary(name: str, round_: int, last: int, applied: int, **fields) -> NodeStatus:
+    return node(name, round_, last, leading=True, applied=applied, **fields)
+
+
+def started() -> ReadIndex:
+    index = ReadIndex(SPEC)
+    assert index.update([NodeStatus(name, "up", clock=START) for name in SPEC.nodes]) is None
+    return index
+
+
+def test_a_quorum_confirms_the_primary() -> None:
+    assert started().update([primary("L1", 2, 7, 7), node("A1", 2), node("A2", 1)]) == 7
+
+
+@pytest.mark.parametrize(
+    "second",
+    [node("A2", 3), node("A2", 2, at=START), node("A2", 0, joining=True), node("L2", 2)],
+    ids=["it is deposed", "the report is old", "a new disk", "no acceptor"],
+)
+def test_a_primary_alone_is_not_believed(second: NodeStatus) -> None:
+    assert started().update([primary("L1", 2, 7, 7), node("A1", 2), second]) is None
+
+
+@pytest.mark.parametrize("leader", [primary("L1", 2, 7, 7, at=START), node("L1", 2, 7, applied=7)])
+def test_only_a_new_report_of_a_primary_counts(leader: NodeStatus) -> None:
+    assert started().update([leader, node("A1", 2), node("A2", 2)]) is None
+
+
+def test_a_new_primary_must_first_apply_what_it_recovers() -> None:
+    index, quorum = started(), [node("A1", 2), node("A2", 2)]
+    assert index.update([primary("L1", 2, 9, 7), *quorum]) is None
+    assert index.update([primary("L1", 2, 15, 10), *quorum]) == 9
+
+
+def test_instances_that_a_takeover_drops_are_not_awaited() -> None:
+    index = started()
+    assert index.update([primary("L1", 2, 9, 7), node("A1", 2), node("A2", 2)]) is None
+    assert index.update([primary("L2", 3, 8, 8), node("A1", 3), node("A2", 3)]) == 8
+
+
+def test_old_nodes_matter_only_if_the_others_are_too_few() -> None:
+    new, old = [primary("L1", 2, 7, 7), node("A1", 2)], node("A3", 2, position=None)
+    assert started().too_old([*new, node("A2", 2), old]) == []
+    assert started().too_old([*new, old]) == ["A3"]
+    old_primary = primary("L1", 2, 7, 7, position=None)
+    assert started().too_old([old_primary, node("A1", 2), node("A2", 2)]) == ["L1"]
