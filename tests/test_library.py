@@ -18,7 +18,7 @@ def test_the_examples_run_one_after_the_other_in_one_folder(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    assert len(EXAMPLES) == 6
+    assert len(EXAMPLES) == 7
     for example in EXAMPLES:
         exec(example, {"__name__": "example"})  # each has its own imports
 
