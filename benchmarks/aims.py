@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any, Final, Literal
 
 from benchmarks import (
+    backup,
     cluster,
     console,
     console_memory,
@@ -88,6 +89,10 @@ def _grade(row: str, unit: str) -> Metric:
     return Metric(f"`grade`, {row}", "grade", grade.TITLE, row, unit)
 
 
+def _backup(unit: str) -> Metric:
+    return Metric("a backup of 50 MB", "backup", backup.TITLE, "50 MB", unit)
+
+
 STATE_TAKEOVERS: Final = Metric(
     "snapshots of 50 MB", "state", large_state.TITLE, "50 MB", large_state.TAKEOVERS
 )
@@ -118,6 +123,9 @@ AIMS: Final = (
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
     Aim(FETCH, "at most", 10),
+    Aim(_backup(backup.SECONDS), "at most", 10),
+    Aim(_backup(large_state.TAKEOVERS), "at most", 0),
+    Aim(_backup(backup.MEMORY), "at most", 1),
     Aim(_grade(grade.USUAL, "s"), "at most", 3),
     Aim(_grade(grade.CORRECT, "s"), "at most", 15),
     Aim(_grade(grade.CORRECT, "MB"), "at most", 500),

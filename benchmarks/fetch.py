@@ -51,8 +51,8 @@ def renew_leader(megabytes: int) -> Sample:
         # Past the first snapshot, so that the state is no longer in any log.
         while large_state.submit_all(connection, ["incr n"] * 250) < spec.options.snapshot_every:
             pass
-        _load(connection, _after(BEFORE_SECONDS))  # the leaders write that snapshot
-        before = _load(connection, _after(BEFORE_SECONDS))
+        load(connection, after(BEFORE_SECONDS))  # the leaders write that snapshot
+        before = load(connection, after(BEFORE_SECONDS))
         primary = cluster_status(spec, key, ours.TIMEOUT).primary
         name = next(leader for leader in spec.leaders if leader != primary)
         with RpcClient(spec, key, name) as control, ThreadPoolExecutor(1) as pool:
@@ -69,7 +69,7 @@ def renew_leader(megabytes: int) -> Sample:
 
             earlier = len(large_state.primaries(spec))
             renewal = pool.submit(renew)
-            waits = _load(connection, renewal.done)
+            waits = load(connection, renewal.done)
         takeovers = large_state.count_takeovers(spec, earlier)
     return {
         UNTIL_UP: renewal.result(),
@@ -80,7 +80,7 @@ def renew_leader(megabytes: int) -> Sample:
     }
 
 
-def _load(connection: Connection, is_over: Callable[[], bool]) -> list[float]:
+def load(connection: Connection, is_over: Callable[[], bool]) -> list[float]:
     """Submit at least one group of commands, and return the seconds that each group took."""
     waits: list[float] = []
     while not waits or not is_over():
@@ -90,13 +90,14 @@ def _load(connection: Connection, is_over: Callable[[], bool]) -> list[float]:
     return waits
 
 
-def _after(seconds: float) -> Callable[[], bool]:
+def after(seconds: float) -> Callable[[], bool]:
+    """Return a function that tells whether `seconds` have passed."""
     end = time.perf_counter() + seconds
     return lambda: time.perf_counter() > end
 
 
 def _wait_for(control: RpcClient, condition: Callable[[NodeStatus], bool]) -> None:
-    gives_up = _after(GIVE_UP_SECONDS)
+    gives_up = after(GIVE_UP_SECONDS)
     while not condition(status := control.call(GetStatus(), NodeStatus, ours.TIMEOUT)):
         if gives_up():
             raise RuntimeError(f"{status.name} is not ready after {GIVE_UP_SECONDS:g} s")

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from benchmarks import (
+    backup,
     bit_rot,
     burst,
     checks,
@@ -60,6 +61,7 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "cluster": Benchmark("nodes as processes, against PySyncObj and etcd", cluster.measure),
     "state": Benchmark("pause and memory of snapshots at 5 and 50 MB", large_state.measure),
     "fetch": Benchmark("a leader with a new disk fetches 50 MB under load", fetch.measure),
+    "backup": Benchmark("a backup of 50 MB under load, and its restore", backup.measure),
     "loss": Benchmark("answers over a bad network, on a virtual clock", loss.measure),
     "recovery": Benchmark("restart, catch-up and snapshot", recovery.measure),
     "simulator": Benchmark("against a bare heap loop, checks off and on", simulator.measure),

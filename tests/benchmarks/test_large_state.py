@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from benchmarks import fetch, large_state
+from benchmarks import backup, fetch, large_state
 from benchmarks.scale import QUICK
 
 
@@ -22,3 +22,11 @@ def test_a_quick_run_measures_how_long_a_new_disk_fetches() -> None:
     figures = table.rows[0].figures
     assert figures[fetch.UNTIL_UP].spread.median > 0
     assert figures["rate"].spread.median > 0
+
+
+@pytest.mark.soak
+def test_a_quick_run_measures_a_backup() -> None:
+    (table,) = backup.measure(QUICK, lambda step: None)
+    figures = table.rows[0].figures
+    assert figures["file MB"].spread.median > 1
+    assert figures[backup.MEMORY].spread.median > 0
