@@ -50,6 +50,7 @@ LAZY_COMMANDS: Final = {
     "attach": "Processes",
     "restart": "Processes",
     "replace": "Processes",
+    "backup": "Processes",
     "help": "Other commands",
     "bench": "Other commands",
 }

@@ -70,6 +70,13 @@ class Site:
         line = self.supervisors[host].stdout.readline()
         assert line == f"ready: L{number} A{number} C{number}\n", log_file.read_text()
 
+    def deploy_disks(self) -> None:
+        """Give each host the files and disks that `init --from` wrote for it, and start it."""
+        for number, host in enumerate(self.hosts, 1):
+            others = shutil.ignore_patterns(f"[LAC][!{number}]")
+            shutil.copytree(self.directory, self._root / host.address, ignore=others)
+            self.start(host)
+
     def power_off(self, host: Host) -> None:
         """Kill a host's supervisor, and wait until its nodes have died with it."""
         supervisor = self.supervisors[host]
@@ -236,11 +243,52 @@ def test_a_successor_replaces_a_lost_machine(site: Site, tmp_path: Path) -> None
             shutil.copytree(tmp_path / host.address, old, dirs_exist_ok=True)
         shutil.rmtree(tmp_path / host.address)
     subprocess.run(init, check=True)
-    for number, host in enumerate(site.hosts, 1):
-        others = shutil.ignore_patterns(f"[LAC][!{number}]")
-        shutil.copytree(site.directory, tmp_path / host.address, ignore=others)
-        site.start(host)
+    site.deploy_disks()
     assert site.run("submit", "incr n")["result"] == "2"
+
+
+def test_a_backup_under_load_survives_the_loss_of_all_hosts(site: Site, tmp_path: Path) -> None:
+    file, programs, outputs = tmp_path / "backup", [], {}
+    words = (*PROGRAM, "submit", site.directory, "-", "--timeout", TIMEOUT)
+
+    def start_program(name: str, wanted: int) -> None:
+        lines, outputs[name] = tmp_path / f"{name}.in", tmp_path / f"{name}.out"
+        lines.write_text("".join(f"incr {name}{line}\n" for line in range(1, 200_000)))
+        with lines.open() as stdin, outputs[name].open("w") as stdout:
+            programs.append(site.spawn(site.operator, *words, stdin=stdin, stdout=stdout))
+        wait_for(lambda: answers()[name] > wanted)
+
+    def answers() -> dict[str, int]:
+        return {name: path.read_text().splitlines().count("1") for name, path in outputs.items()}
+
+    for name in "abc":
+        start_program(name, 200)
+    # The old primary stays within reach of the backup, but learns nothing more.
+    primary, _ = site.wait_until_healthy()
+    site.isolate(site.hosts[int(primary[1:]) - 1], USUAL_LOSS)
+    wait_for(lambda: site.run("status")["primary"] != primary)
+    start_program("d", 50)
+    answered = answers()
+    instance = site.run("backup", str(file))["instance"]
+    assert answers()["d"] > answered["d"]
+
+    for host in site.hosts:
+        site.power_off(host)
+        host.drop()
+        shutil.rmtree(tmp_path / host.address)
+    for program in programs:
+        program.kill()
+    shutil.rmtree(site.directory)
+    addresses = ",".join(host.address for host in site.hosts)
+    restored = call("init", str(site.directory), "--from", str(file), "--hosts", addresses)
+    assert f"up to instance {instance}." in restored.stdout
+    site.deploy_disks()
+
+    keys = [f"{name}{line + 1}" for name, count in answered.items() for line in range(count)]
+    reads = "".join(f"get {key}\n" for key in keys)
+    found = subprocess.check_output(site.operator.command(*words), input=reads, text=True)
+    print(f"{len(keys)} commands were answered before the backup of instance {instance}")
+    assert found.split() == ["1"] * len(keys)
 
 
 def test_a_console_on_a_fourth_machine_shows_the_takeover(site: Site, tmp_path: Path) -> None:
