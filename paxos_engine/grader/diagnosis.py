@@ -1,127 +1,112 @@
-"""Says what is missing in a stuck story, and what lies behind a broken rule."""
+"""Says what is missing in a stuck story, and which line is to blame."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import pairwise
-from typing import NamedTuple
 
-from msgspec.structs import replace
-
-from paxos_engine.checks.outcomes import without_clients
-from paxos_engine.grader.lab import BrokenRule
-from paxos_engine.grader.steps import TIMEOUT, Message
-from paxos_engine.grader.story import MAX_DELIVERIES, Played, Story
-from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.violation_text import textbook_text
+from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
+from paxos_engine.grader.steps import TIMEOUT, method_name, number_text
+from paxos_engine.grader.story import MAX_DELIVERIES, Story
+from paxos_engine.grader.trail import Trail, last_test, number_test, quorum_test
 from paxos_engine.trace.wording import listed
 
 
-class Stall(NamedTuple):
-    """The step at which an attempt on a perfect network stops short.
-
-    Args:
-        step: its number in the story.
-        kind: the same for attempts that stop in the same way.
-        text: what is missing.
-    """
-
-    step: int
-    kind: str
-    text: str
-
-
-def first_stall(story: Story, played: Sequence[Played]) -> Stall:
+def stuck_cause(evidence: Evidence, story: Story) -> Cause:
     """Return the first stall of those that last: an early attempt may be refused with reason."""
-    begins = [n for n in range(len(story.moves), len(played)) if played[n].move.message == TIMEOUT]
-    stalls = [_stall(played[a:b], a + 1) for a, b in pairwise([*begins, len(played)])]
-    stall = stalls.pop()
-    while stalls and stalls[-1].kind == stall.kind:
-        stall = stalls.pop()
-    return stall
+    end = len(evidence.played) + 1
+    begins = [n for n in range(len(story.moves) + 1, end) if evidence.move(n).message == TIMEOUT]
+    attempts = [range(a, b) for a, b in pairwise([*begins, end])]
+    attempt = attempts.pop()
+    stall = _stall(evidence, attempt)
+    while attempts and (earlier := _stall(evidence, attempts[-1])).kind == stall.kind:
+        stall, attempt = earlier, attempts.pop()
+    return _with_line(evidence, stall, attempt)
 
 
-def _stall(attempt: Sequence[Played], first: int) -> Stall:
-    proposer = attempt[0].move.node
-    requests = _sent(attempt, proposer, "accept") or _sent(attempt, proposer, "prepare")
+def _stall(evidence: Evidence, attempt: range) -> Cause:
+    """Return where an attempt stops short. Attempts that stop in the same way share a `kind`."""
+    proposer = evidence.move(attempt[0]).node
+    requests = _sent(evidence, attempt, "accept") or _sent(evidence, attempt, "prepare")
     if not requests:
-        return Stall(first, "silent", f"{proposer} sends nothing when it times out")
+        return Cause(attempt[0], "silent", f"{proposer} sends nothing when it times out", ())
     # The last requests of an attempt that was cut off have not arrived.
-    request = requests[0 if len(attempt) >= MAX_DELIVERIES else -1]
+    request = requests[0 if len(attempt) >= MAX_DELIVERIES else -1].message
     kind, number = request[:2]
     answer = ("accepted" if kind == "accept" else "promise", number)
-    for n, (move, _, step, _) in enumerate(attempt, first):
+    for n in attempt:
+        move, _, step, _ = evidence.played[n - 1]
         answers = [message[:2] for message, _ in step.sent]
         if move.message == request and answer not in answers:
-            text = f"{move.node} does not answer {_name(request)}"
+            text = f"{move.node} does not answer {message_name(request)}"
             if ("nack", number) in answers:
-                text = f"{move.node} refuses {_name(request)}"
+                text = f"{move.node} refuses {message_name(request)}"
             elif answers:
-                text = f"{move.node} answers {_name(request)} with {_name(answers[0])}"
-            return Stall(n, kind, text)
-    heard = {
-        n: each.move.sender
-        for n, each in enumerate(attempt, first)
-        if each.move.message[:2] == answer
-    }
+                text = (
+                    f"{move.node} answers {message_name(request)} with {message_name(answers[0])}"
+                )
+            return Cause(n, f"{kind} refused", text, ())
+    heard = {n: evidence.move(n).sender for n in attempt if evidence.move(n).message[:2] == answer}
     senders = sorted({*heard.values()})
-    if len(senders) < len({each.move.node for each in attempt}) - 1:
-        return Stall(first, "endless", f"{proposer} begins an exchange that does not end")
+    if len(senders) < len({evidence.move(n).node for n in attempt}) - 1:
+        return Cause(attempt[0], "endless", f"{proposer} begins an exchange that does not end", ())
     missing = "does not call node.learn" if kind == "accept" else "sends no accept"
-    text = f"{proposer} has got {_name(answer)} from {listed(senders)}, a majority, but {missing}"
-    return Stall(max(heard), answer[0], text)
-
-
-def rule_detail(story: Story, played: Sequence[Played], broken: BrokenRule) -> str:
-    """Return how a rule is broken, in terms of the messages that the story shows."""
-    played = played[: broken.step]
-    found, node = broken.violation, played[-1].move.node
-    if found.kind == "too few voters" and (text := _missing_votes(played, story.acceptors)):
-        return text
-    promised = {_number(message) for message in _sent(played, node, "promise")}
-    is_lower = found.kind in ("promised lower", "accepted lower")
-    if is_lower and dict(found.fields)["highest"] not in promised:
-        text = textbook_text(replace(found, kind=f"{found.kind} than a vote"))
-        return f"{text}. Accepting a number also promises it"
-    return textbook_text(found, lambda value: without_clients(value).replace("no-op", "None"))
-
-
-def _missing_votes(played: Sequence[Played], acceptors: int) -> str:
-    """Sort a learner's answers into those for its latest number and the others."""
-    node, majority = played[-1].move.node, acceptors // 2 + 1
-    requests = _sent(played, node, "prepare", "accept")
-    if not requests:
-        return ""
-    number = _number(requests[-1])
-    votes = [
-        (n, each.move.sender, _number(each.move.message))
-        for n, each in enumerate(played, 1)
-        if each.move.node == node and each.move.message[0] == "accepted"
-    ]
-    current = [sender for _, sender, voted in votes if voted == number]
-    voters = sorted({*current})
-    if len(voters) >= majority:  # it has kept some of them through a crash
-        return ""
-    who = f"only {listed(voters)}" if voters else "no acceptor"
-    sentences = [f"{node} learns with answers for {number} from {who}; it needs {majority}"]
-    if len(current) > len(voters):
-        sentences.append("An answer that arrives again counts only once")
-    sentences += (
-        f"The answer of {sender} in step {n} was for {voted}"
-        for n, sender, voted in votes
-        if voted != number
+    text = f"{proposer} has got {message_name(answer)} from {listed(senders)}, a majority"
+    return Cause(
+        max(heard), f"no {'learn' if kind == 'accept' else 'accept'}", f"{text}, but {missing}", ()
     )
-    return ". ".join(sentences)
 
 
-def _sent(played: Sequence[Played], node: str, *kinds: str) -> list[Message]:
-    sent = (message for each in played if each.move.node == node for message, _ in each.step.sent)
-    return [message for message in sent if message[0] in kinds]
+def _sent(evidence: Evidence, steps: range, *kinds: str) -> list[Sent]:
+    return [each for each in evidence.sent(*kinds) if each.step in steps]
 
 
-def _number(message: Message) -> str:
-    return str(ProposalNumber(*message[1]))
+def _trail(evidence: Evidence, step: int) -> Trail:
+    """Return the trail of a step's node, without the thousands of steps that may follow."""
+    played = evidence.played[:step]
+    return Trail(evidence.program, played, evidence.move(step).node, evidence.acceptors)
 
 
-def _name(message: Message) -> str:
-    return f"{message[0]} {_number(message)}"
+def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
+    move, before, step, _ = evidence.played[stall.step - 1]
+    trail = _trail(evidence, stall.step)
+    points = trail.of(stall.step)
+    if not step.sent and (result := evidence.program.returned(before, move.input)):
+        text = (
+            f"{stall.text}: {method_name(move.input)} returns {result:.60}, but a message"
+            " leaves only through a method of node"
+        )
+        returns = [point for point in points if point.before.depth == 1][-1:]
+        return Cause(stall.step, "returned", text, lines_of(*returns))
+    if stall.kind == "prepare refused" and (cause := _low_number(evidence, stall, attempt)):
+        return cause
+    sends, test = [line for _, line in step.sent], last_test(points)
+    if stall.kind.endswith("refused"):
+        if any(message[0] != "nack" for message, _ in step.sent):
+            return stall._replace(lines=lines_of(*sends))
+        test = number_test(points[::-1], move.message[1]) or test
+    # A test that was passed is not what has stopped it.
+    if test and not step.sent and any(p.changed for p in points if p.index > test.index):
+        test = None
+    quorum = quorum_test(points) if stall.kind.startswith("no ") else None
+    if quorum and test and quorum.line == test.line and not quorum.statement.calculates:
+        for number, line, value in trail.thresholds(quorum):
+            if value is None or value > evidence.majority:
+                text = stall.text + f", since it waits for {value}" * (value is not None)
+                return Cause(number or stall.step, "large quorum", text, lines_of(line, quorum))
+    return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
+
+
+def _low_number(evidence: Evidence, stall: Cause, attempt: range) -> Cause | None:
+    """Blame the proposer if even its last number is not above what the acceptor has promised."""
+    acceptor, proposer, request = evidence.move(stall.step)
+    prepares = evidence.sent("prepare", node=proposer)
+    said = [s.message[1] for s in evidence.sent("promise", "accepted", node=acceptor)]
+    if not said or max(said) < prepares[-1].message[1]:
+        return None
+    prepare = next(each for each in _sent(evidence, attempt, "prepare") if each.message == request)
+    origin = _trail(evidence, prepare.step).number_origin(prepare.step, request)
+    text = (
+        f"{proposer} never gets above {number_text(max(said))}, which {acceptor} has promised:"
+        f" its last attempt has the number {number_text(prepares[-1].message[1])}"
+    )
+    return Cause(prepare.step, "low number", text, lines_of(origin, prepare))

@@ -6,10 +6,18 @@ import inspect
 import re
 import reprlib
 from collections.abc import Callable
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any, Final, NoReturn
 
-from paxos_engine.grader.steps import VALUES, CodeError, Message, acceptor_names
+from paxos_engine.grader.steps import (
+    INTEGER,
+    NONE,
+    VALUES,
+    CodeError,
+    Message,
+    Number,
+    acceptor_names,
+)
 
 METHODS: Final = {
     "Acceptor": {
@@ -35,6 +43,16 @@ _VALUE_ADVICE: Final = {
     "learn": "learn only the one that a majority has accepted under one number",
 }
 """Where each method of `node` has to take its value from."""
+
+_COMPARISON: Final = re.compile(r"'[<>]=?' not supported between instances of '(\w+)' and '(\w+)'")
+_COMPARISON_ADVICE: Final = {
+    frozenset({"int", "tuple"}): (
+        "Use one kind of number everywhere: integers with 0 or -1 for none, or pairs with (0, 0)"
+    ),
+    frozenset({"list", "tuple"}): "A list is not a proposal number: write (0, 0), not [0, 0]",
+    frozenset({"NoneType", "tuple"}): "Test for None first, or use (0, 0) for no number",
+    frozenset({"NoneType", "int"}): "Test for None first, or use 0 or -1 for no number",
+}
 
 
 class Misuse(BaseException):
@@ -109,16 +127,31 @@ class ProposerNode(_Node):
         self._send(("learn", _value(value, "learn")))
 
 
-def _number(number: object, method: str, parameter: str = "number") -> tuple[int, int]:
+def _number(number: object, method: str, parameter: str = "number") -> Number:
     if isinstance(number, tuple) and len(number) == 2:
         first, second = number
         is_pair = isinstance(first, int) and isinstance(second, int)
-        if is_pair and 0 <= first < MAX_NUMBER and 0 <= second < MAX_NUMBER:
+        if is_pair and -1 <= first < MAX_NUMBER and -1 <= second < MAX_NUMBER:
             return int(first), int(second)
+    elif isinstance(number, int) and not isinstance(number, bool) and -1 <= number < MAX_NUMBER:
+        return int(number), INTEGER
+    elif number is None and parameter != "number":
+        return NONE
     raise Misuse(
-        f"{reprlib.repr(number)} is not a proposal number: use (round, rank), or (0, 0) for none."
+        f"{reprlib.repr(number)} is not a proposal number: {_number_advice(number)}."
         f" It was passed as `{parameter}` in {_call_form(method)}"
     )
+
+
+def _number_advice(number: object) -> str:
+    if isinstance(number, list):
+        return "it is a list, so write a tuple, as in (round, rank), or call tuple()"
+    parts = number if isinstance(number, tuple) else (number,)
+    if any(isinstance(part, float) and part > 10**9 for part in parts):
+        return "count rounds, and use no clock"
+    if any(type(part) is int and not -1 <= part < MAX_NUMBER for part in parts):
+        return "its integers must be from -1 up to 2**62"
+    return "use an integer, or a tuple of two such as (round, rank)"
 
 
 def _value(value: object, method: str) -> str:
@@ -143,6 +176,9 @@ def with_hint(error: BaseException, text: str) -> str:
     if isinstance(error, AttributeError) and type(error.obj) is tuple:
         if [type(part) for part in error.obj] == [int, int]:
             return f"{text}. Numbers arrive as plain tuples: use [0] and [1], or convert them first"
+    elif isinstance(error, TypeError) and (types := _COMPARISON.match(text)):
+        if advice := _COMPARISON_ADVICE.get(frozenset(types.groups())):
+            return f"{text}. {advice}"
     elif call := re.match(r"(?:Acceptor|Proposer|_)Node\.([a-z]+)\(\) (.*)", text):
         # Python's own count of the arguments includes `self`.
         fault = "got too many arguments" if call[2].startswith("takes ") else call[2]
@@ -150,8 +186,11 @@ def with_hint(error: BaseException, text: str) -> str:
     return text
 
 
-def check_classes(module: ModuleType) -> None:
-    """Raise CodeError unless the module has both classes with their methods."""
+def check_classes(module: ModuleType, label: Callable[[CodeType], str]) -> None:
+    """Raise CodeError unless the module has both classes with their methods.
+
+    `label` names the line at which a function begins.
+    """
     for role, methods in METHODS.items():
         kind = vars(module).get(role)
         if not isinstance(kind, type):
@@ -164,15 +203,16 @@ def check_classes(module: ModuleType) -> None:
             if not callable(method) or method is object.__init__:
                 raise CodeError(f"class {role} has no method {wanted}")
             if inspect.isfunction(inspect.getattr_static(kind, name)):
-                _check_method(method, len(parameters) + 1, f"{role}.{name}", wanted)
+                where = label(inspect.unwrap(method).__code__)
+                title = f"{where}: " * bool(where) + f"{role}.{name}"
+                _check_method(method, len(parameters) + 1, title, wanted)
 
 
 def _check_method(method: Any, arguments: int, name: str, wanted: str) -> None:
     code = method.__code__
-    where = "" if code.co_filename.startswith("<") else f"line {code.co_firstlineno}: "
     if code.co_flags & (inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR):
-        raise CodeError(f"{where}{name} must be a plain method, without async or yield")
+        raise CodeError(f"{name} must be a plain method, without async or yield")
     try:
-        inspect.signature(method).bind(*range(arguments))
+        inspect.signature(method, follow_wrapped=False).bind(*range(arguments))
     except TypeError:
-        raise CodeError(f"{where}{name} has other parameters than {wanted}") from None
+        raise CodeError(f"{name} has other parameters than {wanted}") from None

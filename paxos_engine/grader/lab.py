@@ -1,11 +1,9 @@
-"""Plays the user's code in the lab, and asks the checker which step first breaks a rule."""
+"""Plays the user's code in the lab."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, NamedTuple
 
-from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.roles import UserAcceptor, UserProposer, user_message
 from paxos_engine.grader.steps import CRASH
@@ -17,33 +15,12 @@ from paxos_engine.roles.config import Rules
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.rule_set import USER_CODE, RuleSet
 
-_MESSAGE_KINDS: Final = {
-    ev.Prepared: "prepare",
-    ev.Promised: "promise",
-    ev.Proposed: "accept",
-    ev.AcceptedValue: "accepted",
-    ev.Learned: "learn",
-}
-
-
-class BrokenRule(NamedTuple):
-    """The first step of a story that breaks a rule of our Paxos, which need not be the bug.
-
-    Args:
-        step: its number, from 1.
-        violation: the invariant, and how it was broken.
-        kind: the kind of message that broke it, or empty.
-    """
-
-    step: int
-    violation: ev.Violation
-    kind: str
-
 
 def rules_of(program: Program) -> RuleSet:
     """Return the program as rules for a lab or a scenario."""
-    acceptor = type("UserAcceptor", (UserAcceptor,), {"program": program})
-    leader = type("UserProposer", (UserProposer,), {"program": program})
+    shared = {"program": program, "owners": {}}
+    acceptor = type("UserAcceptor", (UserAcceptor,), shared)
+    leader = type("UserProposer", (UserProposer,), shared)
     classes = Rules(acceptor=acceptor, leader=leader)
     return RuleSet(USER_CODE, f"your code in {program.path.name}", classes)
 
@@ -71,15 +48,3 @@ def _actions(lab: Lab, move: Move) -> list[str]:
     pending = {envelope.id for envelope in lab.pending()}
     held = [envelope for envelope in sent if envelope.id in pending]
     return [move_for("deliver", held[:1]) if held else move_for("redeliver", sent[:1])]
-
-
-def first_broken_rule(lab: Lab) -> BrokenRule | None:
-    """Check the lab's branch against every invariant, and return the first violation."""
-    header = lab.header.event
-    assert isinstance(header, ev.Header)
-    checker = SafetyChecker.of(header)
-    for entry in (*lab.history(), *lab.entries):
-        if violation := checker.observe(entry):
-            kind = _MESSAGE_KINDS.get(type(entry.event), "")
-            return BrokenRule(lab.moves_before(entry.seq), violation, kind)
-    return None

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import groupby
 
-from paxos_engine.grader.diagnosis import first_stall, rule_detail
-from paxos_engine.grader.lab import first_broken_rule, play_story
+from paxos_engine.grader.causes import error_cause, unsafe_cause
+from paxos_engine.grader.diagnosis import stuck_cause
+from paxos_engine.grader.evidence import Cause, Evidence, message_name
 from paxos_engine.grader.program import NodeText, Program
-from paxos_engine.grader.steps import CRASH, NO_NUMBER, TIMEOUT, Message, Step, method_name
+from paxos_engine.grader.steps import CRASH, TIMEOUT, Message, Step, method_name, number_text
 from paxos_engine.grader.story import Fault, Move, Played, Story, replay
-from paxos_engine.roles.values import ProposalNumber
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,12 +44,14 @@ class Focus:
         step: its number.
         node: the node that runs.
         method: the method that was called.
-        line: the line at which it failed or sent the wrong message; else the last that ran, or 0.
-        rule: the first rule that is broken, if the story is unsafe.
-        detail: how the rule is broken, how the code fails, or what is missing if it is stuck.
+        line: the line to look at, or 0. It may have run earlier, as one that sets a quorum has.
+        rule: what a correct Paxos does instead, if the story is unsafe.
+        detail: the cause in one sentence.
         before: the node before the step, unless the child has ended.
         after: the node after the step.
-        crashes: each earlier crash of the node, as its step and the node before it.
+        crashes: each crash of the node, as its step and the node before it.
+        kind: a fixed name for the mistake.
+        related: other lines that have a part in it.
     """
 
     step: int
@@ -62,6 +63,8 @@ class Focus:
     before: NodeText | None
     after: NodeText | None
     crashes: tuple[tuple[int, NodeText | None], ...]
+    kind: str
+    related: tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +88,10 @@ def narrate(program: Program, story: Story) -> Narration:
 def _steps(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
     delivered: set[Move] = set()
     has_chosen = False
+    senders: dict[object, set[str]] = {}  # a number that only one proposer uses tells the sender
+    for each in played:
+        if each.move.sender.startswith("L"):
+            senders.setdefault(each.move.message[1], set()).add(each.move.sender)
     for number, (move, _, step, chosen) in enumerate(played, 1):
         if move.message == CRASH:
             event = "crashes and restarts"
@@ -92,7 +99,7 @@ def _steps(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
             event = "times out"
         else:
             event = f"gets {message_text(move.message)}"
-            event += f" from {move.sender}" * (move.sender != f"L{move.message[1][1]}")
+            event += f" from {move.sender}" * (senders.get(move.message[1]) != {move.sender})
             event += " again" * (move in delivered)
         note = f"{chosen} is chosen{' too' * has_chosen}" if chosen else ""
         if move.message[0] == "nack" and not program.has_on_nack:
@@ -116,38 +123,32 @@ def _sends(step: Step) -> tuple[tuple[str, int], ...]:
 
 
 def message_text(message: Message) -> str:
-    """Format a message, with its numbers as the lab shows them."""
-    kind, number = message[0], ProposalNumber(*message[1])
-    if kind == "accept":
-        return f"accept {number} {message[2]}"
-    if kind == "promise" and message[2:] != (NO_NUMBER, None):
-        return f"promise {number} ({ProposalNumber(*message[2])} {message[3]})"
-    return f"{kind} {number}"
+    """Format a message, with its numbers as the code wrote them."""
+    if message[0] == "accept":
+        return f"{message_name(message)} {message[2]}"
+    if message[0] == "promise" and message[3] is not None:
+        return f"{message_name(message)} [{number_text(message[2])} {message[3]}]"
+    return message_name(message)
+
+
+def _cause(program: Program, story: Story, played: Sequence[Played]) -> Cause:
+    evidence = Evidence(program, played, story.acceptors)
+    if story.fault is Fault.ERROR:
+        return error_cause(evidence)
+    if story.fault is Fault.STUCK:
+        return stuck_cause(evidence, story)
+    return unsafe_cause(evidence, story.fault)
 
 
 def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
-    number, rule, detail, kind = len(played), "", played[-1].step.error, ""
-    if story.fault is Fault.STUCK:
-        number, _, detail = first_stall(story, played)
-    elif story.fault is not Fault.ERROR and (
-        broken := first_broken_rule(play_story(program, story, story.moves))
-    ):
-        number, rule, kind = broken.step, broken.violation.rule, broken.kind
-        detail = rule_detail(story, played, broken)
+    number, kind, detail, lines, rule = _cause(program, story, played)
     move, before, step, _ = played[number - 1]
-    blamed = [line for message, line in step.sent if message[0] == kind]
-    others = (*step.lines, *(line for _, line in step.sent))
-    line = step.error_line or (0, *others, *blamed)[-1]
+    line, *related = lines or (0, *step.lines)[-1:]
     crashes = tuple(
         (n, program.describe(each.before))
-        for n, each in enumerate(played[: number - 1], 1)
-        if each.move == Move(move.node, "", CRASH)
+        for n, each in enumerate(played, 1)
+        if each.move == Move(move.node, "", CRASH) and n != number
     )
     states = program.describe(before), program.describe(step.after)
-    return Focus(number, move.node, method_name(move.input), line, rule, detail, *states, crashes)
-
-
-def line_ranges(lines: Sequence[int]) -> str:
-    """Format ascending line numbers as in "47, 49-53"."""
-    runs = ([n for _, n in run] for _, run in groupby(enumerate(lines), lambda x: x[1] - x[0]))
-    return ", ".join(f"{run[0]}-{run[-1]}" if len(run) > 1 else str(run[0]) for run in runs)
+    method = method_name(move.input)
+    return Focus(number, move.node, method, line, rule, detail, *states, crashes, kind, (*related,))

@@ -1,47 +1,76 @@
-"""Copies and compares the user's objects, and watches what all nodes share."""
+"""Copies and compares the user's objects."""
 
 from __future__ import annotations
 
+import contextlib
+import gc
 import io
 import itertools
+import logging
 import pickle
-from collections import deque
-from collections.abc import Hashable, Iterator
+import threading
+import weakref
+from collections import OrderedDict, defaultdict, deque
+from collections.abc import Callable, Hashable
 from enum import Enum
-from types import CellType, FunctionType, ModuleType, NoneType, SimpleNamespace
-from typing import Any, Final
+from functools import cache
+from types import (
+    CellType,
+    FunctionType,
+    MappingProxyType,
+    MemberDescriptorType,
+    MethodType,
+    ModuleType,
+    NoneType,
+)
+from typing import Any, Final, TypeAlias
 
-_ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
-_MUTABLE: Final = (list, dict, set, deque, bytearray, SimpleNamespace, itertools.count)
+from paxos_engine.grader.modules import is_importable
+
+ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
+
+Reduced: TypeAlias = tuple[Any, ...]
+"""What `__reduce__` returns: how to make an object, and then how to fill it."""
+
+_MUTABLE_BASES: Final = (OrderedDict, defaultdict, dict, set, deque, list)
+_FIXED_BASES: Final = (tuple, frozenset, int, float, str)
+_PICKLE_HOOKS: Final = frozenset({"__getattr__", "__getstate__", "__setstate__", "__new__"})
 
 
 class ObjectCodec:
     """Turns objects into bytes, which copy them, and into keys, which compare them.
 
-    What the module defines stays one object, so `self.phase is IDLE` holds in a copy too.
+    What is pinned stays one object, so `self.phase is IDLE` holds in a copy too.
+
+    Args:
+        is_users: tells whether a class is the user's.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, is_users: Callable[[type], bool]) -> None:
+        self._is_users = is_users
+        self._reducer: Callable[[type], Callable[[Any], Any] | None] = cache(self._reducer_of)
         self._constants: list[Any] = []
         self._indexes: dict[int, int] = {}
         self._named: dict[Hashable, int] = {}
         self._buffer = io.BytesIO()
-        codec, indexes = self, self._indexes
+        reducer, indexes = self._reducer, self._indexes
 
         class Pickler(pickle.Pickler):
             def persistent_id(self, obj: Any) -> int | None:
-                index = indexes.get(id(obj))
-                if index is None and isinstance(obj, type | ModuleType):
-                    return codec.pin(id(obj), obj)
-                return index
+                return indexes.get(id(obj))
 
             def reducer_override(self, obj: Any) -> Any:
-                return codec.reduce_function(obj) if _is_local(obj) else NotImplemented
+                kind: Any = type(obj)
+                reduce = reducer(kind)
+                return reduce(obj) if reduce else NotImplemented
 
         class Unpickler(pickle.Unpickler):
             persistent_load = staticmethod(self._constants.__getitem__)
 
         self._pickler, self._unpickler = Pickler(self._buffer), Unpickler
+        self._pinned = self._constants.__getitem__
+        for helper in (self._pinned, _new, _fill, _new_cell, _fill_cell, _new_function, _set_all):
+            self.pin(helper, helper)
 
     def pin(self, name: Hashable, obj: object) -> int:
         """Never copy `obj`. It takes the place of an earlier object that was pinned as `name`."""
@@ -64,30 +93,30 @@ class ObjectCodec:
         """Return a new copy."""
         return self._unpickler(io.BytesIO(data)).load()
 
-    def reduce_function(self, function: FunctionType) -> tuple[Any, ...]:
-        """Reduce a lambda or nested function for `pickle`, with the variables that it captures."""
-        code, scope = function.__code__, function.__globals__
-        self.pin(id(code), code)
-        if id(scope) not in self._indexes:
-            self.pin(id(scope), scope)
-        captured = [cell.cell_contents for cell in function.__closure__ or ()]
-        state = (captured, function.__defaults__, function.__kwdefaults__)
-        return _new_function, (code, scope), state, None, None, _fill_function
+    def is_pinned(self, obj: object) -> bool:
+        """Return whether every copy refers to this very object."""
+        return id(obj) in self._indexes
+
+    def is_value(self, obj: Any) -> bool:
+        """Return whether an object is immutable or pinned, and so belongs to no node."""
+        kind = type(obj)
+        if kind in ATOMS or self.is_pinned(obj) or issubclass(kind, type | Enum):
+            return True
+        if issubclass(kind, tuple | frozenset):
+            return all(map(self.is_value, obj))
+        is_compared = _is_frozen(kind) and kind.__dataclass_params__.eq
+        return is_compared and all(map(self.is_value, attributes(obj).values()))
 
     def key(self, obj: object) -> Hashable:
         """Return a key that is equal for objects that behave alike. A dict keeps its order."""
         return self._key(obj, {})
 
-    def content_key(self, obj: object) -> Hashable:
-        """Like `key`, but it looks into `obj` even if that is pinned."""
-        return self._contents(obj, {})
-
     def _key(self, obj: Any, seen: dict[int, tuple[int, Any]]) -> Hashable:
         kind = type(obj)
-        if kind in _ATOMS:
+        if kind in ATOMS:
             return obj  # type: ignore[no-any-return]
         if kind is tuple:
-            return tuple([x if type(x) in _ATOMS else self._key(x, seen) for x in obj])
+            return tuple([x if type(x) in ATOMS else self._key(x, seen) for x in obj])
         if (index := self._indexes.get(id(obj))) is not None:
             return (pickle, index)
         return self._contents(obj, seen)
@@ -103,16 +132,56 @@ class ObjectCodec:
         if kind is list:
             return (list, self._key(tuple(obj), seen))
         if kind is set or kind is frozenset:
-            return frozenset([self._key(x, seen.copy()) for x in obj])
-        if _is_local(obj):
-            return self._key(self.reduce_function(obj)[1:3], seen)
-        if isinstance(obj, type | ModuleType | FunctionType):
-            return obj
-        parts = obj.__reduce_ex__(4)
-        if isinstance(parts, str):
-            return parts
+            return (len(obj), frozenset([self._key(x, seen.copy()) for x in obj]))
+        reduce = self._reducer(kind)
+        parts = reduce(obj) if reduce else obj.__reduce_ex__(4)
+        if parts is NotImplemented or isinstance(parts, str):
+            return (pickle, str(id(obj)))
+        if parts[0] is self._pinned:
+            del seen[id(obj)]
+            return (pickle, *parts[1])
         items = [tuple(each or ()) for each in parts[3:5]]
         return self._key((kind, *parts[1:3], *items), seen)
+
+    def _reducer_of(self, kind: type) -> Callable[[Any], Any] | None:
+        """Return how to copy objects that `pickle` would refuse, or copy wrongly."""
+        if issubclass(kind, type):
+            return self._reduce_class
+        if issubclass(kind, ModuleType | io.TextIOBase) and kind is not io.StringIO:
+            return self._reduce_constant
+        if issubclass(kind, logging.Logger):
+            return lambda logger: (logging.getLogger, (logger.name,))
+        if issubclass(kind, logging.Handler):
+            return lambda _: (logging.NullHandler, ())
+        if kind is FunctionType:
+            return self._reduce_function
+        if not self._is_users(kind) or issubclass(kind, Enum):
+            return _REDUCERS.get(kind)
+        base = next((b for b in kind.__mro__ if b in (*_MUTABLE_BASES, *_FIXED_BASES)), object)
+        has_hooks = any(_PICKLE_HOOKS & vars(each).keys() for each in kind.__mro__[:-1])
+        if issubclass(kind, BaseException) or (base is object and not has_hooks):
+            return None
+        return lambda obj: _reduce_instance(obj, base)
+
+    def _reduce_constant(self, obj: object) -> Reduced:
+        return self._pinned, (self.pin(id(obj), obj),)
+
+    def _reduce_class(self, kind: type) -> Reduced:
+        if self._is_users(kind):
+            raise TypeError(f"class {kind.__name__} is made anew in each call")
+        return self._reduce_constant(kind)
+
+    def _reduce_function(self, function: FunctionType) -> Any:
+        """Reduce a lambda or nested function, with the variables that it captures."""
+        if is_importable(function):
+            return NotImplemented
+        code, scope = function.__code__, function.__globals__
+        for part in (code, scope):
+            if not self.is_pinned(part):
+                self.pin(id(part), part)
+        state = {name: getattr(function, name) for name in ("__defaults__", "__kwdefaults__")}
+        state |= vars(function)
+        return _new_function, (code, scope, function.__closure__), state, None, None, _set_all
 
 
 def _is_frozen(kind: type) -> bool:
@@ -120,77 +189,111 @@ def _is_frozen(kind: type) -> bool:
     return parameters is not None and bool(parameters.frozen)
 
 
-def _is_local(obj: object) -> bool:
-    return type(obj) is FunctionType and "<" in obj.__qualname__
+def _reduce_instance(obj: Any, base: Any) -> Reduced:
+    """Reduce an object without calling any of its methods."""
+    if base in _FIXED_BASES:
+        content = tuple(base.__iter__(obj)) if base is frozenset else base.__getnewargs__(obj)[0]
+        arguments: tuple[Any, ...] = (base, type(obj), content)
+        return _new, arguments, (object, None, attributes(obj)), None, None, _fill
+    items: Any = None
+    if issubclass(base, dict):
+        items = [*base.items(obj)]
+    elif base is set:
+        items = {*set.__iter__(obj)}
+    elif base is not object:
+        items = ([*base.__iter__(obj)], obj.maxlen) if base is deque else [*base.__iter__(obj)]
+    state = attributes(obj)
+    if base is defaultdict:
+        state["default_factory"] = obj.default_factory
+    return _new, (base, type(obj)), (base, items, state), None, None, _fill
 
 
-def _new_function(code: Any, scope: dict[str, Any]) -> FunctionType:
-    return FunctionType(code, scope, closure=tuple(CellType() for _ in code.co_freevars))
+def _new(base: Any, kind: type, *content: object) -> Any:
+    return base.__new__(kind, *content)
 
 
-def _fill_function(function: FunctionType, state: tuple[Any, ...]) -> None:
-    captured, function.__defaults__, function.__kwdefaults__ = state
-    for cell, value in zip(function.__closure__ or (), captured, strict=True):
-        cell.cell_contents = value
+def _fill(obj: Any, parts: tuple[Any, Any, dict[str, Any]]) -> None:
+    base, items, state = parts
+    if issubclass(base, dict):
+        for key, value in items:
+            base.__setitem__(obj, key, value)
+    elif base is not object:
+        base.__init__(obj, *(items if base is deque else [items]))
+    members = _slot_descriptors(type(obj))
+    for name, value in state.items():
+        if name in members:
+            members[name].__set__(obj, value)
+        elif base is defaultdict and name == "default_factory":
+            object.__setattr__(obj, name, value)
+        else:
+            object.__getattribute__(obj, "__dict__")[name] = value
+
+
+def _new_function(code: Any, scope: dict[str, Any], closure: Any) -> FunctionType:
+    return FunctionType(code, scope, closure=closure)
+
+
+def _set_all(obj: object, state: dict[str, Any]) -> None:
+    for name, value in state.items():
+        setattr(obj, name, value)
+
+
+def _reduce_cell(cell: CellType) -> Reduced:
+    try:
+        return _new_cell, (), [cell.cell_contents], None, None, _fill_cell
+    except ValueError:  # the variable has no value yet
+        return _new_cell, ()
+
+
+def _new_cell() -> CellType:
+    return CellType()
+
+
+def _fill_cell(cell: CellType, contents: list[object]) -> None:
+    (cell.cell_contents,) = contents
+
+
+def _reduce_count(count: object) -> Reduced:
+    arguments = repr(count).removeprefix("count(").removesuffix(")")
+    return itertools.count, tuple(map(int, arguments.split(",")))
+
+
+_REDUCERS: Final[dict[type, Callable[[Any], Reduced]]] = {
+    CellType: _reduce_cell,
+    MethodType: lambda method: (MethodType, (method.__func__, method.__self__)),
+    MappingProxyType: lambda proxy: (MappingProxyType, (*gc.get_referents(proxy),)),
+    itertools.count: _reduce_count,
+    weakref.ref: lambda reference: (weakref.ref, (reference(),)),
+    type(threading.Lock()): lambda _: (threading.Lock, ()),
+    type(threading.RLock()): lambda _: (threading.RLock, ()),
+}
+
+
+def _find_slots(kind: type) -> dict[str, MemberDescriptorType]:
+    return {
+        name: member
+        for each in kind.__mro__
+        if "__slots__" in vars(each)
+        for name, member in vars(each).items()
+        if type(member) is MemberDescriptorType
+    }
+
+
+_slot_descriptors: Final[Callable[[type], dict[str, MemberDescriptorType]]] = cache(_find_slots)
+
+
+def slots(obj: object) -> dict[str, Any]:
+    """Return the attributes that an object has in slots."""
+    found = {}
+    for name, member in _slot_descriptors(type(obj)).items():
+        with contextlib.suppress(AttributeError):
+            found[name] = member.__get__(obj)
+    return found
 
 
 def attributes(obj: object) -> dict[str, Any]:
     """Return the attributes of an object, also those in slots."""
-    state: Any = object.__getstate__(obj)
-    parts = state if isinstance(state, tuple) else (state,)
-    return {name: value for part in parts for name, value in (part or {}).items()}
-
-
-class SharedState:
-    """The globals and class attributes of the user's module, as they were after loading it."""
-
-    def __init__(self, module: ModuleType, codec: ObjectCodec) -> None:
-        self._codec = codec
-        classes = {
-            each
-            for each in vars(module).values()
-            if isinstance(each, type) and each.__module__ == module.__name__
-        }
-        self._scopes = [("", vars(module)), *((f"{c.__name__}.", vars(c)) for c in classes)]
-        self._values = dict(self._items())
-        codec.pin("globals", vars(module))
-        for name, value in self._values.items():
-            if type(value) not in (int, bool, NoneType):
-                codec.pin(name, value)
-        self._contents = {
-            name: key
-            for name, value in self._values.items()
-            if isinstance(value, (*_MUTABLE, *classes)) and not isinstance(value, Enum)
-            if (key := self._content_key(value)) is not None
-        }
-        self._identities = self._current_identities()
-
-    def changed(self) -> str:
-        """Return the name of something that has changed, or an empty string."""
-        for name, key in self._contents.items():
-            if self._content_key(self._values[name]) != key:
-                return name
-        if (identities := self._current_identities()) == self._identities:
-            return ""
-        now = dict(self._items())
-        for name in {**self._values, **now}:
-            if now.get(name, self) is not self._values.get(name, self):
-                return name
-        self._identities = identities  # Python has added a cache of its own
-        return ""
-
-    def _content_key(self, value: object) -> Hashable:
-        try:
-            return self._codec.content_key(value)
-        except Exception:  # it holds something opaque, such as a file
-            return None
-
-    def _current_identities(self) -> list[list[int]]:
-        return [[*map(id, scope.values())] for _, scope in self._scopes]
-
-    def _items(self) -> Iterator[tuple[str, Any]]:
-        for prefix, scope in self._scopes:
-            for name, value in scope.items():
-                is_pythons = name.startswith("__") or (name[0] == name[-1] == "_" and prefix)
-                if not is_pythons:
-                    yield prefix + name, value
+    try:
+        return {**object.__getattribute__(obj, "__dict__"), **slots(obj)}
+    except AttributeError:
+        return slots(obj)

@@ -2,23 +2,40 @@
 
 from __future__ import annotations
 
+import contextlib
 import marshal
-import mmap
 import os
 import select
+import signal
+import struct
 import subprocess
 import sys
-import tempfile
 import threading
 from collections.abc import Sequence
 from multiprocessing import Pipe
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Self
 
-from paxos_engine.grader.source import read_source
-from paxos_engine.grader.steps import ACCEPTOR, CRASH, MAX_SECONDS, CodeError, Input, Step
+from paxos_engine.grader.source import Sources, read_source
+from paxos_engine.grader.steps import (
+    ACCEPTOR,
+    CALL,
+    CRASH,
+    EXIT_CODE,
+    IN_USER_CODE,
+    LINE,
+    MAX_SECONDS,
+    STATUS,
+    CodeError,
+    GraderError,
+    Input,
+    Moment,
+    Step,
+)
 
 POLL_SECONDS: Final = 0.1
+MAX_OWN_SECONDS: Final = 60
+"""How long the child may take outside the user's code, as when it starts on a busy machine."""
 
 
 class NodeText(NamedTuple):
@@ -30,7 +47,10 @@ class NodeText(NamedTuple):
 
 
 class _ChildEnded(Exception):
-    """The child has not answered. Its arguments are the reason, the line and the call."""
+    """The user's code has not returned from the call with this index in the request."""
+
+    def __init__(self, step: Step, call: int) -> None:
+        self.step, self.call = step, call
 
 
 class Program:
@@ -41,12 +61,15 @@ class Program:
 
     Raises:
         CodeError: the file cannot be loaded, or lacks a class or method.
+        GraderError: the child cannot start, or fails outside the user's code. Any method that
+            asks the child may raise it.
     """
 
     def __init__(self, path: Path, max_seconds: float = MAX_SECONDS) -> None:
         source = read_source(path)
         self.path = path
         self.source = source.split("\n")
+        self.sources = Sources(path, source)
         self.fatal: Step | None = None
         self.step_count = 0
         self._max_seconds = max_seconds
@@ -55,31 +78,30 @@ class Program:
         self._blanks: dict[tuple[int, int], int] = {}
         self._texts: dict[int, NodeText] = {}
         self._distinct_steps: dict[Step, Step] = {}
+        self._failure: GraderError | None = None
         self._lock = threading.Lock()  # the lab moves on one thread, and paints on another
-        self._start_child()
         try:
-            loaded = self._ask(source, os.path.abspath(path))
-            if isinstance(loaded, str):
-                raise CodeError(loaded)
+            self._start_child()
+        except OSError as error:
+            raise GraderError(f"cannot start a process: {error.strerror or error}") from None
+        try:
+            self.has_on_nack: bool = self._ask(source, os.path.abspath(path))
         except _ChildEnded as ended:
-            raise CodeError(Step(0, (), (), "", *ended.args[:2]).error_text) from None
+            raise CodeError(ended.step.error_text) from None
         except BaseException:
             self.close()
             raise
-        self.has_on_nack: bool = loaded
 
     def _start_child(self) -> None:
         self._connection, theirs = Pipe()
-        with theirs, tempfile.TemporaryFile() as shared:
-            shared.truncate(8)
-            self._position = memoryview(mmap.mmap(shared.fileno(), 0)).cast("i")
-            descriptors = (theirs.fileno(), shared.fileno())
+        with theirs:
             self._child = subprocess.Popen(
-                [sys.executable, "-BPm", "paxos_engine.grader.child", *map(str, descriptors)],
+                [sys.executable, "-BPm", "paxos_engine.grader.child", str(theirs.fileno())],
+                bufsize=0,
                 stdin=subprocess.PIPE,
-                stdout=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
                 stderr=subprocess.DEVNULL,
-                pass_fds=descriptors,
+                pass_fds=[theirs.fileno()],
                 env={**os.environ, "PYTHONHASHSEED": "0", "PYTHONWARNINGS": "ignore"},
                 start_new_session=True,
             )
@@ -88,9 +110,8 @@ class Program:
 
     def close(self) -> None:
         """End the child."""
-        assert self._child.stdin is not None
-        self._child.stdin.close()
-        self._child.wait()
+        with self._child:  # closes its pipes, and waits
+            pass
         self._connection.close()
 
     def __enter__(self) -> Self:
@@ -137,13 +158,22 @@ class Program:
 
     def describe(self, state: int) -> NodeText | None:
         """Return a state as text, or None if the child has ended."""
-        if state not in self._texts and (text := self._ask_or(None, "describe", state)):
-            self._texts[state] = NodeText(*text)
+        with contextlib.suppress(GraderError):  # the next step reports it
+            if state not in self._texts and (text := self._ask_or(None, "describe", state)):
+                self._texts[state] = NodeText(*text)
         return self._texts.get(state)
 
     def growing(self, states: Sequence[int]) -> str:
         """Name the attribute that has the most different values in these states of one node."""
         return str(self._ask_or("the state", "growing", states))
+
+    def moments(self, state: int, given: Input) -> list[Moment]:
+        """Make a call again, line by line. The result is empty if the child has ended."""
+        return [Moment(*each) for each in self._ask_or([], "moments", state, given)]
+
+    def returned(self, state: int, given: Input) -> str:
+        """Return what a call returns as text; empty for None and truth values."""
+        return str(self._ask_or("", "returned", state, given))
 
     def _compute(self, calls: list[tuple[int, Input]]) -> None:
         known = self._steps
@@ -156,9 +186,8 @@ class Program:
         try:
             answers = self._ask("steps", *calls)
         except _ChildEnded as ended:
-            reason, line, index = ended.args
-            state, given = calls[index]
-            self.fatal = known[state][given] = Step(state, error=reason, error_line=line)
+            state, given = calls[ended.call]
+            self.fatal = known[state][given] = ended.step._replace(after=state)
             return
         self.step_count += len(calls)
         for (state, given), answer in zip(calls, answers, strict=True):
@@ -176,28 +205,62 @@ class Program:
         try:
             return default if self.fatal else self._ask(*request)
         except _ChildEnded as ended:
-            self.fatal = Step(0, (), (), "", *ended.args[:2])
+            self.fatal = ended.step
             return default
 
     def _ask(self, *request: Any) -> Any:
         with self._lock:
-            self._position[0] = self._position[1] = 0
+            if self._failure is not None:
+                raise self._failure
             try:
-                self._connection.send_bytes(marshal.dumps(request))
-                if self._wait():
-                    return marshal.loads(self._connection.recv_bytes())
-                reason = f"no return after {self._max_seconds:g} seconds"
-            except (EOFError, OSError):
-                reason = "the code has ended its process"
-            self.close()
-            raise _ChildEnded(reason, *self._position)
+                return self._exchange(request)
+            except GraderError as error:
+                self._failure = error
+                raise
+
+    def _exchange(self, request: tuple[Any, ...]) -> Any:
+        try:
+            self._connection.send_bytes(marshal.dumps(request))
+            while self._wait():
+                kind, *content = marshal.loads(self._connection.recv_bytes())
+                if kind == "answer":
+                    return content[0]
+                if kind != "file":
+                    raise (CodeError if kind == "invalid" else GraderError)(*content)
+                self.sources.add(*content)
+            status, reason = self._status(), f"no return after {self._max_seconds:g} seconds"
+            failure = "its process does not answer"
+        except (EOFError, OSError):
+            status, reason = self._status(b"!"), "the code has ended its process"
+            failure = "its process has ended"
+        self.close()
+        if status[EXIT_CODE] == -signal.SIGKILL:
+            raise GraderError("its process was killed, perhaps for lack of memory")
+        if not status[IN_USER_CODE]:
+            raise GraderError(failure)
+        line = status[LINE]
+        step = Step(0, error=reason, error_line=line, error_place=self.sources.label(line))
+        raise _ChildEnded(step, status[CALL])
+
+    def _status(self, request: bytes = b"?") -> tuple[int, ...]:
+        """Ask the child where its worker is; with "!", also how it has ended."""
+        questions, answers = self._child.stdin, self._child.stdout
+        assert questions is not None
+        assert answers is not None
+        with contextlib.suppress(OSError, ValueError, struct.error):
+            questions.write(request)
+            return STATUS.unpack(answers.read(STATUS.size))
+        return STATUS.unpack(bytes(STATUS.size))
 
     def _wait(self) -> bool:
-        """Wait for the answer. Counting polls, not time, leaves out a pause such as Ctrl-Z."""
+        """Wait for a reply. Counting polls, not time, leaves out a pause such as Ctrl-Z."""
         call, polls = 0, 0
         while not self._poll.poll(1000 * POLL_SECONDS):
-            call, polls = self._position[1], polls + 1 if self._position[1] == call else 0
-            is_starting = not self._steps and not self._position[0]
-            if polls * POLL_SECONDS >= (12 * MAX_SECONDS if is_starting else self._max_seconds):
+            status = self._status()
+            is_users = status[IN_USER_CODE] and (self._steps or status[LINE])
+            # Until the file's first line runs, the time is ours.
+            latest = status[CALL] if self._steps or is_users else -1
+            call, polls = latest, polls + 1 if latest == call else 0
+            if polls * POLL_SECONDS >= (self._max_seconds if is_users else MAX_OWN_SECONDS):
                 return False
         return True

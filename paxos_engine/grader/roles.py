@@ -10,13 +10,17 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
     CRASH,
+    INTEGER,
     NO_NUMBER,
     TIMEOUT,
     VALUES,
+    GraderError,
     Input,
     Message,
+    Number,
     Step,
     answer_input,
+    number_text,
 )
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
@@ -32,10 +36,30 @@ from paxos_engine.roles.effects import (
 )
 from paxos_engine.roles.election import LeaderState
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.roles.values import NOOP, ZERO, Command, ProposalNumber, Value
+from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value
 from paxos_engine.scenarios.single import CLIENT, INSTANCE, SingleInstanceLeader
 
 _call_order: Final = itertools.count(1)
+
+
+class WrittenNumber(ProposalNumber):
+    """A number that reads as the user's code wrote it, and knows who has sent it."""
+
+    sender = ""
+    no_vote: Number = NO_NUMBER  # in a promise without a vote, its `accepted_number`
+
+    @property
+    def leader(self) -> str:
+        """The proposer that has used it, whatever its parts are."""
+        return self.sender or "L0"
+
+    @property
+    def word(self) -> str:
+        """A pair is spelled like our own numbers, so that its moves play under our rules too."""
+        return str(self) if self.rank == INTEGER else ProposalNumber.__str__(self)
+
+    def __str__(self) -> str:
+        return number_text(self) if self.rank == INTEGER else super().__str__()
 
 
 class Call(NamedTuple):
@@ -54,6 +78,7 @@ class UserRole:
     """
 
     program: ClassVar[Program]
+    owners: ClassVar[dict[Number, str]]  # who has last sent each number
     latest: Call | None = None
     _mark: int
 
@@ -65,8 +90,16 @@ class UserRole:
     def _first_step(self) -> Step:
         raise NotImplementedError
 
+    def _number(self, number: Number, sender: str = "") -> WrittenNumber:
+        written = WrittenNumber(*number)
+        written.sender = sender or self.owners.get(number, "")
+        return written
+
     def _call(self, state: int, given: Input) -> Step:
-        step = self.program.step(state, given)
+        try:
+            step = self.program.step(state, given)
+        except GraderError as error:
+            raise RoleFailure(f"the grader has failed, not your code: {error}") from None
         if not self.program.is_known(state, given):
             step = Step(state, error="your code has ended, so it cannot take a new step")
         self.latest = Call(next(_call_order), given, state, step)
@@ -115,32 +148,34 @@ class UserAcceptor(UserRole, PaxosAcceptor):
         """Call the user's `on_prepare` or `on_accept`."""
         sent, effects = self._run(user_message(envelope.message))
         for message in sent:
-            answer = self._answer(message, effects)
+            answer = self._answer(message, envelope.sender, effects)
             effects.send(envelope.sender, answer)
         self._mark = effects.mark
         return effects
 
-    def _answer(self, message: Message, effects: Effects) -> msg.Message:
-        kind, number = message[0], ProposalNumber(*message[1])
+    def _answer(self, message: Message, proposer: str, effects: Effects) -> msg.Message:
+        kind, number = message[0], self._number(message[1], proposer)
         if kind == "nack":
-            effects.emit(ev.Rejected(INSTANCE, number, ProposalNumber(*message[2])))
-            return msg.Nack(number, INSTANCE, ProposalNumber(*message[2]))
+            effects.emit(ev.Rejected(INSTANCE, number, self._number(message[2])))
+            return msg.Nack(number, INSTANCE, self._number(message[2]))
         if kind == "accepted":
             if self._latest_vote != (number, value := _value(message[2])):
                 effects.record(self._remember(AcceptRecord(number, INSTANCE, value)))
                 effects.emit(ev.AcceptedValue(INSTANCE, number, value, effects.mark))
             return msg.Accepted(number, ((INSTANCE, INSTANCE),))
-        report = msg.AcceptedReport(INSTANCE, ProposalNumber(*message[2]), _value(message[3]))
-        reports = () if message[2:] == (NO_NUMBER, None) else (report,)
+        report = msg.AcceptedReport(INSTANCE, self._number(message[2]), _value(message[3]))
+        reports = () if message[3] is None else (report,)
         effects.record(self._remember(PromiseRecord(number, INSTANCE, None)))
         effects.emit(ev.Promised(number, INSTANCE, None, reports, 0, effects.mark))
+        if not reports:  # whatever stands for "no vote" has to reach the proposer
+            number.no_vote = message[2]
         return msg.Promise(number, INSTANCE, None, INSTANCE, None, True, 0, reports)
 
     def _remember(self, record: Record) -> Record:
         if isinstance(record, PromiseRecord | AcceptRecord):
-            self.highest = max(self.highest, record.number)
+            self.highest = max(self.highest, self._number(record.number))
         if isinstance(record, AcceptRecord):
-            self._latest_vote = (record.number, record.value)
+            self._latest_vote = (self._number(record.number), record.value)
         return record
 
 
@@ -187,7 +222,8 @@ class UserProposer(UserRole, SingleInstanceLeader):
         if message[0] == "learn":
             voters = tuple(each.sender for each in self._answers(msg.Accepted))
             return ev.Learned(INSTANCE, self.number, _value(message[1]), "votes", voters), None
-        self.number = number = ProposalNumber(*message[1])
+        self.owners[message[1]] = self.name
+        self.number = number = self._number(message[1])
         self.election.rounds.raise_to(max(1, number.round))
         if message[0] == "prepare":
             self.state = LeaderState.PREPARING
@@ -214,8 +250,9 @@ def user_message(message: msg.Message) -> Message:
         case msg.Accepted():
             return ("accepted", tuple(message.number))
     assert isinstance(message, msg.Promise), "the user's nodes send nothing else"
-    report = next(iter(message.reported), msg.AcceptedReport(INSTANCE, ZERO, NOOP))
-    return ("promise", tuple(message.number), tuple(report.number), _text(report.value))
+    for report in message.reported:
+        return ("promise", tuple(message.number), tuple(report.number), _text(report.value))
+    return ("promise", tuple(message.number), getattr(message.number, "no_vote", NO_NUMBER), None)
 
 
 def _value(text: str | None) -> Value:

@@ -2,48 +2,63 @@
 
 from __future__ import annotations
 
+import contextlib
 import io
-import re
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterator
 from itertools import zip_longest
-from types import FrameType, ModuleType
+from pathlib import Path
+from types import FrameType, FunctionType
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.grader.interface import (
-    AcceptorNode,
-    Misuse,
-    ProposerNode,
-    check_classes,
-    with_hint,
-)
-from paxos_engine.grader.objects import ObjectCodec, SharedState, attributes
+from paxos_engine.grader.ambient import CLOCK_SHIFT, Ambient, source_of_variation
+from paxos_engine.grader.caches import Caches
+from paxos_engine.grader.interface import AcceptorNode, Misuse, ProposerNode, check_classes
+from paxos_engine.grader.modules import UserModules
+from paxos_engine.grader.object_text import MAX_TEXT, error_text, flat_texts, value_text
+from paxos_engine.grader.objects import ObjectCodec, attributes
+from paxos_engine.grader.shared_state import Origin, SharedState
+from paxos_engine.grader.source import Sources
 from paxos_engine.grader.steps import (
     ACCEPTOR,
     CRASH,
+    IN_USER_CODE,
+    LINE,
     MAX_LINES,
     CodeError,
+    GraderError,
     Input,
     Message,
+    Moment,
     Step,
+    as_written,
     method_name,
+    number_text,
 )
 
-MODULE_NAME: Final = "graded_paxos"
 MAX_STATE_BYTES: Final = 50_000
 MAX_SENT: Final = 100
-MAX_TEXT: Final = 500
-"""The characters that are kept of an error, an attribute, or the output of one call."""
 
 MAX_RERUNS: Final = 30
 """The runs in which to find the line of a call that is not deterministic."""
 
-_ADDRESS: Final = re.compile(r" at 0x[0-9a-f]+")
+MAX_MOMENTS: Final = 500
+"""The lines of one call whose values are kept for a diagnosis."""
+
+
+class _CodeFailed(BaseException):
+    """The user's code has failed, as opposed to ours."""
+
+    def __init__(self, text: str, line: int) -> None:
+        self.text, self.line = text, line
 
 
 class _State(NamedTuple):
-    """A node between two calls. `durable` is what a crash leaves of `disk`."""
+    """A node between two calls. `durable` is what a crash leaves of `disk`.
+
+    `memory` has the user's object, followed by its entries in caches.
+    """
 
     rank: int
     acceptors: int
@@ -61,6 +76,9 @@ class _Output(io.TextIOBase):
         self.text += text[: MAX_TEXT - len(self.text)]
         return len(text)
 
+    def reconfigure(self, **options: object) -> None:
+        """Accept what a real standard output accepts."""
+
 
 class Runner:
     """The user's module, and all states that its nodes have had.
@@ -68,15 +86,25 @@ class Runner:
     Args:
         source: the text of the file.
         path: its name.
-        position: memory whose first integer is kept at the line that is running.
+        status: memory that is kept at the line that is running; see `STATUS`.
+        on_file: called with the path and text of each file of the user that it imports.
 
     Raises:
         CodeError: the file cannot be loaded.
     """
 
-    def __init__(self, source: str, path: str, position: memoryview) -> None:
-        self._source, self._path, self._position = source, path, position
-        self._codec = ObjectCodec()
+    def __init__(
+        self, source: str, path: str, status: memoryview, on_file: Callable[[str, str], None]
+    ) -> None:
+        self._status, self._on_file = status, on_file
+        self._sources = Sources(Path(path), source)
+        self._modules = UserModules(path, source, self._add_file, self._watch_import)
+        self._codec = ObjectCodec(self._modules.defines)
+        self._caches = Caches(self._modules, self._codec, self._watch_cached)
+        self._ambient = Ambient()
+        self._shared: SharedState | None = None
+        self._tracers = {path: self._tracer(0)}
+        self._shared_lines: dict[Hashable, int] = {}
         self._output = sys.stdout = sys.stderr = _Output()
         self._nodes: dict[tuple[int, int], object] = {}
         self._states: list[_State] = []
@@ -88,31 +116,58 @@ class Runner:
         self._sent: list[tuple[Message, int]] = []
         self._lines: list[int] = []
         self._misuse: Misuse | None = None
-        self._probe: Callable[[FrameType], None] | None = None
+        self._probe: Callable[[FrameType, str], None] | None = None
         self._disk = self._durable = self._empty = self._codec.dump(None)
+        self._object: object = None
+        self._result: object = None
+        self._saves = 0
+        self._cached_early: list[tuple[FunctionType, Hashable, object]] = []
         self._has_sent = False
         self._load()
         self.has_on_nack = getattr(self._module.Proposer, "on_nack", None) is not None
 
     def _load(self) -> None:
-        self._module = sys.modules[MODULE_NAME] = ModuleType(MODULE_NAME)
-        self._module.__file__ = self._path
+        if self._shared is not None:
+            self._shared.undo()
+        self._shared, self._cached_early = None, []
+        self._ambient.forget_files()
+        self._status[IN_USER_CODE] = True
+        sys.settrace(self._trace_call)
         try:
-            code = compile(self._source, self._path, "exec", dont_inherit=True)
-        except SyntaxError as error:
-            where = f"line {error.lineno}: " if error.lineno else ""
-            raise CodeError(f"{where}{type(error).__name__}: {error.msg}") from None
-        except (ValueError, RecursionError, MemoryError) as error:
-            raise CodeError(f"this is not Python: {_describe(error)}") from None
-        sys.settrace(self._trace_loading)
-        try:
-            exec(code, vars(self._module))
+            self._module = self._modules.load()
         except BaseException as error:
-            raise CodeError(f"line {self._line_of(error)}: {_describe(error)}") from None
+            where = self._sources.label(self._line_of(error))
+            raise CodeError(f"{where}: " * bool(where) + error_text(error)) from None
         finally:
             sys.settrace(None)
-        check_classes(self._module)
-        self._shared = SharedState(self._module, self._codec)
+            self._status[IN_USER_CODE] = False
+        check_classes(
+            self._module, lambda code: self._sources.label(self._modules.first_line(code))
+        )
+        self._ambient.forget_files()
+        self._shared = SharedState(self._modules, self._codec)
+        self._shared.add_modules()
+        for entry in self._cached_early:
+            self._watch_cached(*entry)
+        for ours in (AcceptorNode, ProposerNode, *self._nodes.values()):
+            self._shared.add_foreign(ours, "node")
+
+    def _add_file(self, path: str, text: str) -> None:
+        self._tracers[path] = self._tracer(self._modules.offsets[path])
+        self._sources.add(path, text)
+        self._on_file(path, text)
+
+    def _watch_import(self) -> None:
+        if self._shared is not None:
+            self._shared.add_modules()
+
+    def _watch_cached(self, function: FunctionType, key: Hashable, result: object) -> None:
+        if self._shared is None:
+            self._cached_early.append((function, key, result))
+            return
+        line = self._modules.first_line(function.__code__)
+        origin = Origin(f"the cached result of {function.__qualname__}", line)
+        self._shared.add(result, origin, repr(key))
 
     # --- requests of the parent ----------------------------------------------------------
 
@@ -124,35 +179,67 @@ class Runner:
             else ProposerNode(self._send, self._save, rank, acceptors)
         )
         self._codec.pin((rank, acceptors), node)
-        return self._intern(_State(rank, acceptors, *[self._empty] * 3), None)
+        assert self._shared is not None
+        self._shared.add_foreign(node, "node")
+        blank = _State(rank, acceptors, self._codec.dump((None,)), self._empty, self._empty)
+        return self._intern(blank, (None,))
 
     def step(self, state: int, given: Input) -> Step:
         """Make one call twice, and return what it did."""
         before = self._states[state]
         error, line, after = "", 0, state
         try:
-            obj, result = self._call(before, given)
-            after = self._intern(result, obj)
-        except BaseException as raised:
-            error, line = _describe(raised), self._line_of(raised)
+            memory, result = self._call(before, given)
+            after = self._intern(result, memory)
+        except _CodeFailed as failed:
+            error, line = failed.text, failed.line
         step = Step(after, tuple(self._sent), tuple(sorted({*self._lines})), self._output.text)
-        if name := self._shared.changed():
-            line = self._line_that_shares(before, given)
-            error = f"{method_name(given)} changed {name}, which all nodes share"
+        if origin := self._changed():
+            error, line = self._sharing(before, given, origin, step)
         elif not error and not self._repeats(before, given, step, result):
-            line = self._line_that_varies(before, given)
-            error = f"{method_name(given)} did two different things with the same state and message"
-        return Step(state, (), step.lines, step.printed, error, line) if error else step
+            error, line = self._variation(before, given)
+        if not error:
+            return step
+        return Step(state, (), step.lines, step.printed, error, line, self._sources.label(line))
+
+    def moments(self, state: int, given: Input) -> list[tuple[Any, ...]]:
+        """Make a call that does not fail, and return a `Moment` for each line and for its end."""
+        moments: list[tuple[Any, ...]] = []
+
+        def add(line: int, frames: list[FrameType]) -> None:
+            variables = frames[0].f_locals if frames else {}
+            if self._object is None and frames:  # the `self` of `__init__`
+                self._object = next(iter(frames[-1].f_locals.values()), None)
+            local = {name: value for name, value in variables.items() if value is not self._object}
+            texts = (
+                flat_texts(each, self._modules.defines)
+                for each in (local, attributes(self._object))
+            )
+            moments.append(tuple(Moment(line, len(frames), *texts, len(self._sent), self._saves)))  # type: ignore[call-arg,arg-type]
+
+        def probe(frame: FrameType, event: str) -> None:
+            if event == "line" and len(moments) < MAX_MOMENTS:
+                add(self._line_in(frame), [*self._user_frames(frame)])
+
+        self._probed(self._states[state], given, probe)
+        add(0, [])
+        return moments
+
+    def returned(self, state: int, given: Input) -> str:
+        """Return what a call returns as text; empty for None and truth values."""
+        self._probed(self._states[state], given, None)
+        is_plain = self._result is None or type(self._result) is bool or given == CRASH
+        return "" if is_plain else value_text(self._result)
 
     def describe(self, state: int) -> tuple[list[tuple[str, str]], str, str]:
         """Return a state as text: its attributes, its disk, and what a crash leaves of that."""
         _, _, memory, disk, durable = self._states[state]
-        named = attributes(self._codec.load(memory)).items()
+        named = attributes(self._codec.load(memory)[0]).items()
         nodes = {id(node) for node in self._nodes.values()}
         return (
-            [(name, _text(value)) for name, value in named if id(value) not in nodes],
-            _text(self._codec.load(disk)),
-            _text(self._codec.load(durable)),
+            [(name, value_text(value)) for name, value in named if id(value) not in nodes],
+            value_text(self._codec.load(disk)),
+            value_text(self._codec.load(durable)),
         )
 
     def growing(self, states: list[int]) -> str:
@@ -160,7 +247,7 @@ class Runner:
         rank = self._states[states[0]].rank
         values: dict[str, set[Hashable]] = defaultdict(set)
         for each in map(self._states.__getitem__, states):
-            for name, value in attributes(self._codec.load(each.memory)).items():
+            for name, value in attributes(self._codec.load(each.memory)[0]).items():
                 values[f"self.{name}"].add(self._codec.key(value))
             values["the saved data"].add(self._disk_key(each.disk))
         name = max(values, key=lambda name: (len(values[name]), name.startswith("self.")))
@@ -169,28 +256,41 @@ class Runner:
     # --- one call ------------------------------------------------------------------------
 
     def _call(self, before: _State, given: Input, *, traced: bool = True) -> tuple[Any, _State]:
-        """Call the user's method on a copy of a state; return the object and its new state."""
+        """Call the user's method on a copy of a state; return its memory and its new state."""
         rank, acceptors, memory, disk, durable = before
         self._given, self._sent, self._lines = given, [], []
-        self._misuse, self._has_sent, self._output.text, self._position[0] = None, False, "", 0
+        self._misuse, self._has_sent, self._output.text = None, False, ""
+        self._saves, self._result = 0, None
+        status = self._status
         if given == CRASH:
-            disk, obj = durable, None
-            method = self._module.Acceptor if rank == ACCEPTOR else self._module.Proposer
-            arguments = (self._nodes[rank, acceptors], self._codec.load(disk))
+            disk, self._object, self._caches.entries = durable, None, []
+            owner, name = self._module, "Acceptor" if rank == ACCEPTOR else "Proposer"
+            arguments = [self._nodes[rank, acceptors], self._codec.load(disk)]
         else:
-            obj = self._codec.load(memory)
-            method, arguments = getattr(obj, f"on_{given[0]}"), given[1:]
+            self._object, *self._caches.entries = self._codec.load(memory)
+            owner, name = self._object, f"on_{given[0]}"  # type: ignore[assignment]
+            arguments = [as_written(each) if type(each) is tuple else each for each in given[1:]]
         self._disk = self._durable = disk
-        sys.settrace(self._trace_call if traced else None)
+        status[IN_USER_CODE] = True
+        if traced:
+            status[LINE] = 0
+            sys.settrace(self._trace_call)
         try:
-            result = method(*arguments)
-        finally:
-            sys.settrace(None)
-            if self._misuse is not None:  # even if the code has caught it
-                raise self._misuse
-        obj = result if given == CRASH else obj
+            try:
+                self._result = getattr(owner, name)(*arguments)
+            finally:
+                sys.settrace(None)
+                status[IN_USER_CODE] = False
+                if self._misuse is not None:  # even if the code has caught it
+                    raise self._misuse
+        except BaseException as error:
+            raise _CodeFailed(error_text(error), self._line_of(error)) from None
+        if given == CRASH:
+            self._object = self._result
+        after = (self._object, *self._caches.entries)
+        memory = self._dump_memory(after)
         durable = self._durable if self._has_sent else self._disk
-        return obj, _State(rank, acceptors, self._dump(obj, "self"), self._disk, durable)
+        return after, _State(rank, acceptors, memory, self._disk, durable)
 
     def _send(self, message: Message) -> None:
         kind = message[0]
@@ -199,40 +299,76 @@ class Runner:
                 raise Misuse(f"__init__ may not send, but it calls node.{kind}")
             self._durable, self._has_sent = self._disk, True
         if kind == "accepted":
-            if self._given[0] != "accept":
-                raise Misuse("node.accepted answers an accept, so only on_accept may call it")
-            message = (*message, self._given[2])
+            message = self._vote(message)
         if len(self._sent) == MAX_SENT:
             raise Misuse(f"more than {MAX_SENT} messages in one call")
-        self._sent.append((message, self._caller_line()))
+        self._sent.append((message, self._sending_line(kind)))
 
-    def _caller_line(self) -> int:
-        frame: FrameType | None = sys._getframe(2)  # noqa: SLF001 - the documented way
-        while frame is not None and frame.f_code.co_filename != self._path:
+    def _vote(self, message: Message) -> Message:
+        if self._given[0] != "accept":
+            raise Misuse("node.accepted answers an accept, so only on_accept may call it")
+        _, number, value = self._given
+        if message[1] != number:
+            asked, answered = number_text(number), number_text(message[1])
+            raise Misuse(
+                f"on_accept answers accept {asked} with node.accepted({answered}), but that call is"
+                " a vote for the accept at hand: to refuse, use node.nack(number, promised)"
+            )
+        return (*message, value)
+
+    def _sending_line(self, kind: str) -> int:
+        """Return the line that sends, passing over a helper that sends messages of any kind."""
+        innermost = 0
+        for frame in self._user_frames(sys._getframe(2)):  # noqa: SLF001 - the documented way
+            if kind in frame.f_code.co_names or kind in frame.f_code.co_consts:
+                return self._line_in(frame)
+            innermost = innermost or self._line_in(frame)
+        return innermost
+
+    def _user_frames(self, frame: FrameType | None) -> Iterator[FrameType]:
+        while frame is not None:
+            if frame.f_code.co_filename in self._tracers:
+                yield frame
             frame = frame.f_back
-        return frame.f_lineno if frame else 0
+
+    def _line_in(self, frame: FrameType) -> int:
+        return self._modules.offsets[frame.f_code.co_filename] + (frame.f_lineno or 0)
 
     def _save(self, data: object) -> None:
-        self._disk = self._dump(data, "the saved data")
-
-    def _dump(self, obj: object, name: str) -> bytes:
         try:
-            data = self._codec.dump(obj)
+            self._disk = self._codec.dump(data)
         except Exception as error:
-            if name == "self":
-                for attribute, value in attributes(obj).items():
-                    self._dump(value, f"self.{attribute}")
-            raise Misuse(f"{name} cannot be copied, so use plain data there: {error}") from None
+            raise Misuse(f"the saved data cannot be copied, so use plain data: {error}") from None
+        if len(self._disk) > MAX_STATE_BYTES:
+            raise Misuse(f"the saved data takes more than {MAX_STATE_BYTES:,} bytes")
+        self._saves += 1
+
+    def _dump_memory(self, memory: object) -> bytes:
+        try:
+            data = self._codec.dump(memory)
+        except Exception as error:
+            raise GraderError(f"it cannot copy {self._uncopyable()}: {error}") from None
         if len(data) > MAX_STATE_BYTES:
-            raise Misuse(f"{name} takes more than {MAX_STATE_BYTES:,} bytes")
+            raise _CodeFailed(f"self takes more than {MAX_STATE_BYTES:,} bytes", self._status[LINE])
         return data
 
-    def _intern(self, state: _State, obj: object) -> int:
+    def _uncopyable(self) -> str:
+        """Name the attribute that cannot be copied, with the line that sets it."""
+        for name, value in attributes(self._object).items():
+            try:
+                self._codec.dump(value)
+            except Exception:
+                places = ((line, self._sources.place(line)) for line in reversed(self._lines))
+                lines = [line for line, place in places if place and f".{name}" in place.code]
+                return f"self.{name} ({self._sources.label(lines[0])})" if lines else f"self.{name}"
+        return "self"
+
+    def _intern(self, state: _State, memory: object) -> int:
         """Return the id of a state. Equal objects can differ in their bytes, so keys decide."""
         found = self._ids_by_bytes.get(state)
         if found is None:
             disks = self._disk_key(state.disk), self._disk_key(state.durable)
-            key = (state.rank, state.acceptors, self._codec.key(obj), disks)
+            key = (state.rank, state.acceptors, self._codec.key(memory), disks)
             found = self._ids_by_bytes[state] = self._ids_by_key.setdefault(key, len(self._states))
             if found == len(self._states):
                 self._states.append(state)
@@ -245,44 +381,68 @@ class Runner:
 
     # --- tracing -------------------------------------------------------------------------
 
-    def _trace_loading(self, frame: FrameType, event: str, argument: object) -> Any:
-        if frame.f_code.co_filename != self._path:
-            return None
-        self._position[0] = frame.f_lineno or 0
-        return self._trace_loading
-
     def _trace_call(self, frame: FrameType, event: str, argument: object) -> Any:
-        return self._trace_line if frame.f_code.co_filename == self._path else None
+        return self._tracers.get(frame.f_code.co_filename)
 
-    def _trace_line(self, frame: FrameType, event: str, argument: object) -> Any:
-        if self._probe is not None:
-            self._probe(frame)
-        if event == "line":
-            self._position[0] = line = frame.f_lineno or 0
-            self._lines.append(line)
-            if len(self._lines) > MAX_LINES:
-                self._misuse = Misuse(f"still running after {MAX_LINES:,} lines")
-                raise self._misuse
-        return self._trace_line
+    def _tracer(self, offset: int) -> Callable[[FrameType, str, object], Any]:
+        """Return the function that traces the lines of one file."""
+        status = self._status
+
+        def trace(frame: FrameType, event: str, argument: object) -> Any:
+            if self._probe is not None:
+                self._probe(frame, event)
+            if event == "line":
+                status[LINE] = line = offset + (frame.f_lineno or 0)
+                if self._shared is not None:
+                    self._lines.append(line)
+                    if len(self._lines) > MAX_LINES:
+                        self._misuse = Misuse(f"still running after {MAX_LINES:,} lines")
+                        raise self._misuse
+            elif event == "return" and self._probe is not None:
+                for caller in self._user_frames(frame.f_back):  # its line goes on
+                    status[LINE] = self._line_in(caller)
+                    break
+            return trace
+
+        return trace
 
     def _line_of(self, error: BaseException) -> int:
-        """Return the innermost line of the user's file in a traceback, or else the last to run."""
-        line, traceback = self._position[0], error.__traceback__
+        """Return the innermost line of the user's in a traceback, or else the last to run."""
+        offsets = self._modules.offsets
+        if isinstance(error, SyntaxError) and error.filename in offsets:
+            return offsets[error.filename] + (error.lineno or 0)
+        line, traceback = self._status[LINE], error.__traceback__
         is_exact = error is not self._misuse and not isinstance(error, RecursionError)
         while traceback is not None and is_exact:
-            if traceback.tb_frame.f_code.co_filename == self._path:
-                line = traceback.tb_lineno or line
+            offset = offsets.get(traceback.tb_frame.f_code.co_filename)
+            if offset is not None and traceback.tb_lineno:
+                line = offset + traceback.tb_lineno
             traceback = traceback.tb_next
         return line
 
+    def _probed(
+        self, before: _State, given: Input, probe: Callable[[FrameType, str], None] | None
+    ) -> None:
+        self._probe = probe
+        with contextlib.suppress(_CodeFailed):  # the lines up to the error still tell
+            self._call(before, given)
+        self._probe = None
+
     # --- calls that are not pure ---------------------------------------------------------
 
+    def _changed(self) -> Origin | None:
+        assert self._shared is not None
+        return self._shared.changed()
+
     def _repeats(self, before: _State, given: Input, step: Step, result: _State) -> bool:
+        self._ambient.shift = CLOCK_SHIFT
         try:
-            obj, again = self._call(before, given, traced=False)
-            is_same = again == result or self._intern(again, obj) == step.after
-        except BaseException:
+            memory, again = self._call(before, given, traced=False)
+        except _CodeFailed:
             return False
+        finally:
+            self._ambient.shift = 0
+        is_same = again == result or self._intern(again, memory) == step.after
         return is_same and tuple(self._sent) == step.sent
 
     def _observe(
@@ -290,25 +450,29 @@ class Runner:
     ) -> list[tuple[int, object]]:
         """Make a call, and return each line that ran with what `look` saw after it."""
         seen: list[tuple[int, object]] = []
-        self._probe = lambda frame: seen.append((self._position[0], look(frame)))
-        try:
-            self._call(before, given)
-        except BaseException:  # the lines up to the error still tell
-            return seen
-        finally:
-            self._probe = None
+        self._probed(before, given, lambda frame, _: seen.append((self._status[LINE], look(frame))))
         return seen
 
-    def _line_that_shares(self, before: _State, given: Input) -> int:
-        """Return the line that changes shared state, and leave the module as it was loaded."""
-        last = self._position[0]
+    def _sharing(self, before: _State, given: Input, origin: Origin, step: Step) -> tuple[str, int]:
+        """Explain a change of shared state, and leave the modules as they were loaded."""
+        key, last = (origin, step.lines), self._status[LINE]
         self._load()
-        seen = self._observe(before, given, lambda frame: self._shared.changed())
-        self._load()
-        return next((line for line, name in seen if name), last)
+        if key not in self._shared_lines:
+            seen = self._observe(before, given, lambda frame: self._changed())
+            self._shared_lines[key] = next((line for line, found in seen if found), last)
+            self._load()
+        where = f" ({self._sources.label(origin.line)})" if origin.line else ""
+        text = f"{method_name(given)} changed {origin.name}{where}, which all nodes share"
+        return f"{text}: keep state in self", self._shared_lines[key]
 
-    def _line_that_varies(self, before: _State, given: Input) -> int:
-        """Return the first line after which two runs of a call differ."""
+    def _variation(self, before: _State, given: Input) -> tuple[str, int]:
+        """Explain why two runs of a call differ, at the first line after which they do."""
+        text = f"{method_name(given)} did two different things with the same state and message"
+        uses: dict[int, str] = {}
+
+        def profile(frame: FrameType, event: str, argument: object) -> None:
+            if source := source_of_variation(frame, event, argument):
+                uses.setdefault(self._status[LINE], source)
 
         def look(frame: FrameType) -> object:
             keys = []
@@ -319,37 +483,15 @@ class Runner:
                     keys.append(None)
             return frame.f_lineno, keys, len(self._sent), self._sent[-1:], self._disk
 
+        sys.setprofile(profile)
         first = self._observe(before, given, look)
-        for _ in range(MAX_RERUNS):
-            for one, other in zip_longest(first, self._observe(before, given, look)):
-                if one != other:
-                    return int((one or other)[0])
-        return min(self._lines, default=0)
-
-
-def _describe(error: BaseException) -> str:
-    """Return an exception as one line."""
-    if isinstance(error, SystemExit):
-        return "SystemExit: the code calls sys.exit, but a node must keep running"
-    try:
-        text = " ".join(str(error).split())[:MAX_TEXT]
-    except Exception:
-        text = ""
-    if isinstance(error, Misuse):
-        return text
-    text = with_hint(error, text)
-    return f"{type(error).__name__}: {text}" if text else type(error).__name__
-
-
-def _text(value: object, depth: int = 0) -> str:
-    """Return the `repr` of a value; for a class without one, its attributes."""
-    try:
-        kind: Any = type(value)
-        if kind.__repr__ is object.__repr__ and depth < 3:
-            parts = (f"{name}={_text(v, depth + 1)}" for name, v in attributes(value).items())
-            return f"{kind.__name__}({', '.join(parts)})"[:MAX_TEXT]
-        if type(value) is set and value:
-            return f"{{{', '.join(sorted(map(repr, value)))}}}"[:MAX_TEXT]
-        return _ADDRESS.sub("", repr(value)).replace(f"{MODULE_NAME}.", "")[:MAX_TEXT]
-    except BaseException as error:
-        return f"<{_describe(error)}>"
+        sys.setprofile(None)
+        self._ambient.shift = CLOCK_SHIFT
+        reruns = (self._observe(before, given, look) for _ in range(MAX_RERUNS))
+        pairs = (pair for rerun in reruns for pair in zip_longest(first, rerun))
+        line = next(((a or b)[0] for a, b in pairs if a != b), min(self._lines, default=0))
+        self._ambient.shift = 0
+        if uses:
+            line = line if line in uses else [*uses][-1]
+            return f"{text}, because it uses {uses[line]}: count rounds instead", line
+        return f"{text}: use no clock, random numbers, id() or state outside self", line

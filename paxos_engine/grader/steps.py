@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import struct
 from typing import Any, Final, NamedTuple, TypeAlias
 
 Message: TypeAlias = tuple[Any, ...]
@@ -14,6 +15,13 @@ TIMEOUT: Final[Input] = ("timeout",)
 CRASH: Final[Input] = ("crash",)
 """Calls `__init__` again, with what is on the disk."""
 
+Number: TypeAlias = tuple[int, int]
+"""A proposal number in a message. The integer `n` is `(n, INTEGER)`, so it keeps its order."""
+
+INTEGER: Final = -2
+NONE: Final[Number] = (-2, -1)
+"""Stands for `None` in place of a number. The parts of a user's pair are never below -1."""
+
 NO_NUMBER: Final = (0, 0)
 VALUES: Final = ("X", "Y", "Z")
 """The value that each proposer wants, by rank."""
@@ -24,6 +32,11 @@ ACCEPTOR: Final = 0
 MAX_LINES: Final = 10_000
 MAX_SECONDS: Final = 5
 """The limits of one call."""
+
+STATUS: Final = struct.Struct("4i")
+LINE, CALL, IN_USER_CODE, EXIT_CODE = range(4)
+"""What the child says of its worker: the line and the call of the request that it is running,
+whether that is the user's code or ours, and how it has ended."""
 
 
 class Step(NamedTuple):
@@ -36,6 +49,9 @@ class Step(NamedTuple):
         printed: the text that it printed.
         error: why the code failed, or empty.
         error_line: where it failed; 0 if that is unknown.
+        error_place: that line in words, such as "line 12" or "proposer.py:12".
+
+    A line may be one of an imported file: `Program.sources` finds it.
     """
 
     after: int
@@ -44,15 +60,50 @@ class Step(NamedTuple):
     printed: str = ""
     error: str = ""
     error_line: int = 0
+    error_place: str = ""
 
     @property
     def error_text(self) -> str:
         """The error with its line."""
-        return f"line {self.error_line}: {self.error}" if self.error_line else self.error
+        return f"{self.error_place}: {self.error}" if self.error_place else self.error
 
 
 class CodeError(ValueError):
     """The user's file cannot be loaded; the text says why, in one line."""
+
+
+class GraderError(RuntimeError):
+    """The grader has failed, and the user's code is not to blame; the text says why."""
+
+
+class Moment(NamedTuple):
+    """A line that is about to run in a call, and the values at that time as text.
+
+    Args:
+        line: the line; 0 for the end of the call.
+        depth: how many of the user's functions are running.
+        variables: the local variables, and the attributes of the objects among them.
+        attributes: those of the node, and of the user's objects in it, by their last name.
+        sends: how many messages have left.
+        saves: how often `node.save` has been called.
+    """
+
+    line: int
+    depth: int
+    variables: dict[str, str]
+    attributes: dict[str, str]
+    sends: int
+    saves: int
+
+
+def as_written(number: Number) -> Number | int | None:
+    """Return a number of a message as the user's code wrote it."""
+    return number[0] if number[1] == INTEGER else None if number == NONE else number
+
+
+def number_text(number: Number) -> str:
+    """Format a number of a message as the user's code wrote it."""
+    return str(as_written((number[0], number[1])))
 
 
 def acceptor_names(count: int) -> tuple[str, ...]:

@@ -28,7 +28,7 @@ from paxos_engine.roles.messages import (
     Prepare,
     Promise,
 )
-from paxos_engine.roles.values import Batch, Command
+from paxos_engine.roles.values import Batch, Command, ProposalNumber
 from paxos_engine.tomlfile import suggestion
 
 NODE: Final = re.compile(r"[ALC][1-9]\d?")
@@ -293,6 +293,8 @@ def _value_matches(actual: object, text: str) -> bool:
             return any(command.value == text for command in commands)
         case AcceptedReport(value=value):
             return _value_matches(value, text)
+        case ProposalNumber():
+            return actual.word == text
         case bool() | None:
             return text == {True: "yes", False: "no", None: "nobody"}[actual]
         case tuple() if type(actual) is tuple:

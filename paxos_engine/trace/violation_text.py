@@ -61,8 +61,6 @@ SENTENCES: Final = {
     # --- promises and their reports ------------------------------------------------------
     "promised lower": "{node} promised" + _BELOW + "promised {highest}",
     "accepted lower": "{node} accepted" + _BELOW + "promised {highest}",
-    "promised lower than a vote": "{node} promised" + _BELOW + "accepted {highest}",
-    "accepted lower than a vote": "{node} accepted" + _BELOW + "accepted {highest}",
     "vote hidden": "{node} reports nothing" + _HIDES,
     "older vote reported": "{node} reports {other_number} {other}" + _HIDES,
     "vote altered": _REPORTS + ", but under that number it accepted another value",

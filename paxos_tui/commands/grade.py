@@ -12,6 +12,7 @@ import click
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options
+from paxos_tui.commands.shared.user_code import grader_failures
 
 
 @click.command()
@@ -29,7 +30,7 @@ def grade(
     "paxos-tui help grade". The file runs with your permissions: this is no sandbox.
 
     The exit code is 0 if it passes, 1 if it is unsafe, is stuck or fails, 2 if it cannot be loaded,
-    and 3 if nothing was found but the search is incomplete.
+    3 if nothing was found but the search is incomplete, and 70 if the grader itself fails.
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
@@ -38,6 +39,11 @@ def grade(
     if new:
         _write_skeleton(file)
         return
+    with grader_failures(file, as_json=as_json):
+        _grade_file(file, as_json, in_lab, (theme, no_mouse, plain))
+
+
+def _grade_file(file: Path, as_json: bool, in_lab: bool, console: tuple[str, bool, bool]) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
@@ -55,7 +61,7 @@ def grade(
             from paxos_tui.timeline.graded import story_timeline
 
             timeline = story_timeline(program, report.narration, report.summary)
-            if code := open_console(prepare_console(theme, no_mouse, plain), timeline=timeline):
+            if code := open_console(prepare_console(*console), timeline=timeline):
                 sys.exit(code)
         for line in [json.dumps(report.as_data())] if as_json else report.lines():
             click.echo(line)

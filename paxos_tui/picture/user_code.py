@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.grader.narration import line_ranges
 from paxos_engine.grader.program import NodeText
 from paxos_engine.grader.roles import Call, UserRole
+from paxos_engine.grader.source import Sources
 from paxos_engine.grader.steps import method_name
 from paxos_engine.lab import Lab
 from paxos_tui.picture.parts import Part
@@ -27,7 +27,7 @@ class CodeView:
 
     Args:
         path: the file.
-        source: its lines.
+        sources: its lines, and those of the files that it imports.
         nodes: the state of each node, or the reason why it is unknown.
         node: the node that ran last, or the first one.
         call: its call, if any node has run.
@@ -35,7 +35,7 @@ class CodeView:
     """
 
     path: Path
-    source: Sequence[str]
+    sources: Sources
     nodes: dict[str, NodeText | str]
     node: str
     call: Call | None
@@ -57,7 +57,7 @@ class CodeView:
         node = max(calls, key=calls.__getitem__, default=names[0])
         call = calls.get(node)
         before = program.describe(call.before) if call else None
-        return cls(program.path, program.source, nodes, node, call, before)
+        return cls(program.path, program.sources, nodes, node, call, before)
 
     @property
     def title(self) -> str:
@@ -67,7 +67,9 @@ class CodeView:
         method, lines = method_name(self.call.given), self.call.step.lines
         if not lines:
             return f"{self.node} ran none of your lines in {method}"
-        return f"{self.node} ran {method}, line{'s' * (len(lines) > 1)} {line_ranges(lines)}"
+        return (
+            f"{self.node} ran {method}, line{'s' * (len(lines) > 1)} {self.sources.ranges(lines)}"
+        )
 
     def all_lines(self, width: int) -> list[Line]:
         """Return the lines that ran, then every node, beginning with the one that ran."""
@@ -88,12 +90,20 @@ class CodeView:
             return
         step = self.call.step
         marked = {step.error_line, *(line for _, line in step.sent)} - {0}
-        numbers = sorted({*step.lines, step.error_line} & {*range(1, len(self.source) + 1)})
-        texts = textwrap.dedent("\n".join(self.source[n - 1].expandtabs(4) for n in numbers))
-        for number, text in zip(numbers, texts.split("\n"), strict=False):
+        found = ((n, self.sources.place(n)) for n in sorted({*step.lines, step.error_line}))
+        places = {number: place for number, place in found if place}
+        texts = textwrap.dedent("\n".join(place.code.expandtabs(4) for place in places.values()))
+        path = self.path
+        for (number, place), text in zip(places.items(), texts.split("\n"), strict=False):
+            if place.path != path:
+                path = place.path
+                yield [
+                    Part(" " * INDENT),
+                    *(Part(name, "dim") for name in _wrap(path.name, width)[:1]),
+                ]
             paint = "plain" if number not in marked else "fault" if step.error else "strong"
             for index, piece in enumerate(_wrap(text, width)):
-                yield [Part(f"{'' if index else number:4}  ", "dim"), Part(piece, paint)]
+                yield [Part(f"{'' if index else place.line:4}  ", "dim"), Part(piece, paint)]
 
     def _result_lines(self, width: int) -> Iterator[Line]:
         if self.call is None:

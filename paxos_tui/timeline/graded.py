@@ -25,7 +25,7 @@ def story_timeline(program: Program, narration: Narration, summary: str) -> LabT
         )
     elif focus.rule:
         timeline.remark = (
-            f"Step {focus.step} of {len(story.moves)} is the first to break a rule: {focus.rule}."
+            f"Step {focus.step} of {len(story.moves)} is the cause: {focus.detail}."
             " Z makes the next step, and Backspace goes back."
         )
     else:

@@ -32,8 +32,14 @@ SHARES_NUMBERS: Final[Edits] = {
     PREPARE_CHECK: PREPARE_CHECK.replace("<", "<="),
 }
 
+INTEGERS: Final[Edits] = {
+    FIRST_LINE: "NOTHING = -1",
+    "(self.round, self.node.rank)": "6 * self.round + self.node.rank",
+}
+
 OTHER_STYLES: Final[dict[str, Edits]] = {
     "the example": {},
+    "counts with integers": INTEGERS,
     "skips phase 1 for the lowest number": SKIPS_PHASE_ONE,
     "shares numbers, and promises each once": SHARES_NUMBERS,
     "accepts only what it has promised": {ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "!=")},

@@ -9,12 +9,14 @@ import pytest
 
 from benchmarks.paxos_variants import Edits
 from paxos_engine.checks.agreement import ONE_VALUE
-from paxos_engine.grader.lab import first_broken_rule, rules_of
+from paxos_engine.grader.lab import rules_of
 from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.search import break_it
 from paxos_engine.roles.rule_set import USER_CODE
 from paxos_engine.scenarios import ScenarioError, perform, read_scenario
 from tests.grader.files import (
+    INTEGERS,
     REPEATED_PROMISE,
     SHARES_NUMBERS,
     SKIPS_PHASE_ONE,
@@ -32,7 +34,21 @@ def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> 
         assert result.best is None
         lab.do("claim L1", "run-on")
         assert (lab.chosen(), lab.violations) == ({1: "X"}, [])
-        assert first_broken_rule(lab) is not None
+
+
+@pytest.mark.parametrize(
+    ("edits", "shown", "spelled"), [(INTEGERS, "7", "7"), ({}, "1.L1", "1.L1")]
+)
+def test_numbers_read_as_the_code_wrote_them_also_after_a_crash(
+    tmp_path: Path, edits: Edits, shown: str, spelled: str
+) -> None:
+    with loaded(tmp_path, edits) as program:
+        lab = Lab.single(rules_of(program))
+        lab.do("claim L1")
+        assert f" number {spelled} id " in move_for("deliver", lab.pending())
+        lab.do(f"deliver prepare L1->* number {spelled}", "run-on", "power-cut A1", "restart A1")
+        number = lab.role("A1").highest
+        assert (str(number), number.leader, lab.chosen()) == (shown, "L1", {1: "X"})
 
 
 def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:

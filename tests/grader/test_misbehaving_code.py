@@ -29,7 +29,7 @@ PRELUDE = f"import os, random, sys, time\nSEEN, count = [], 0\n{FIRST_LINE}"
 STATEMENTS = {
     "self.missing": "AttributeError: 'Proposer' object has no attribute 'missing'",
     "sys.exit(0)": "SystemExit: the code calls sys.exit",
-    "self.node.prepare(11)": "11 is not a proposal number: use (round, rank), or (0, 0) for none",
+    "self.node.prepare([1, 1])": "[1, 1] is not a proposal number: it is a list",
     "while self: pass": "still running after 10,000 lines",
     "self.node.accept((1, 1), 'W')": "'W' is not a value",
     "self.round += random.randint(0, 10**9)": "on_timeout did two different things",
@@ -74,7 +74,10 @@ def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
             lambda acceptor, _: acceptor.promise((1, 1), None, (0, 0)),
             "as `accepted_value` in node.promise(number, accepted_number, accepted_value)",
         ),
-        (lambda acceptor, _: acceptor.nack((1, 1), 3), "`promised` in node.nack(number, promised)"),
+        (
+            lambda acceptor, _: acceptor.nack((1, 1), "3"),
+            "`promised` in node.nack(number, promised)",
+        ),
         (
             lambda acceptor, _: acceptor.accepted((1, 1), "X"),
             "got too many arguments. The call is node.accepted(number)",

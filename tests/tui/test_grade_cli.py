@@ -59,12 +59,12 @@ def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: 
     line = line_with(path, "node.accept(")
     assert (done.returncode, done.stderr) == (1, "")
     assert [" ".join(each.split()) for each in done.stdout.splitlines()[2:6]] == [
-        f"1 L1 times out sends prepare 1.L1 line {line_with(path, 'node.prepare')}",
+        f"1 L1 times out sends prepare (1, 1) line {line_with(path, 'node.prepare')}",
         "| ␛[2J[b]hi",
-        f"2 A1 gets prepare 1.L1 sends promise 1.L1 line {line_with(path, 'node.promise')}",
-        f"> 3 L1 gets promise 1.L1 from A1 sends accept 1.L1 X line {line}",
+        f"2 A1 gets prepare (1, 1) sends promise (1, 1) line {line_with(path, 'node.promise')}",
+        f"> 3 L1 gets promise (1, 1) from A1 sends accept (1, 1) X line {line}",
     ]
-    assert "L1 proposes X under 1.L1 after only 1 promise, 2 needed." in done.stdout
+    assert "L1 proposes X with only 1 promise for (1, 1), but a majority of 3 is 2." in done.stdout
     assert f"{path}:{line} self.node.accept(number, self.proposal)" in " ".join(done.stdout.split())
     assert "L1 before   majority=1, round=1, number=(1, 1), proposal=None" in done.stdout
 
@@ -82,7 +82,7 @@ def test_a_report_with_long_texts_fits_80_columns(
     lines = call("grade", "mine.py").stdout.splitlines()
     assert max(map(cell_len, lines)) <= 80
     assert "".join(lines).count("漢") == 50
-    assert "sends accepted 1000000001.L1" in "".join(lines)
+    assert "sends accepted (1000000001, 1)" in "".join(lines)
 
 
 def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
@@ -99,7 +99,7 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
     done = call("grade", str(path), "--json")
     data = json.loads(done.stdout)
     assert (done.returncode, data["verdict"]) == (1, "unsafe")
-    assert data["line"] == line_with(path, "node.accept(")
+    assert data["line"] == line_with(path, "self.majority =")
     assert (data["story"]["step"], data["story"]["after"]["proposal"]) == (3, "'X'")
     missing = call("grade", str(tmp_path / "none.py"), "--json")
     assert (missing.returncode, json.loads(missing.stdout)["verdict"]) == (2, "invalid")

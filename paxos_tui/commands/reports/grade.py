@@ -15,8 +15,9 @@ from rich.cells import cell_len
 from rich.console import Console
 from rich.text import Text
 
-from paxos_engine.grader.narration import Focus, Narration, StepText, line_ranges, narrate
+from paxos_engine.grader.narration import Focus, Narration, StepText, narrate
 from paxos_engine.grader.program import NodeText, Program
+from paxos_engine.grader.source import Place, Sources
 from paxos_engine.grader.stages import STAGES, Grade, Report, Searched, Stage, grade
 from paxos_engine.grader.steps import TIMEOUT
 from paxos_engine.grader.story import MAX_TIMEOUTS, Fault
@@ -91,7 +92,7 @@ class GradeReport:
             )
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
-            return f"line {focus.line}: {focus.detail}" if focus.line else focus.detail
+            return f"{self.program.sources.label(focus.line)}: " * bool(focus.line) + focus.detail
         if story.fault is Fault.STUCK:
             return (
                 f"{story.alone[0]} learns nothing in {MAX_TIMEOUTS} timeouts,"
@@ -99,25 +100,33 @@ class GradeReport:
             )
         return f"{story.fault}, after {counted(len(story.moves), 'step')}"
 
+    @property
+    def place(self) -> Place | None:
+        """The line to look at, which may be in a file that the graded one imports."""
+        if self.narration is not None:
+            return self.program.sources.place(self.narration.focus.line)
+        return self.program.sources.place(self.grade.error.error_line if self.grade.error else 0)
+
     def as_data(self) -> dict[str, Any]:
         """Return the report for `json.dumps`."""
-        narration, error = self.narration, self.grade.error
+        narration, place = self.narration, self.place
         return {
             "file": str(self.program.path),
             "verdict": self.grade.verdict,
             "summary": self.summary,
-            "line": (narration.focus.line if narration else error and error.error_line) or None,
+            "line": place and place.line,
+            "line_file": place and str(place.path),
             "searched": [_search_data(each) for each in self.grade.searched],
             "cut": [stage.title for stage in self.grade.cut],
             "left_out": "; ".join(self.grade.dropped) or None,
-            "story": narration and _story_data(narration),
+            "story": narration and _story_data(narration, self.program.sources),
         }
 
     def lines(self) -> Iterator[str]:
         """Yield the text report. Whatever comes from the user's code is escaped."""
         yield from _wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
-            yield from _story_lines(self.narration)
+            yield from _story_lines(self.narration, self.program.sources)
             yield from self._focus_lines(self.narration)
         elif self.grade.error:
             yield from self._source_line(self.grade.error.error_line)
@@ -163,31 +172,32 @@ class GradeReport:
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
         focus, fault = narration.focus, narration.story.fault
         if fault is Fault.STUCK:
-            yield f"Step {focus.step} is where it stops short, in {focus.method}."
+            yield f"Step {focus.step} is why it stops short, in {focus.method}."
             yield from _wrapped("  ", f"{focus.detail}.")
-        elif fault is Fault.ERROR:
+        elif focus.kind == "error":
             yield f"Step {focus.step} fails, in {focus.method}."
-        elif focus.rule:
-            yield from _wrapped(
-                "", f"Step {focus.step} is the first to break a rule: {focus.rule}."
-            )
+        else:
+            yield f"Step {focus.step} is the cause, in {focus.method}."
             yield from _wrapped("  ", f"{focus.detail}.")
         yield from self._source_line(focus.line)
-        if lines := narration.steps[focus.step - 1].lines:
-            yield from _wrapped("  lines run   ", line_ranges(lines))
-        yield from _node_lines(focus)
         if focus.rule:
-            advice = "The cause may be an earlier step, or a line that is missing elsewhere."
-            yield from _wrapped("", advice)
+            yield from _wrapped("  the rule    ", focus.rule)
+        if lines := narration.steps[focus.step - 1].lines:
+            yield from _wrapped("  lines run   ", self.program.sources.ranges(lines))
+        yield from _node_lines(focus)
+        if focus.related:
+            yield "These lines have a part in it too:"
+        for other in focus.related:
+            yield from self._source_line(other)
         name = visible(shlex.quote(str(self.program.path)), full=True)
         label, command = "To step through it:", f"paxos-tui grade {name} --lab"
         # A command that is wrapped cannot be copied.
         yield from [line] if _fits(line := f"{label} {command}") else [label, f"  {command}"]
 
     def _source_line(self, line: int) -> Iterator[str]:
-        if 0 < line <= len(self.program.source):
-            code = self.program.source[line - 1].expandtabs().strip()
-            place = f"  {visible(str(self.program.path), full=True)}:{line}"
+        if found := self.program.sources.place(line):
+            code = found.code.expandtabs().strip()
+            place = f"  {visible(str(found.path), full=True)}:{found.line}"
             if _fits(text := f"{place}  {visible(code, full=True)}"):
                 yield text
             else:
@@ -195,16 +205,16 @@ class GradeReport:
                 yield from _wrapped("    ", visible(code))
 
 
-def _story_lines(narration: Narration) -> Iterator[str]:
+def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
     story, steps = narration.story, narration.steps
     nodes = f"{story.proposers} proposers, {story.acceptors} acceptors"
-    yield from _wrapped("cluster  ", f"{nodes}; 2.L1 stands for the number (2, 1)")
-    if any("(" in text for step in steps for text, _ in step.sends):
+    yield from _wrapped("cluster  ", nodes)
+    if any("[" in text for step in steps for text, _ in step.sends):
         yield from _wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
     shown = _shown_steps(narration)
     sends = max((len(text) for step in shown for text, _ in step.sends), default=0)
-    digits = max((len(str(line)) for step in shown for _, line in step.sends), default=0)
-    room = max(MIN_EVENT_WIDTH, _width() - sends - digits - len(" 12  L1     line "))
+    places = max((len(sources.label(n)) for step in shown for _, n in step.sends), default=0)
+    room = max(MIN_EVENT_WIDTH, _width() - sends - places - len(" 12  L1     "))
     events = max((len(step.event) for step in shown if len(step.event) <= room), default=room)
     widths = (events, sends)
     previous = 0
@@ -214,7 +224,7 @@ def _story_lines(narration: Narration) -> Iterator[str]:
         if story.alone and step.step == len(story.moves) + 1:
             text = f"From here on, only {listed(story.alone)} run, on a perfect network."
             yield from _wrapped(" " * 5, text)
-        yield from _step_lines(step, step.step == narration.focus.step, widths)
+        yield from _step_lines(step, step.step == narration.focus.step, widths, sources)
         previous = step.step
     if previous < len(steps):
         yield f"     ({counted(len(steps) - previous, 'more step')})"
@@ -234,12 +244,17 @@ def _shown_steps(narration: Narration) -> Sequence[StepText]:
     return [steps[n] for n in sorted(shown)]
 
 
-def _step_lines(step: StepText, is_focus: bool, widths: tuple[int, int]) -> Iterator[str]:
+def _step_lines(
+    step: StepText, is_focus: bool, widths: tuple[int, int], sources: Sources
+) -> Iterator[str]:
     """Yield a step as rows of the table. What has no room in a row moves to the next."""
     label = f"{'>' if is_focus else ' '}{step.step:2}".ljust(4) + f" {step.node} "
     head = f"{label}{step.event:{widths[0]}}  "
     indent = " " * (len(label) + widths[0] + 2)
-    cells = [f"{text:{widths[1]}}  {f'line {line}' if line else ''}" for text, line in step.sends]
+    cells = [
+        f"{text:{widths[1]}}  {visible(sources.label(line), full=True)}"
+        for text, line in step.sends
+    ]
     if step.note and cells and _fits(f"{indent}{cells[-1]}  {step.note}"):
         cells[-1] += f"  {step.note}"
     elif step.note:
@@ -270,11 +285,11 @@ def _node_lines(focus: Focus) -> Iterator[str]:
         if focus.method == "__init__":
             yield from _wrapped("  saved       ", before.durable)
     for step, node in focus.crashes:
-        text = f"{focus.node} crashed in step {step}"
+        text = f"{focus.node} crashes in step {step}"
         if node is not None:
-            text += f", and restarted with saved={node.durable}"
-            text += ". Its last save came after a send, and was lost" * (node.disk != node.durable)
-        yield from _wrapped("  earlier     ", f"{text}.")
+            text += f", and restarts with saved={node.durable}"
+            text += ". Its last save came after a send, and is lost" * (node.disk != node.durable)
+        yield from _wrapped("  crash       ", f"{text}.")
 
 
 def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Iterator[str]:
@@ -313,24 +328,37 @@ def _search_data(searched: Searched) -> dict[str, Any]:
     return {"stage": stage.number, "title": stage.title, **bounds, "complete": is_complete}
 
 
-def _story_data(narration: Narration) -> dict[str, Any]:
+def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
     story, focus = narration.story, narration.focus
     return {
         "proposers": story.proposers,
         "acceptors": story.acceptors,
-        "steps": [
-            {**asdict(step), "sends": [{"text": text, "line": line} for text, line in step.sends]}
-            for step in narration.steps
-        ],
+        "steps": [_step_data(step, sources) for step in narration.steps],
         "perfect_network_from": len(story.moves) + 1 if story.alone else None,
         "step": focus.step,
         "node": focus.node,
         "rule": focus.rule or None,
         "detail": focus.detail or None,
+        "kind": focus.kind,
+        "related": [_place_data(sources.place(line)) for line in focus.related],
         "before": _attribute_data(focus.before),
         "after": _attribute_data(focus.after),
         "crashes": [step for step, _ in focus.crashes],
     }
+
+
+def _step_data(step: StepText, sources: Sources) -> dict[str, Any]:
+    places = [place for place in map(sources.place, step.lines) if place]
+    return {
+        **asdict(step),
+        "sends": [{"text": text, **_place_data(sources.place(line))} for text, line in step.sends],
+        "lines": [place.line for place in places],
+        "line_files": [str(place.path) for place in places],
+    }
+
+
+def _place_data(place: Place | None) -> dict[str, Any]:
+    return {"line": place.line if place else 0, "line_file": place and str(place.path)}
 
 
 def _attribute_data(node: NodeText | None) -> dict[str, str] | None:

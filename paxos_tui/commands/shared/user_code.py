@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
+import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
 
 from paxos_engine.roles.rule_set import RuleSet
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 
 code_option = click.option(
     "--code",
@@ -15,6 +20,22 @@ code_option = click.option(
     metavar="FILE",
     help="Run your own Paxos: see paxos-tui help grade.",
 )
+
+
+@contextlib.contextmanager
+def grader_failures(path: Path, *, as_json: bool = False) -> Iterator[None]:
+    """End the command with one line, and without a verdict on the code, if the grader fails."""
+    from paxos_engine.grader.steps import GraderError
+    from paxos_tui.text import visible
+
+    try:
+        yield
+    except GraderError as error:
+        summary = f"the grader has failed, which says nothing about the code: {error}"
+        if as_json:
+            click.echo(json.dumps({"file": str(path), "verdict": "error", "summary": summary}))
+        click.echo(visible(f"paxos-tui: {path}: {summary}", full=True), err=True)
+        sys.exit(EXIT_INTERNAL_ERROR)
 
 
 def load_code(path: Path) -> RuleSet:
@@ -26,10 +47,11 @@ def load_code(path: Path) -> RuleSet:
     from paxos_tui.text import visible
 
     context = click.get_current_context()
-    try:
-        program = context.with_resource(Program(path))
-    except CodeError as error:
-        fail(visible(f"{path}: {error}", full=True))
-    if step := first_error(program):
-        fail(visible(f"{path}: {step.error_text}", full=True))
+    with grader_failures(path):
+        try:
+            program = context.with_resource(Program(path))
+        except CodeError as error:
+            fail(visible(f"{path}: {error}", full=True))
+        if step := first_error(program):
+            fail(visible(f"{path}: {step.error_text}", full=True))
     return rules_of(program)

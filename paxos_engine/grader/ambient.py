@@ -1,0 +1,101 @@
+"""Exposes what the user's code takes from outside its node: clocks, chance and files.
+
+Only the child imports this, since it changes the standard library for the whole process.
+"""
+
+from __future__ import annotations
+
+import builtins
+import datetime
+import io
+import logging
+import os
+import random
+import time
+from collections.abc import Callable
+from types import FrameType
+from typing import Any, Final
+
+from paxos_engine.grader.interface import Misuse
+
+CLOCK_SHIFT: Final = 40_000_003.7
+"""The seconds by which clocks jump when a call is repeated. Every field of a date changes."""
+
+_CLOCKS: Final = ("time", "monotonic", "perf_counter", "process_time")
+_CHANCE: Final = frozenset({"random", "secrets", "uuid"})
+
+
+class Ambient:
+    """Replaces clocks and `open`, so that code which depends on them always shows it."""
+
+    def __init__(self) -> None:
+        self.shift = 0.0
+        self._written: set[str] = set()
+        random.seed(0)
+        for name in _CLOCKS:
+            setattr(time, name, self._shifted(getattr(time, name), 1.0))
+            setattr(time, f"{name}_ns", self._shifted(getattr(time, f"{name}_ns"), 10**9))
+        vars(datetime)["datetime"] = _DateTime
+        vars(builtins)["open"] = vars(io)["open"] = self._guarded(io.open)
+        _limit_log_handlers()
+
+    def _shifted(self, clock: Callable[[], float], unit: float) -> Callable[[], float]:
+        def read_clock(*_: object) -> float:  # as a class attribute, it would be given `self`
+            return clock() + type(unit)(self.shift * unit)
+
+        return read_clock
+
+    def _guarded(self, real_open: Callable[..., Any]) -> Callable[..., Any]:
+        def guarded_open(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
+            if isinstance(file, str | bytes | os.PathLike):
+                path = os.path.abspath(os.fsdecode(file))
+                if {*mode} & {*"r+"} and path in self._written:
+                    raise Misuse(
+                        f"the code keeps state in the file {os.path.basename(path)},"
+                        " which all nodes share: use node.save"
+                    )
+                if {*mode} & {*"wax+"}:
+                    self._written.add(path)
+            return real_open(file, mode, *arguments, **options)
+
+        return guarded_open
+
+    def forget_files(self) -> None:
+        """Allow reading what has been written so far, as a constant."""
+        self._written.clear()
+
+
+class _DateTime(datetime.datetime):
+    """A `datetime` that reads `time.time`."""
+
+    @classmethod
+    def now(cls, tz: datetime.tzinfo | None = None) -> _DateTime:
+        return cls.fromtimestamp(time.time(), tz)
+
+    @classmethod
+    def utcnow(cls) -> _DateTime:
+        return cls.now(datetime.UTC).replace(tzinfo=None)
+
+
+def _limit_log_handlers() -> None:
+    """Keep one handler of a class: an `__init__` that adds one runs thousands of times here."""
+    add = logging.Logger.addHandler
+
+    def replace(logger: logging.Logger, handler: logging.Handler) -> None:
+        logger.handlers = [each for each in logger.handlers if type(each) is not type(handler)]
+        add(logger, handler)
+
+    logging.Logger.addHandler = replace  # type: ignore[assignment]
+
+
+def source_of_variation(frame: FrameType, event: str, argument: object) -> str:
+    """For an event of `sys.setprofile`, return "a clock", "random numbers" or an empty string."""
+    if event == "call":
+        if frame.f_code.co_name == "read_clock":
+            return "a clock"
+        return "random numbers" if frame.f_globals.get("__name__") in _CHANCE else ""
+    if event != "c_call":
+        return ""
+    if isinstance(getattr(argument, "__self__", None), random.Random) or argument is os.urandom:
+        return "random numbers"
+    return ""

@@ -1,0 +1,102 @@
+"""`functools.cache` and `lru_cache` for the user's functions, without hidden state.
+
+An entry whose arguments are plain values is a constant that all nodes share, and is watched like
+one. An entry for an object of a node, such as `self`, is part of that node's state. So a cache of a
+pure function changes nothing, and a stale one is as stale as it would be in a real process.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Hashable
+from types import FunctionType
+from typing import Any, NamedTuple, TypeAlias
+
+from paxos_engine.grader.modules import UserModules
+from paxos_engine.grader.objects import ObjectCodec
+
+Entry: TypeAlias = tuple[Callable[..., Any], Hashable, Any]
+"""A function, its arguments and its result."""
+
+
+class CacheInfo(NamedTuple):
+    """What `cache_info` returns. Counts of hits would be state, so they stay 0."""
+
+    hits: int
+    misses: int
+    maxsize: int | None
+    currsize: int
+
+
+class Caches:
+    """Replaces `functools.lru_cache`, on which `functools.cache` builds.
+
+    Args:
+        modules: tells the user's functions from those of libraries, which keep the real cache.
+        codec: tells plain values from the objects of a node.
+        share: called with the function, arguments and result of each new shared entry.
+    """
+
+    def __init__(
+        self,
+        modules: UserModules,
+        codec: ObjectCodec,
+        share: Callable[[FunctionType, Hashable, object], None],
+    ) -> None:
+        self.entries: list[Entry] = []  # of the node that is running
+        self._modules, self._codec, self._share = modules, codec, share
+        self._real = functools.lru_cache
+        vars(functools)["lru_cache"] = self._lru_cache
+
+    def _lru_cache(self, maxsize: Any = 128, typed: bool = False) -> Any:
+        if callable(maxsize):
+            return self._lru_cache(128, typed)(maxsize)
+
+        def decorate(function: Any) -> Any:
+            inner = getattr(function, "__wrapped__", function)
+            is_users = type(inner) is FunctionType and self._modules.first_line(inner.__code__)
+            if is_users and self._modules.is_loading:  # a cache that a call makes ends with it
+                return self._cached(function, maxsize, typed)
+            return self._real(maxsize, typed)(function)
+
+        return decorate
+
+    def _cached(self, function: FunctionType, maxsize: int | None, typed: bool) -> Any:
+        shared: dict[Hashable, Any] = {}
+
+        @functools.wraps(function)
+        def cached(*arguments: Any, **options: Any) -> Any:
+            key: Hashable = (arguments, tuple(options.items()))
+            if typed:
+                key = (key, tuple(map(type, (*arguments, *options.values()))))
+            if key in shared:
+                return shared[key]
+            compute = functools.partial(function, *arguments, **options)
+            if not self._codec.is_value(key):
+                return self._of_node(function, key, maxsize, compute)
+            result = shared[key] = compute()
+            self._share(function, key, result)
+            return result
+
+        def cache_clear() -> None:
+            self.entries[:] = [entry for entry in self.entries if entry[0] is not function]
+
+        vars(cached).update(
+            cache_clear=cache_clear,
+            cache_info=lambda: CacheInfo(0, 0, maxsize, 0),
+            cache_parameters=lambda: {"maxsize": maxsize, "typed": typed},
+        )
+        return cached
+
+    def _of_node(
+        self, function: FunctionType, key: Hashable, maxsize: int | None, compute: Callable[[], Any]
+    ) -> Any:
+        own = [entry for entry in self.entries if entry[0] is function]
+        entry = next((entry for entry in own if entry[1] == key), None)
+        if entry is not None and maxsize is None:
+            return entry[2]
+        entry = entry or (function, key, compute())
+        own = [each for each in self.entries if each[0] is function and each is not entry] + [entry]
+        kept = own if maxsize is None else own[max(0, len(own) - maxsize) :]
+        self.entries[:] = [*(each for each in self.entries if each[0] is not function), *kept]
+        return entry[2]

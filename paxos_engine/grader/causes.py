@@ -1,0 +1,313 @@
+"""Finds the cause of an unsafe story by following the proof of Paxos back from the outcome.
+
+If a value is chosen under a number, any proposal with that number or a higher one has that value.
+So the first proposal that differs is wrong in any style of Paxos. Either its promises come from no
+voter, or a voter breaks its promise or hides its vote, or the proposer ignores the report. Nothing
+here assumes who owns a number, or that a rule which the outcome does not need is kept.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import Final
+
+from paxos_engine.grader.counting import answers_to, stale_answer, too_few
+from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.forgetting import forgotten
+from paxos_engine.grader.steps import CRASH, Message, Number, number_text
+from paxos_engine.grader.story import Fault
+from paxos_engine.grader.trail import Point, is_number, last_test, number_test, quorum_test
+
+ONE_VALUE: Final = "a number has only one value"
+KEEPS_PROMISE: Final = "nothing is accepted below a promise"
+TRUE_REPORT: Final = "a promise reports the vote with the highest number"
+TAKES_HIGHEST: Final = "the reported value with the highest number is proposed"
+LEARNS_CHOSEN: Final = "only the value that a majority has accepted is learned"
+
+
+def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
+    """Return the cause of a story that ends with two chosen values, or one wrongly learned."""
+    return _two_values(evidence) if fault is Fault.TWO_VALUES else _wrongly_learned(evidence)
+
+
+def error_cause(evidence: Evidence) -> Cause:
+    """Return the failure in the last step, or the number that was used again and led to it."""
+    last = len(evidence.played)
+    (node, sender, message), _, step, _ = evidence.played[-1]
+    failure = Cause(last, "error", step.error, lines_of(step.error_line))
+    prepares = evidence.sent("prepare", node=node)
+    if not sender or not prepares or evidence.program.fatal:
+        return failure
+    name = number_text(message[1])
+    if prepares[-1].message[1] != message[1]:
+        return failure._replace(text=f"{step.error}. This answer is for an earlier number, {name}")
+    first, again = next(s for s in prepares if s.message[1] == message[1]), prepares[-1]
+    is_old = evidence.origin(last).step < again.step
+    if is_old and (crashes := evidence.crashes_that_matter(first, again)):
+        effect = f"uses {name} again, and an old answer makes step {last} fail"
+        cause = forgotten(evidence, first, crashes[0], again, effect)
+        return cause._replace(lines=lines_of(*cause.lines, step.error_line))
+    return failure
+
+
+def _chosen(evidence: Evidence) -> dict[Message, dict[str, Sent]]:
+    """Return each vote of a majority, with the first time that each voter has sent it."""
+    votes: dict[Message, dict[str, Sent]] = defaultdict(dict)
+    for vote in evidence.sent("accepted"):
+        votes[vote.message].setdefault(vote.node, vote)
+    return {vote: voters for vote, voters in votes.items() if len(voters) >= evidence.majority}
+
+
+def _two_values(evidence: Evidence) -> Cause:
+    chosen = _chosen(evidence)
+    lowest, *others = chosen
+    for other in others:
+        lowest = other if evidence.is_below(other[1], lowest[1]) else lowest
+    _, number, value = lowest
+    proposal = next(
+        each
+        for each in evidence.sent("accept")
+        if each.message[2] != value and not evidence.is_below(each.message[1], number)
+    )
+    if proposal.message[1] == number:
+        return _one_number(evidence, number)
+    steps = answers_to(evidence, proposal, proposal.message[1])
+    promises = {step: evidence.origin(step) for step in steps}
+    votes = chosen[lowest]
+    if not any(promise.node in votes for promise in promises.values()):
+        return too_few(evidence, proposal, proposal.message[1])
+    for promise in promises.values():
+        vote = votes.get(promise.node)
+        if vote and vote.step > promise.step:
+            return _broken_promise(evidence, promise, vote)
+        if vote and (promise.message[3] is None or evidence.is_below(promise.message[2], number)):
+            return _hidden_vote(evidence, vote, promise)
+    for promise in promises.values():
+        if promise.message[3] is not None and not _is_true(evidence, promise):
+            return _false_report(evidence, promise)
+    return _ignored_report(evidence, proposal, promises)
+
+
+def _wrongly_learned(evidence: Evidence) -> Cause:
+    values = {vote[2] for vote in _chosen(evidence)}
+    last = len(evidence.played)
+    learn = next(s for s in evidence.sent("learn") if s.step == last and s.message[1] not in values)
+    node, value = learn.node, learn.message[1]
+    requests = evidence.sent("prepare", "accept", node=node)
+    own = [each for each in requests if each.message[::2] == ("accept", value)]
+    if not requests:
+        text = f"{node} learns {value} before it has asked anybody"
+        return Cause(last, "no votes", text, lines_of(learn), LEARNS_CHOSEN)
+    number = (own or requests)[-1].message[1]
+    votes = [evidence.move(step) for step in answers_to(evidence, learn, number)]
+    if own and any(vote.message[2] != value for vote in votes):
+        return _one_number(evidence, number)
+    if len({vote.sender for vote in votes}) < evidence.majority:
+        cause = too_few(evidence, learn, number)
+        # The same quorum may already have let the accept go too early.
+        for proposal in own[-1:]:
+            promised = {
+                evidence.move(step).sender for step in answers_to(evidence, proposal, number)
+            }
+            if len(promised) < evidence.majority:
+                earlier = too_few(evidence, proposal, number)
+                return earlier if earlier.lines[:1] == cause.lines[:1] else cause
+        return cause
+    if len({vote.message for vote in votes}) > 1:
+        return _one_number(evidence, number)
+    right = votes[0].message[2]
+    proposal = next(each for each in requests if each.message == ("accept", number, right))
+    point = evidence.trail(node).choice(last, learn.message, right, proposal.step)
+    text = f"{node} learns {value}, but the votes for {number_text(number)} were for {right}"
+    step = point.step if point else last
+    return Cause(step, "wrong value learned", text, lines_of(point, learn), LEARNS_CHOSEN)
+
+
+# --- two values under one number ---------------------------------------------------------
+
+
+def _one_number(evidence: Evidence, number: Number) -> Cause:
+    first, *rest = (each for each in evidence.sent("accept") if each.message[1] == number)
+    second = next(each for each in rest if each.message != first.message)
+    node, name = second.node, number_text(number)
+    both = f"both {first.message[2]} and {second.message[2]}"
+    if first.node != node:
+        return _shared_number(evidence, first, second)
+    prepares = [s for s in evidence.sent("prepare", node=node) if s.message[1] == number]
+    again = [each for each in prepares[1:] if first.step < each.step <= second.step]
+    if again and (crashes := evidence.crashes_that_matter(prepares[0], again[0])):
+        effect = f"uses {name} again, and proposes {both} under it"
+        return forgotten(evidence, prepares[0], crashes[0], again[0], effect)
+    if again:
+        text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
+        origin = evidence.trail(node).number_origin(again[0].step, again[0].message)
+        return Cause(again[0].step, "number repeated", text, lines_of(origin, again[0]), ONE_VALUE)
+    if crashes := evidence.crashes_that_matter(first, second):
+        effect = f"proposes {second.message[2]} under the same number"
+        return forgotten(evidence, first, crashes[0], second, effect)
+    latest = [each for each in evidence.sent("prepare", node=node) if each.step <= second.step]
+    current = latest[-1].message[1] if latest else number
+    if cause := stale_answer(evidence, second, current, f"proposes {both} under {name}"):
+        return cause
+    text = (
+        f"{node} has already proposed {first.message[2]} under {name} in step {first.step},"
+        f" and now proposes {second.message[2]} under it"
+    )
+    lines = lines_of(quorum_test(evidence.ran(second)), second)
+    return Cause(second.step, "proposes again", text, lines, ONE_VALUE)
+
+
+def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
+    """Proposers may share a number, if no acceptor promises it to both."""
+    number = first.message[1]
+    ones, others = (
+        {s.node: s for s in map(evidence.origin, answers_to(evidence, proposal, number))}
+        for proposal in (first, second)
+    )
+    common = sorted(ones.keys() & others.keys())
+    if not common:
+        return too_few(evidence, second if len(others) < evidence.majority else first, number)
+    earlier, later = sorted((ones[common[0]], others[common[0]]))
+    name = number_text(number)
+    if crashes := evidence.crashes_that_matter(earlier, later):
+        return forgotten(evidence, earlier, crashes[0], later, f"promises {name} a second time")
+    prepares = {s.node: s for s in evidence.sent("prepare")[::-1] if s.message[1] == number}
+    prepare = max(prepares[first.node], prepares[second.node])
+    origin = evidence.trail(prepare.node).number_origin(prepare.step, prepare.message)
+    text = (
+        f"{' and '.join(sorted((first.node, second.node)))} both use the number {name},"
+        f" and {later.node} promises it to both, so they propose different values under it"
+    )
+    lines = lines_of(origin or prepare, number_test(evidence.ran(later), number), prepare)
+    return Cause(prepare.step, "shared number", text, lines, ONE_VALUE)
+
+
+# --- acceptors ---------------------------------------------------------------------------
+
+
+def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
+    """Explain a vote below a number that the acceptor has promised or voted for."""
+    node, trail = vote.node, evidence.trail(vote.node)
+    high, low = number_text(said.message[1]), number_text(vote.message[1])
+    if crashes := evidence.crashes_that_matter(said, vote):
+        return forgotten(evidence, said, crashes[0], vote, f"accepts the lower {low}")
+    for step in evidence.steps(node, said.step + 1, vote.step - 1):
+        message = evidence.move(step).message
+        if message != CRASH and vote.message not in evidence.without(vote, [step]):
+            text = f"{node} lowers its promise from {high}, so it accepts {low} in step {vote.step}"
+            lines = lines_of(number_test(trail.of(step), message[1]), trail.recorder(step), vote)
+            return Cause(step, "promise lowered", text, lines, KEEPS_PROMISE)
+    test = number_test(evidence.ran(vote), vote.message[1])
+    notes = [point for point in trail.of(said.step) if point.changed]
+    is_tested = test is not None and any({*p.changed} & {*test.statement.reads} for p in notes)
+    if said.message[0] == "accepted" and test is not None and not is_tested:
+        text = f"{node} accepts {high} without raising its promise,"
+        text += f" so it accepts the lower {low} in step {vote.step}"
+        lines = lines_of(*notes[:1], said, test)
+        return Cause(said.step, "vote is no promise", text, lines, "accepting a number promises it")
+    if (
+        said.message[0] == "promise"
+        and not notes
+        and not (test and test.sees(is_number(said.message[1])))
+    ):
+        text = (
+            f"{node} does not note its promise of {high}, so it accepts {low} in step {vote.step}"
+        )
+        return Cause(said.step, "promise not noted", text, lines_of(said, test), KEEPS_PROMISE)
+    did = "promised" if said.message[0] == "promise" else "accepted"
+    text = f"{node} accepts {low}, although it has {did} {high} in step {said.step}"
+    lines = lines_of(test or last_test(evidence.ran(vote)), vote)
+    return Cause(vote.step, "accepted below", text, lines, KEEPS_PROMISE)
+
+
+def _votes_before(evidence: Evidence, promise: Sent) -> list[Sent]:
+    return [s for s in evidence.sent("accepted", node=promise.node) if s.step < promise.step]
+
+
+def _is_true(evidence: Evidence, promise: Sent) -> bool:
+    return promise.message[2:] in [vote.message[1:] for vote in _votes_before(evidence, promise)]
+
+
+def _report_text(promise: Sent) -> str:
+    _, _, number, value = promise.message
+    return "no vote" if value is None else f"{value} under {number_text(number)}"
+
+
+def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
+    """Explain a promise that reports less than a vote of its acceptor."""
+    node, trail, report = vote.node, evidence.trail(vote.node), _report_text(promise)
+    between = [each for each in _votes_before(evidence, promise) if each.step > vote.step]
+    for lower in between:
+        if lower.message[1:] == promise.message[2:]:
+            return _broken_promise(evidence, vote, lower)
+    if crashes := evidence.crashes_that_matter(vote, promise):
+        return forgotten(evidence, vote, crashes[0], promise, f"reports {report}")
+    for step in evidence.steps(node, vote.step + 1, promise.step - 1):
+        if promise.message not in evidence.without(promise, [step]):
+            text = f"{node} loses its vote here, so it reports {report} in step {promise.step}"
+            lines = lines_of(_overwriter(evidence, promise, step) or trail.recorder(step), promise)
+            return Cause(step, "vote lost", text, lines, TRUE_REPORT)
+    return _false_report(evidence, promise)
+
+
+def _overwriter(evidence: Evidence, promise: Sent, step: int) -> Point | None:
+    """Return the statement of a step that changes the attributes which a promise reports."""
+    sends = evidence.ran(promise)[-1:]
+    reads = {name for point in sends for name in point.statement.reads}
+    is_own = is_number(evidence.move(step).message[1]) if step != promise.step else None
+    points = [p for p in evidence.trail(promise.node).of(step) if {*p.changed} & reads]
+    points = [p for p in points if is_own or not p.sees(is_number(promise.message[1]))]
+    return points[-1] if points and (sends[0].index > points[-1].index) else None
+
+
+def _false_report(evidence: Evidence, promise: Sent) -> Cause:
+    """Blame the promise, or else the `on_accept` that has not noted what it has to report."""
+    node, report = promise.node, _report_text(promise)
+    votes = _votes_before(evidence, promise)
+    if not votes:
+        text = f"{node} reports {report}, but it has accepted nothing"
+        return Cause(promise.step, "false report", text, lines_of(promise), TRUE_REPORT)
+    vote, trail = votes[-1], evidence.trail(node)
+    _, number, value = vote.message
+    truth = f"{value} under {number_text(number)}"
+    if crashes := evidence.crashes_that_matter(vote, promise):
+        return forgotten(evidence, vote, crashes[0], promise, f"reports {report}")
+    ran = trail.of(vote.step)
+    has_value = not ran or any(repr(value) in text for text in ran[-1].after.attributes.values())
+    reads = {name for point in evidence.ran(promise)[-1:] for name in point.statement.reads}
+    is_old = promise.message[2] < number and promise.message[3] == value
+    unset = [n for n in reads if n[0] == "." and not any(n in p.statement.writes for p in ran)]
+    if not has_value or (is_old and unset):
+        text = f"{node} accepts {truth} but does not note that,"
+        text += f" so it reports {report} in step {promise.step}"
+        tests = [point for point in evidence.ran(vote) if point.statement.is_condition][1:]
+        lines = lines_of(*tests[-1:], trail.recorder(vote.step, reads), vote, promise)
+        return Cause(vote.step, "vote not noted", text, lines, TRUE_REPORT)
+    text = f"{node} reports {report}, but it has accepted {truth} in step {vote.step}"
+    lines = lines_of(_overwriter(evidence, promise, promise.step), promise)
+    return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
+
+
+# --- the choice of a value ---------------------------------------------------------------
+
+
+def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent]) -> Cause:
+    node, (_, number, value) = proposal.node, proposal.message
+    best, *others = (step for step, each in promises.items() if each.message[3] is not None)
+    for step in others:
+        if evidence.is_below(promises[best].message[2], promises[step].message[2]):
+            best = step
+    promise = promises[best]
+    fact = f"{promise.node} has reported {_report_text(promise)}"
+    if cause := stale_answer(evidence, proposal, number, f"proposes {value}, although {fact}"):
+        return cause
+    point = evidence.trail(node).choice(proposal.step, proposal.message, promise.message[3], best)
+    lower = [each for each in promises.values() if each.message[3] == value]
+    if lower:
+        kind, what = "wrong report", f"takes {_report_text(lower[0])}"
+        fact += ", which is higher"
+    else:
+        kind, what = "report ignored", f"proposes {value}"
+    step = point.step if point else proposal.step
+    text = f"{node} {what}, although {fact}"
+    return Cause(step, kind, text, lines_of(point, proposal), TAKES_HIGHEST)

@@ -1,0 +1,118 @@
+"""A story as evidence: who sent and got what, and what a node would have done otherwise."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import cache
+from typing import NamedTuple
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Number, number_text
+from paxos_engine.grader.story import Move, Played
+from paxos_engine.grader.trail import Point, Trail
+
+
+class Cause(NamedTuple):
+    """Why a story ends badly.
+
+    Args:
+        step: the step to look at, from 1.
+        kind: a fixed name for the mistake.
+        text: the mistake in one sentence.
+        lines: the line to look at, followed by others that have a part in it.
+        rule: what a correct Paxos does instead, if the story is unsafe.
+    """
+
+    step: int
+    kind: str
+    text: str
+    lines: tuple[int, ...]
+    rule: str = ""
+
+
+class Sent(NamedTuple):
+    """A message or a `learn`, with the step, node and line from which it came."""
+
+    step: int
+    node: str
+    message: Message
+    line: int
+
+
+class Evidence:
+    """The steps of a story, which count from 1."""
+
+    def __init__(self, program: Program, played: Sequence[Played], acceptors: int) -> None:
+        self.program, self.played, self.acceptors = program, played, acceptors
+        self.majority = acceptors // 2 + 1
+        self.trail = cache(lambda node: Trail(program, played, node, acceptors))
+
+    def move(self, step: int) -> Move:
+        """Return what happens in a step."""
+        return self.played[step - 1].move
+
+    def sent(self, *kinds: str, node: str = "") -> list[Sent]:
+        """Return the messages of these kinds that one node has sent, or any node."""
+        return [
+            Sent(step, each.move.node, message, line)
+            for step, each in enumerate(self.played, 1)
+            for message, line in each.step.sent
+            if message[0] in kinds and node in ("", each.move.node)
+        ]
+
+    def steps(self, node: str, first: int, last: int, kind: str = "") -> list[int]:
+        """Return a node's steps from `first` to `last`; with `kind`, those with such an input."""
+        moves = ((step, self.move(step)) for step in range(first, last + 1))
+        return [n for n, move in moves if move.node == node and kind in ("", move.message[0])]
+
+    def origin(self, step: int) -> Sent:
+        """Return the sending of the answer that arrives in a step."""
+        node, sender, message = self.move(step)
+        sent = self.sent(message[0], node=sender)
+        return next(s for s in sent if s.message == message and self.move(s.step).sender == node)
+
+    def ran(self, sent: Sent) -> list[Point]:
+        """Return the statements of a step up to the one that sends."""
+        return self.trail(sent.node).until(sent.step, sent.message)
+
+    def replay(self, state: int, steps: Iterable[int]) -> list[Message]:
+        """Give a node only the inputs of these steps, and return what it sends in the last."""
+        sent: list[Message] = []
+        for number in steps:
+            step = self.program.step(state, self.move(number).input)
+            state, sent = step.after, [message for message, _ in step.sent]
+        return sent
+
+    def without(self, sent: Sent, left_out: Iterable[int]) -> list[Message]:
+        """Return what a node would send in place of `sent`, had it missed some steps."""
+        steps, missed = self.steps(sent.node, 1, sent.step), {*left_out}
+        if sent.step in missed:
+            return []
+        return self.replay(self.played[steps[0] - 1].before, (n for n in steps if n not in missed))
+
+    def crashes_that_matter(self, since: Sent, wrong: Sent) -> list[int]:
+        """Return a node's crashes between two messages, if the second needs them."""
+        crashes = self.steps(wrong.node, since.step + 1, wrong.step, CRASH[0])
+        return [] if wrong.message in self.without(wrong, crashes) else crashes
+
+    def is_below(self, one: Number, other: Number) -> bool:
+        """Compare two numbers as the user's acceptor does; if it does not tell, as tuples."""
+        if self._refuses(one, other) != self._refuses(other, one):
+            return self._refuses(one, other)
+        return one < other
+
+    def _refuses(self, number: Number, after: Number) -> bool:
+        state = self.program.step(self.program.start(ACCEPTOR, 0).after, ("prepare", after)).after
+        sent = self.program.step(state, ("prepare", number)).sent
+        return all(message[:2] != ("promise", number) for message, _ in sent)
+
+
+def lines_of(*places: Point | Sent | int | None) -> tuple[int, ...]:
+    """Return the lines of those places that are known, each once."""
+    lines = (place if isinstance(place, int) else place.line for place in places if place)
+    return tuple(dict.fromkeys(filter(None, lines)))
+
+
+def message_name(message: Message) -> str:
+    """Return the kind and the number of a message."""
+    return f"{message[0]} {number_text(message[1])}"

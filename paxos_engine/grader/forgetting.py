@@ -1,0 +1,89 @@
+"""Finds out why a crash has made a node forget what it had sent."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.steps import number_text
+from paxos_engine.grader.trail import Point, is_number
+
+_SUBJECTS: Final = {
+    "promise": ("its promise of {}", "a promise survives a crash"),
+    "accepted": ("its vote under {}", "a vote survives a crash"),
+    "prepare": ("its number {}", "a number is not used again after a crash"),
+    "accept": ("its proposal under {}", "a number has only one value, even after a crash"),
+}
+"""What a node has to remember of each kind of message, and the rule that says so."""
+
+
+def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: str) -> Cause:
+    """Blame the save or the restart through which `said` is lost, so that `wrong` is sent."""
+    node, played = said.node, evidence.played
+    subject, rule = _SUBJECTS[said.message[0]]
+    subject = subject.format(number_text(said.message[1]))
+    ending = f"so after its crash in step {crash} it {effect}"
+
+    def cause(step: int, kind: str, text: str, *places: Point | Sent | None) -> Cause:
+        return Cause(step, kind, f"{node} {text}, {ending}", lines_of(*places, said), rule)
+
+    # The step after which a crash first has this effect, for good.
+    later, step = evidence.steps(node, crash, wrong.step), said.step
+    for number in evidence.steps(node, said.step, crash - 1)[::-1]:
+        if wrong.message not in evidence.replay(played[number - 1].step.after, later):
+            break
+        step = number
+    trail = evidence.trail(node)
+    points = trail.of(step)
+    saves = [point for point in points if point.after.saves > point.before.saves]
+    if not saves:
+        return cause(said.step, "not saved", f"does not save {subject}", said)
+    save = saves[-1]
+    if step != said.step:
+        return cause(step, "save overwritten", f"replaces its disk without {subject}", save)
+    state = evidence.program.describe(played[step - 1].step.after)
+    if state is not None and state.disk != state.durable:
+        text = f"saves {subject} only after it has sent it"
+        return cause(step, "saved late", text, trail.caller(save))
+    lost = _lost_attributes(evidence, said, crash)
+    late = [point for point in points if point.index > save.index and lost.keys() & point.changed]
+    if late and not lost.keys() & _changed([p for p in points if p.index < save.index]):
+        text = f"saves before it has noted {subject}"
+        return cause(step, "saved early", text, trail.caller(save), late[0])
+    for name in _on_disk(lost, save, points, state.durable if state else ""):
+        writers = [point for point in trail.of(crash) if name in point.statement.writes]
+        text = f"has saved {subject}, but __init__ does not restore self{name}"
+        return cause(crash, "not restored", text, *writers[::-1], *trail.of(crash)[-1:], save)
+    return cause(step, "saved in part", f"leaves {subject} out of what it saves", save)
+
+
+def _changed(points: list[Point]) -> set[str]:
+    return {name for point in points for name in point.changed}
+
+
+def _lost_attributes(evidence: Evidence, said: Sent, crash: int) -> dict[str, str]:
+    """Return what the step of a message has set, and what the restart does not bring back."""
+    trail = evidence.trail(said.node)
+    points, restart = trail.of(said.step), trail.of(crash)
+    if not points or not restart:
+        return {}
+    has, restored = points[-1].after.attributes, restart[-1].after.attributes
+    names = _changed(points) | {name for point in points for name in point.statement.writes}
+    lost = {
+        name: has[name[1:]]
+        for name in sorted(names)
+        if name[1:] in has and name.startswith(".") and has[name[1:]] != restored.get(name[1:])
+    }
+    if said.message[0] != "prepare":
+        return lost
+    # A proposer may forget all of an attempt, but not the counter behind its number.
+    counters = {name: text for name, text in lost.items() if text.isdecimal() and text != "0"}
+    return counters or {n: text for n, text in lost.items() if is_number(said.message[1])(text)}
+
+
+def _on_disk(lost: dict[str, str], save: Point, points: list[Point], disk: str) -> list[str]:
+    """Return the lost attributes that were saved. Two may be equal, so the names count too."""
+    named = {*save.statement.reads}
+    names_them = bool(named & _changed(points))
+    saved = [n for n, text in lost.items() if text in disk and (n in named or not names_them)]
+    return sorted(saved, key=lambda name: len(lost[name]))

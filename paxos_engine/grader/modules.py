@@ -1,0 +1,144 @@
+"""Loads the user's file and the files that it imports. Only the child imports this."""
+
+from __future__ import annotations
+
+import importlib
+import os
+import sys
+from collections.abc import Callable, Sequence
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import CodeType, ModuleType
+from typing import Final
+
+from paxos_engine.grader.source import LINES_PER_FILE, read_source
+from paxos_engine.grader.steps import CodeError
+
+MODULE_NAME: Final = "graded_paxos"
+
+_STANDARD_LIBRARY: Final = os.path.dirname(os.__file__)
+
+
+class UserModules:
+    """An import hook that tells the user's files from libraries.
+
+    Args:
+        path: the graded file.
+        source: its text.
+        on_file: called with the path and text of each other file, before it first runs.
+        on_import: called when an import that a method makes is complete.
+    """
+
+    def __init__(
+        self,
+        path: str,
+        source: str,
+        on_file: Callable[[str, str], None],
+        on_import: Callable[[], None],
+    ) -> None:
+        self.texts = {path: source}
+        self.offsets = {path: 0}
+        self.loaded: dict[str, ModuleType] = {}
+        self._path, self._on_file, self._on_import = path, on_file, on_import
+        self._depth = 0
+        sys.argv = [path]
+        sys.meta_path.insert(sys.meta_path.index(PathFinder), self)
+        # Behind the standard library, so that a neighbour named random.py spoils nothing.
+        installed = (n for n, entry in enumerate(sys.path) if _is_installed(entry))
+        position = next(installed, len(sys.path))
+        sys.path[position:position] = _import_roots(Path(path).parent)
+
+    @property
+    def is_loading(self) -> bool:
+        """Whether the top level of a file is running."""
+        return self._depth > 0
+
+    def load(self) -> ModuleType:
+        """Run the graded file, and every file that was imported before, as new modules."""
+        earlier, self.loaded = self.loaded, {}
+        for name in earlier:
+            sys.modules.pop(name, None)
+        module = sys.modules[MODULE_NAME] = ModuleType(MODULE_NAME)
+        # As a package, it can make relative imports.
+        module.__file__, module.__path__ = self._path, [os.path.dirname(self._path)]
+        module.__package__ = MODULE_NAME
+        self._depth += 1
+        try:
+            self.run(module, self._path)
+            for name in earlier:
+                importlib.import_module(name)
+        finally:
+            self._depth -= 1
+        return module
+
+    def run(self, module: ModuleType, path: str) -> None:
+        """Run a file of the user as `module`."""
+        if path not in self.texts:
+            try:
+                self.texts[path] = read_source(Path(path))
+            except CodeError as error:
+                raise ImportError(f"{os.path.basename(path)}: {error}") from None
+            self.offsets[path] = len(self.offsets) * LINES_PER_FILE
+            self._on_file(path, self.texts[path])
+        self._depth += 1
+        try:
+            exec(compile(self.texts[path], path, "exec", dont_inherit=True), vars(module))
+        finally:
+            self._depth -= 1
+        self.loaded[module.__name__] = module
+        if not self._depth:
+            self._on_import()
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        """Find a module as Python does, and give a file of the user our loader."""
+        spec = PathFinder.find_spec(name, path, target)
+        if spec and spec.origin and isinstance(spec.loader, SourceFileLoader):
+            is_library = _is_installed(spec.origin) or spec.origin.startswith(_STANDARD_LIBRARY)
+            if not is_library and not name.startswith("paxos_engine"):
+                spec.loader = _Loader(name, spec.origin, self)
+        return spec
+
+    def first_line(self, code: CodeType) -> int:
+        """Return the line at which a function begins, or 0 if it is not the user's."""
+        offset = self.offsets.get(code.co_filename)
+        return 0 if offset is None else offset + code.co_firstlineno
+
+    def defines(self, kind: type) -> bool:
+        """Return whether a class is the user's; so is one that no library has under its name."""
+        return kind.__module__ in self.loaded or not (is_importable(kind) or _is_built_in(kind))
+
+
+class _Loader(SourceFileLoader):
+    def __init__(self, name: str, path: str, modules: UserModules) -> None:
+        super().__init__(name, path)
+        self._modules = modules
+
+    def exec_module(self, module: ModuleType) -> None:
+        self._modules.run(module, self.path)
+
+
+def is_importable(obj: object) -> bool:
+    """Return whether a class or function can be found again by its name."""
+    found: object = sys.modules.get(getattr(obj, "__module__", None) or "")
+    for name in getattr(obj, "__qualname__", "?").split("."):
+        found = getattr(found, name, None)
+    return found is obj
+
+
+def _is_built_in(kind: type) -> bool:
+    immutable_type = 1 << 8
+    return bool(kind.__flags__ & immutable_type)
+
+
+def _is_installed(path: str) -> bool:
+    return not {"site-packages", "dist-packages"}.isdisjoint(Path(path).parts)
+
+
+def _import_roots(folder: Path) -> list[str]:
+    """Return the folder and, if it is a package, the folder from which that is imported."""
+    root = folder
+    while (root / "__init__.py").is_file() and root != root.parent:
+        root = root.parent
+    return [*dict.fromkeys((str(folder), str(root)))]

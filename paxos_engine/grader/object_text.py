@@ -1,0 +1,67 @@
+"""The user's objects and exceptions as short text."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from enum import Enum
+from typing import Any, Final
+
+from paxos_engine.grader.interface import Misuse, with_hint
+from paxos_engine.grader.modules import MODULE_NAME
+from paxos_engine.grader.objects import attributes
+
+MAX_TEXT: Final = 500
+"""The characters that are kept of an error, an attribute, or the output of one call."""
+
+MAX_DEPTH: Final = 3
+
+_ADDRESS: Final = re.compile(r" at 0x[0-9a-f]+")
+
+
+def error_text(error: BaseException) -> str:
+    """Return an exception as one line."""
+    if isinstance(error, SystemExit):
+        return "SystemExit: the code calls sys.exit, but a node must keep running"
+    try:
+        text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
+    except Exception:
+        text = ""
+    if isinstance(error, Misuse):
+        return text[:MAX_TEXT]
+    text = with_hint(error, text[:MAX_TEXT])
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+def value_text(value: object, depth: int = 0) -> str:
+    """Return the `repr` of a value; for a class without one, its attributes."""
+    try:
+        kind: Any = type(value)
+        if kind.__repr__ is object.__repr__ and depth < MAX_DEPTH:
+            parts = (f"{name}={value_text(v, depth + 1)}" for name, v in attributes(value).items())
+            return f"{kind.__name__}({', '.join(parts)})"[:MAX_TEXT]
+        if kind in (set, list, dict) and value and depth < MAX_DEPTH:
+            return _container_text(value, depth + 1)[:MAX_TEXT]
+        return _ADDRESS.sub("", repr(value)).replace(f"{MODULE_NAME}.", "")[:MAX_TEXT]
+    except BaseException as error:
+        return f"<{error_text(error)}>"
+
+
+def _container_text(value: Any, depth: int) -> str:
+    if type(value) is dict:
+        pairs = (f"{value_text(k, depth)}: {value_text(v, depth)}" for k, v in value.items())
+        return f"{{{', '.join(pairs)}}}"
+    items = [value_text(each, depth) for each in value]
+    return f"[{', '.join(items)}]" if type(value) is list else f"{{{', '.join(sorted(items))}}}"
+
+
+def flat_texts(
+    named: Mapping[str, Any], is_users: Callable[[type], bool], depth: int = 1
+) -> dict[str, str]:
+    """Return values as text by name, with the attributes of the user's objects among them."""
+    texts: dict[str, str] = {}
+    for value in named.values():
+        kind = type(value)
+        if depth < MAX_DEPTH and is_users(kind) and not issubclass(kind, Enum):
+            texts |= flat_texts(attributes(value), is_users, depth + 1)
+    return texts | {name: value_text(value) for name, value in named.items()}

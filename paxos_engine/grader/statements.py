@@ -1,0 +1,139 @@
+"""What each line of the user's code reads, writes and tests, going by names alone.
+
+An attribute is named ".name", whatever object has it. A function's `return` writes its name.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Final
+
+from paxos_engine.grader.source import LINES_PER_FILE, Sources
+
+_MUTATORS: Final = frozenset(
+    {"add", "append", "appendleft", "extend", "insert", "setdefault", "update", "clear", "pop"}
+)
+_ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
+
+
+@dataclass(slots=True)
+class Statement:
+    """The simple statements and the headers that begin on one line.
+
+    Args:
+        line: that line.
+        code: their text.
+        reads: the names that they read.
+        writes: the names that they assign or change.
+        guard: the line of the innermost `if`, `while` or `case` around them, or 0.
+        is_condition: whether one of them is such a header.
+        is_loop: whether one is the header of a `for`.
+        compares: whether they test for order or equality.
+        orders: whether they test for order.
+        calculates: whether a comparison contains arithmetic.
+    """
+
+    line: int
+    code: str = ""
+    reads: list[str] = field(default_factory=list)
+    writes: set[str] = field(default_factory=set)
+    guard: int = 0
+    is_condition: bool = False
+    is_loop: bool = False
+    compares: bool = False
+    orders: bool = False
+    calculates: bool = False
+
+
+class Statements:
+    """The statements of all the user's files."""
+
+    def __init__(self, sources: Sources) -> None:
+        self._by_line: dict[int, Statement] = {}
+        for index, (_, lines) in enumerate(sources.files):
+            self._offset = index * LINES_PER_FILE
+            with contextlib.suppress(SyntaxError, RecursionError):  # an import that was caught
+                self._add_children(ast.parse("\n".join(lines)), "", 0)
+
+    def at(self, line: int) -> Statement:
+        """Return the statement to which a line belongs."""
+        return self._by_line.get(line) or Statement(line)
+
+    def only_writer(self, name: str) -> Statement | None:
+        """Return the statement that sets a name, such as a constant, if there is just one."""
+        names = {name, name.lstrip(".")}
+        found = {each.line: each for each in self._by_line.values() if names & each.writes}
+        return found.popitem()[1] if len(found) == 1 else None
+
+    def _add_children(self, parent: ast.AST, function: str, guard: int) -> None:
+        for node in ast.iter_child_nodes(parent):
+            if isinstance(node, ast.FunctionDef):
+                self._add_children(node, node.name, 0)
+            elif isinstance(node, ast.stmt | ast.match_case):
+                statement = self._add(node, function, guard)
+                is_branch = isinstance(node, ast.If | ast.While | ast.match_case)
+                statement.is_condition |= is_branch
+                self._add_children(node, function, statement.line if is_branch else guard)
+            elif isinstance(node, ast.ExceptHandler):
+                self._add_children(node, function, guard)
+
+    def _add(self, node: ast.stmt | ast.match_case, function: str, guard: int) -> Statement:
+        parts = [each for each in ast.iter_child_nodes(node) if isinstance(each, ast.expr)]
+        first = (node.pattern if isinstance(node, ast.match_case) else node).lineno
+        last = max((part.end_lineno or first for part in parts), default=first)
+        line = self._offset + first
+        statement = self._by_line.setdefault(line, Statement(line, guard=guard))
+        self._by_line.update(dict.fromkeys(range(line, self._offset + last + 1), statement))
+        statement.is_loop |= isinstance(node, ast.For)
+        if isinstance(node, ast.Return):
+            statement.writes |= {function, f".{function}"}
+        if isinstance(node, ast.AugAssign):
+            statement.reads.append(_target(node.target))
+        for part in parts:
+            statement.code += f" {ast.unparse(part)}"
+            statement.reads += _reads(part)
+            statement.writes.update(_writes(part))
+            for each in ast.walk(part):
+                if isinstance(each, ast.Compare):
+                    _note_comparison(statement, each)
+        return statement
+
+
+def _note_comparison(statement: Statement, comparison: ast.Compare) -> None:
+    statement.orders |= any(isinstance(op, _ORDERINGS) for op in comparison.ops)
+    is_equality = any(isinstance(op, ast.Eq | ast.NotEq) for op in comparison.ops)
+    statement.compares |= statement.orders or is_equality
+    statement.calculates |= any(isinstance(each, ast.BinOp) for each in ast.walk(comparison))
+
+
+def _target(node: ast.AST) -> str:
+    """Return the name of the variable that changes if `node` does."""
+    match node:
+        case ast.Name(name):
+            return name
+        case ast.Attribute(_, name):
+            return f".{name}"
+        case ast.Subscript(container) | ast.Call(ast.Attribute(container)):
+            return _target(container)
+    return ""
+
+
+def _reads(node: ast.AST) -> Iterator[str]:
+    if isinstance(node, ast.Attribute) and _target(node.value).strip("._") == "node":
+        return  # `node.value` is not the user's own attribute `value`
+    if isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Load):
+        yield from {_target(node)} - {"self"}
+    for child in ast.iter_child_nodes(node):
+        yield from _reads(child)
+
+
+def _writes(node: ast.AST) -> Iterator[str]:
+    is_mutation = isinstance(node, ast.Call) and getattr(node.func, "attr", "") in _MUTATORS
+    if is_mutation or isinstance(getattr(node, "ctx", None), ast.Store):
+        yield _target(node)
+    for child in ast.iter_child_nodes(node):
+        if not isinstance(child, ast.comprehension):
+            yield from _writes(child)

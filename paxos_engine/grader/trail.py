@@ -1,0 +1,258 @@
+"""The lines that one node ran in a story, and which of them made a given decision.
+
+This rests on names and on the text of values, so it is a good guess. It never changes a verdict.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import Final
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.statements import Statement, Statements
+from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Moment, Number, number_text
+from paxos_engine.grader.story import Played
+
+_THRESHOLD: Final = re.compile(r"major|quorum|acceptors|half|need|thresh|require", re.IGNORECASE)
+_COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """One run of a statement.
+
+    Args:
+        index: its position in the trail.
+        step: the step of the story; 0 for the node's first `__init__`.
+        statement: what runs.
+        before: the values before it.
+        after: the values when the next statement runs.
+    """
+
+    index: int
+    step: int
+    statement: Statement
+    before: Moment
+    after: Moment
+
+    @property
+    def line(self) -> int:
+        """The first line of the statement."""
+        return self.statement.line
+
+    def text(self, name: str) -> str:
+        """Return the value of a variable or an attribute, or nothing if it is unknown."""
+        if name.startswith("."):
+            return self.before.attributes.get(name[1:]) or self.before.variables.get(name[1:], "")
+        return self.before.variables.get(name, "")
+
+    def sees(self, test: Callable[[str], bool]) -> bool:
+        """Return whether the statement reads a value that passes a test."""
+        return any(test(self.text(name)) for name in self.statement.reads)
+
+    @property
+    def changed(self) -> list[str]:
+        """The attributes that the statement changes."""
+        old = self.before.attributes
+        return [f".{name}" for name, text in self.after.attributes.items() if old.get(name) != text]
+
+
+class Trail:
+    """All that one node ran in a story."""
+
+    def __init__(
+        self, program: Program, played: Sequence[Played], node: str, acceptors: int
+    ) -> None:
+        self._played = played
+        self._statements = Statements(program.sources)
+        self.points: list[Point] = []
+        rank = int(node[1:]) if node.startswith("L") else ACCEPTOR
+        self._add(0, program.moments(program.blank(rank, acceptors), CRASH))
+        for step, each in enumerate(played, 1):
+            if each.move.node == node:
+                self._add(step, program.moments(each.before, each.move.input))
+
+    def _add(self, step: int, moments: list[Moment]) -> None:
+        for before, after in pairwise(moments):
+            statement = self._statements.at(before.line)
+            last = self.points[-1] if self.points else None
+            first = before
+            if last and last.step == step and last.statement is statement:  # it has several lines
+                first = self.points.pop().before
+            self.points.append(Point(len(self.points), step, statement, first, after))
+
+    def of(self, step: int) -> list[Point]:
+        """Return what ran in a step."""
+        return [point for point in self.points if point.step == step]
+
+    def until(self, step: int, message: Message | None) -> list[Point]:
+        """Return what ran in a step, up to the statement that sends a message if there is one."""
+        sent, points = self._played[step - 1].step.sent, self.of(step)
+        for count, (each, line) in enumerate(sent):
+            if each == message:
+                points = [point for point in points if point.before.sends <= count]
+                statement = self._statements.at(line)
+                ends = [n for n, point in enumerate(points, 1) if point.statement is statement]
+                return points[: ends[-1]] if ends else points
+        return points
+
+    # --- where a value comes from --------------------------------------------------------
+
+    def writer(self, point: Point, name: str) -> Point | None:
+        """Return the statement that gave `name` the value that `point` reads."""
+        for inner in self._called_by(point)[::-1]:
+            if name in inner.statement.writes and not point.text(name):
+                return inner
+        depth = point.before.depth
+        for earlier in self.points[: point.index][::-1]:
+            if name.startswith("."):
+                if name in earlier.statement.writes:
+                    return earlier
+            elif earlier.step != point.step:
+                break
+            elif earlier.before.depth < depth:  # a parameter, so the caller has passed it
+                return earlier if point.text(name) else None
+            elif earlier.before.depth == depth and name in earlier.statement.writes:
+                return earlier
+        return None
+
+    def _called_by(self, point: Point) -> list[Point]:
+        called = []
+        for later in self.points[point.index + 1 :]:
+            if later.step != point.step:
+                break
+            if later.before.depth <= point.before.depth and later.statement is not point.statement:
+                break
+            called.append(later)
+        return called
+
+    def caller(self, point: Point) -> Point:
+        """Return the statement of the handler itself that is running at `point`."""
+        earlier = self.points[: point.index + 1][::-1]
+        return next((p for p in earlier if p.step == point.step and p.before.depth == 1), point)
+
+    def _source(self, point: Point, test: Callable[[str], bool]) -> Point | None:
+        """Return the writer of a value that passes a test, or the `return` of a call."""
+        for name in point.statement.reads:
+            writer = self.writer(point, name)
+            if writer is None or writer.statement.is_loop or writer.statement is point.statement:
+                continue
+            if test(point.text(name)) or (writer.index > point.index and not point.text(name)):
+                return writer
+        return None
+
+    def number_origin(self, step: int, message: Message) -> Point | None:
+        """Return the statement that builds the number of a message."""
+        chain = self.until(step, message)[-1:]
+        while chain and (source := self._source(chain[-1], is_number(message[1]))):
+            if source in chain or source.step != step:
+                break
+            chain.append(source)
+        return chain[-1] if chain else None
+
+    def choice(self, step: int, message: Message, right: str, known_since: int) -> Point | None:
+        """Return the statement that passes over the right value for the one in a message."""
+        wrong = repr(message[-1])
+
+        def is_right(text: str) -> bool:
+            return repr(right) in text
+
+        def is_wrong(text: str) -> bool:
+            return (wrong in text or "None" in text or text in ("[]", "{}")) and not is_right(text)
+
+        ran = self.until(step, message)
+        chain, quorum = ran[-1:], quorum_test(ran)
+        while chain:
+            point, guard = chain[-1], self._guard_of(chain[-1], quorum)
+            source = self._source(point, wrong.__eq__)
+            if source is None and point.sees(is_right) and point is not ran[-1]:
+                return point
+            source = source or self._source(point, is_wrong)
+            source = source or (guard and self._source(guard, is_wrong))
+            if source is None or source in chain or source.step < known_since:
+                break
+            chain.append(source)
+        if not chain:
+            return None
+        if source is None and guard is not None:
+            return guard
+        # A condition has kept the right value from replacing an earlier one.
+        since = chain[-1].index if source is None else 0
+        for point in self.points[since : ran[-1].index]:
+            is_test = point.statement.is_condition and point.step >= known_since
+            is_quorum = quorum is not None and point.line == quorum.line
+            if is_test and not is_quorum and self._is_about_report(point, known_since, is_right):
+                return point
+        return chain[-1]
+
+    def _is_about_report(self, point: Point, step: int, is_right: Callable[[str], bool]) -> bool:
+        message = self._played[step - 1].move.message
+        return point.sees(is_right) or (
+            message[0] == "promise" and point.sees(is_number(message[2]))
+        )
+
+    def _guard_of(self, point: Point, quorum: Point | None) -> Point | None:
+        """Return the condition around a statement, unless that is the test for a quorum."""
+        line = point.statement.guard
+        if quorum is not None and line <= quorum.line and point.index > quorum.index:
+            return None
+        earlier = self.points[: point.index][::-1]
+        return next((p for p in earlier if p.step == point.step and p.line == line), None)
+
+    # --- which statement decides ---------------------------------------------------------
+
+    def recorder(self, step: int, names: Iterable[str] = ()) -> Point | None:
+        """Return the first statement of a step that changes an attribute, at best one of these."""
+        changes = [(point, name) for point in self.of(step) for name in point.changed]
+        wanted = {*names}
+        for point, name in sorted(changes, key=lambda change: change[1] not in wanted):
+            ran = self.points[: point.index + 1][::-1]
+            return next((p for p in ran if p.step == step and name in p.statement.writes), point)
+        return None
+
+    def thresholds(self, test: Point) -> Iterator[tuple[int, int, int | None]]:
+        """Yield the step, line and value of each limit with which a statement compares a count."""
+        for name in test.statement.reads:
+            writer, text = self.writer(test, name), test.text(name)
+            statement = writer.statement if writer else self._statements.only_writer(name)
+            if statement is None or name in statement.reads or statement.compares:
+                continue
+            if writer is None and not text:
+                text = statement.code.split()[-1]
+            is_limit = _THRESHOLD.search(name + statement.code) or (writer and not writer.step)
+            if is_limit and (text.isdecimal() or (not text and "/" in statement.code)):
+                yield writer.step if writer else 0, statement.line, int(text) if text else None
+
+
+def quorum_test(points: Sequence[Point]) -> Point | None:
+    """Return the statement that decides whether there are enough answers."""
+    tests = [point for point in points if point.statement.compares]
+    named = [point for point in tests if _THRESHOLD.search(point.statement.code)]
+    counts = [point for point in tests if _COUNT.search(point.statement.code)]
+    plain = [point for point in tests if point.statement.orders and point.sees(str.isdecimal)]
+    return next(iter(named[::-1] + counts + plain[::-1]), None)
+
+
+def number_test(points: Sequence[Point], number: Number) -> Point | None:
+    """Return the first statement that compares a number with something; at best for order."""
+    tests = [p for p in points if p.statement.compares and p.sees(is_number(number))]
+    return next(iter([point for point in tests if point.statement.orders] + tests), None)
+
+
+def last_test(points: Sequence[Point]) -> Point | None:
+    """Return the last condition, or the comparison in a function that it calls."""
+    tests = (p for p in points[::-1] if p.statement.is_condition or p.statement.compares)
+    return next(tests, None)
+
+
+def is_number(number: Number) -> Callable[[str], bool]:
+    """Return a test for the text of this number, also as an object of the user's own class."""
+    digits = _digits(number_text(number))
+    return lambda text: bool(digits) and _digits(text) == digits and "'" not in text
+
+
+def _digits(text: str) -> list[str]:
+    return re.findall(r"(?<!\w)-?\d+", text)
