@@ -256,7 +256,7 @@ def test_a_stalled_terminal_stops_neither_keys_nor_nodes_and_then_shows_the_pres
                 time.sleep(0.01)
         before = len(terminal.raw)
         terminal.resume_reading()
-        terminal.expect(f"request value-{STALLED_COMMANDS - 1}-end")
+        terminal.expect(f"value-{STALLED_COMMANDS - 1}-end")
         backlog = terminal.raw[before:]
         assert 0 < backlog.count(b"Submit a value") < STALLED_COMMANDS / 2, "frames are skipped"
         terminal.type("q")

@@ -260,7 +260,7 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
         present = timeline.seq
         run_for(5 * CACHE_SIZE)
     entries = reader.drain()
-    for seq in (present, present - 1, present - 2 * CACHE_SIZE, present + 100):
+    for seq in (present, present - 1, present + 100, present - 2 * CACHE_SIZE, present + 100):
         applied.clear()
         go_to(timeline, seq)
         assert applied.count(ClusterView) <= 2 * CACHE_SIZE
