@@ -13,6 +13,7 @@ from benchmarks import (
     fetch,
     grade,
     headline,
+    keys,
     large_state,
     latency,
     throughput,
@@ -77,8 +78,8 @@ PROCESS_TAKEOVER: Final = Metric(
 )
 
 
-def _cpu_use(row: str) -> Metric:
-    return Metric(row, "console", console.CPU_TITLE, row, console.PERCENT)
+def _cpu_use(case: str) -> Metric:
+    return Metric(case, "console", console.CPU_TITLE, "ours", console.PERCENT, case)
 
 
 def _uptime(row: str, unit: str) -> Metric:
@@ -103,10 +104,11 @@ FETCH: Final = Metric("a new disk fetches 50 MB", "fetch", fetch.TITLE, "50 MB",
 
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 3, console.IDLE),
-    Aim(_cpu_use(console.IDLE), "at most", 4),
-    Aim(_cpu_use(console.WORKLOAD), "at most", 12),
+    *(Aim(headline.key_metric(key, keys.P95), "at most", 3, console.IDLE) for key in keys.KEYS),
+    Aim(headline.key_metric(keys.ALL, keys.SLOWEST), "at most", 150),
+    Aim(_cpu_use(console.IDLE), "at most", 1, BASELINE),
+    Aim(_cpu_use(console.WORKLOAD), "at most", 1, BASELINE),
     Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
-    Aim(headline.FIRST_PAINT, "at most", 1.5, "bare app"),
     *(Aim(metric, "at most", 1 / 2, BASELINE) for metric in headline.RECORDINGS),
     Aim(EXPLORE, "at most", 1 / 1.4, BASELINE),
     Aim(cluster_metric(latency.FIVE_VOTERS), "at most", 1 / 1.25, BASELINE),

@@ -1,33 +1,25 @@
-"""Start-up time and key latency of the console in a pty, compared with a bare Textual app.
-
-Key latency is the time from typing a letter into an input until the terminal receives it. The
-letters are Cyrillic, because nothing else on the screen is.
-"""
+"""Start-up time, CPU use and key latency of the console in a pty."""
 
 from __future__ import annotations
 
-import random
 import re
 import sys
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
 
-from benchmarks import bare_app, frames, terminal, versions
-from benchmarks.harness import Progress, Sample, Sampler, Table, interleave, make_rows, percentile
+from benchmarks import bare_app, frames, keys, terminal, versions
+from benchmarks.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.scale import Scale
 from paxos_tui.console.handlers.submit import RATE_PROMPT
 
 CONSOLE: Final = (sys.executable, "-m", "paxos_tui")
 BARE: Final = (sys.executable, "-m", "benchmarks.bare_app")
 
-LETTERS: Final = "абвгдежзийклмнопрстуфхцчшщъыьэюяАБВГДЕЖЗИЙКЛМНОПРСТУФХЦЧШЩЪЫЬЭЮЯ"
-
-PAUSE: Final = (0.05, 0.15)
-"""The range of the pause between keys, in seconds. It is random to avoid locking to frames."""
-
-LOADS: Final = (1_000, 10_000, 50_000)
+LOAD: Final = 10_000
+LONG_LOADS: Final = (1_000, LOAD)
 """Target loads in events per second. A slower cluster runs at its maximum."""
 
 EVENTS: Final = re.compile(r"([\d,]+) events so far")
@@ -68,6 +60,9 @@ IDLE: Final = "console, idle"
 WORKLOAD: Final = "console, 20 commands/s"
 CPU_TITLE: Final = "CPU use of a console that is left alone"
 PERCENT: Final = "% of a core"
+KEYS_TITLE: Final = "key to paint"
+PROCESS: Final = "the process"
+"""Stands beside the keys' names for the figures of the console while they are pressed."""
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
@@ -85,25 +80,42 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     results = interleave(starts, 1 if scale.is_quick else STARTS * rounds, progress)
     yield Table("start to first paint", make_rows(results, ["bare app", versions.BASELINE]))
     seconds = 2.0 if scale.is_quick else 10.0
-    uses = {IDLE: partial(cpu_use, seconds, ""), WORKLOAD: partial(cpu_use, seconds, "w")}
-    yield Table(CPU_TITLE, make_rows(interleave(uses, rounds, progress)))
-    results = interleave(_key_samplers(scale), rounds, progress)
-    yield Table("key to paint, and CPU share", make_rows(results, [IDLE, "bare app, idle"]))
+    yield _cpu_table(scale, seconds, progress)
+    yield from _key_tables(scale, progress)
     if scale.is_long:
         yield frames.frames(scale, progress)
         yield frames.pages(scale, progress)
 
 
-def _key_samplers(scale: Scale) -> dict[str, Sampler]:
-    keys = 15 if scale.is_quick else len(LETTERS)
-    seconds = 5.0 if scale.is_long else 1.0
-    idle = partial(key_to_paint, CONSOLE, READY, keys, seconds, open_with="s")
-    samplers: dict[str, Sampler] = {IDLE: idle}
-    for load in LOADS if scale.is_long else (10_000,):
-        samplers[f"console, {load:,} events/s"] = partial(idle, load=load)
-    if scale.is_long:
-        samplers["bare app, idle"] = partial(key_to_paint, BARE, bare_app.READY, keys, seconds)
-    return samplers
+def loaded(load: int) -> str:
+    """Return the name of the row for a load in events per second."""
+    return f"console, {load:,} events/s" if load else IDLE
+
+
+def _cpu_table(scale: Scale, seconds: float, progress: Progress) -> Table:
+    table = Table(CPU_TITLE)
+    for case, pressed in ((IDLE, ""), (WORKLOAD, "w")):
+        uses = {"ours": partial(cpu_use, seconds, pressed)}
+        if scale.baseline:
+            uses[versions.BASELINE] = partial(cpu_use, seconds, pressed, scale.baseline)
+        results = interleave(uses, scale.capped_rounds(3 if scale.baseline else 1), progress)
+        table.rows += make_rows(results, [versions.BASELINE], case)
+    return table
+
+
+def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
+    tours = 1 if scale.is_quick else keys.TOURS
+    results: dict[str, dict[str, list[Sample]]] = {}  # by key, and then by load
+    for _ in range(scale.capped_rounds(1)):
+        for load in (0, *(LONG_LOADS if scale.is_long else (LOAD,))):
+            progress(f"keys, {loaded(load)}")
+            for name, sample in key_to_paint(tours, load).items():
+                results.setdefault(name, {}).setdefault(loaded(load), []).append(sample)
+    process = results.pop(PROCESS)
+    rows = [row for name, samples in results.items() for row in make_rows(samples, [IDLE], name)]
+    count = tours * sum(bool(step.name) for step in keys.tour())
+    yield Table(KEYS_TITLE, rows, [f"{count} keys in each console"])
+    yield Table("the console while those keys are pressed", make_rows(process))
 
 
 def first_paint(command: Sequence[str], ready: str, checkout: Path | None = None) -> Sample:
@@ -114,58 +126,42 @@ def first_paint(command: Sequence[str], ready: str, checkout: Path | None = None
         return {"ms": seconds * 1e3, "CPU ms": cpu_ms, "MiB": screen.memory() / MIB}
 
 
-def cpu_use(seconds: float, keys: str) -> Sample:
-    """Press `keys`, let the console settle for `seconds`, and measure it for as long again."""
-    with terminal.started(CONSOLE) as screen:
+def cpu_use(seconds: float, pressed: str, checkout: Path | None = None) -> Sample:
+    """Press a key, let the console settle for `seconds`, and measure it for as long again."""
+    with terminal.started(CONSOLE, checkout) as screen:
         screen.wait_for(READY)
-        screen.press(keys)
+        screen.press(pressed)
         screen.drain(seconds)
-        return {PERCENT: 100 * screen.watch(seconds, EVENTS if keys else None).share}
+        return {PERCENT: 100 * screen.watch(seconds, EVENTS if pressed else None).share}
 
 
-def key_to_paint(
-    command: Sequence[str],
-    ready: str,
-    keys: int,
-    seconds: float,
-    open_with: str = "",
-    load: int = 0,
-) -> Sample:
-    """Return a program's key latency, CPU share and memory use.
+def key_to_paint(tours: int, load: int) -> dict[str, Sample]:
+    """Return the latency of each key, and under `PROCESS` what the console used meanwhile.
 
     Args:
-        command: the program to run.
-        ready: text that shows that the program has started.
-        keys: the number of letters to type.
-        seconds: how long to measure the CPU share and the event rate.
-        open_with: the key that opens the input.
+        tours: how often to press the keys of `keys.tour`.
         load: the target for the console's workload, in events per second.
     """
-    with terminal.started(command) as screen:
-        screen.wait_for(ready)
-        screen.drain(2.0)
+    with terminal.started(CONSOLE) as screen:
+        screen.wait_for(READY)
         if load:
             calibrate_load(partial(set_workload, screen), load)
-        activity = screen.watch(seconds, EVENTS if load else None)
-        screen.press(open_with)
-        screen.drain(1.0)
-        durations = list(_key_latencies(screen, keys))
-        return {
-            "p50 ms": percentile(durations, 0.5) * 1e3,
-            "p95 ms": percentile(durations, 0.95) * 1e3,
-            "CPU share": activity.share,
+        else:  # it needs some rows to go back to
+            screen.press("w")
+            screen.drain(2.0)
+            screen.press("w")
+            screen.drain(1.0)
+        events = screen.read_number(EVENTS) if load else 0
+        start, cpu = time.perf_counter(), screen.cpu_seconds()
+        figures = keys.summarize(keys.time_keys(screen, tours))
+        events = screen.read_number(EVENTS) - events if load else 0
+        seconds = time.perf_counter() - start
+        figures[PROCESS] = {
+            "events/s": events / seconds,
+            PERCENT: 100 * (screen.cpu_seconds() - cpu) / seconds,
             "MiB": screen.memory() / MIB,
-            **({"events/s": activity.rate} if load else {}),
         }
-
-
-def _key_latencies(screen: terminal.Terminal, keys: int) -> Iterator[float]:
-    """Type `keys` letters, and yield the seconds until each is painted."""
-    rng = random.Random(1)
-    for letter in LETTERS[:keys]:
-        screen.press(letter)
-        yield screen.wait_for(letter)
-        screen.drain(rng.uniform(*PAUSE))
+        return figures
 
 
 def calibrate_load(set_rate: Callable[[int], float], target: int) -> int:

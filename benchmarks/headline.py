@@ -7,7 +7,17 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from benchmarks import console, etcd, latency, recordings, simulator, syncobj, throughput
+from benchmarks import (
+    console,
+    etcd,
+    keys,
+    latency,
+    recordings,
+    simulator,
+    syncobj,
+    systems,
+    throughput,
+)
 from benchmarks.harness import Figure, Spread
 from benchmarks.report import Results, format_spread, markdown, number
 from benchmarks.scale import Scale
@@ -59,13 +69,13 @@ def cluster_metric(case: Case, row: str = "ours") -> Metric:
     return Metric(f"{case} ({settings})", benchmark, str(case), row, unit)
 
 
-KEY_TO_PAINT: Final = Metric(
-    "key to paint at 10,000 events/s",
-    "console",
-    "key to paint",
-    "console, 10,000 events/s",
-    "p95 ms",
-)
+def key_metric(key: str, unit: str) -> Metric:
+    """Return a figure of one of the measured keys, or of all, under load."""
+    label = f"key to paint at {console.LOAD:,} events/s, {key}"
+    return Metric(label, "console", console.KEYS_TITLE, console.loaded(console.LOAD), unit, key)
+
+
+KEY_TO_PAINT: Final = key_metric(keys.ALL, keys.P95)
 FIRST_PAINT: Final = Metric("start to first paint", "console", "first paint", "console", "ms")
 SIMULATOR: Final = Metric(
     "simulator, checks on", "simulator", "one core", "checks on", "deliveries and timers/s"
@@ -96,6 +106,10 @@ COMPARISONS: Final = [
     ),
     (cluster_metric(latency.DURABLE), etcd.NAME),
     *IN_PROCESS,
+    *(
+        (cluster_metric(throughput.SMALL, systems.CHECKED_BATCHING), reference)
+        for reference in (syncobj.BATCHING, syncobj.BATCHING_PROCESSES)
+    ),
     (cluster_metric(throughput.SMALL), syncobj.BATCHING_PROCESSES),
     (cluster_metric(throughput.SMALL, "ours, batching, bare"), syncobj.BATCHING_PROCESSES),
     (SIMULATOR, simulator.HEAP),

@@ -16,6 +16,10 @@ from paxos_engine import TraceLevel
 BATCH: Final = 256
 """The maximum number of commands in an instance when batching is on."""
 
+ADVISED_BATCH: Final = 32
+CHECKED_BATCHING: Final = f"ours, --batch {ADVISED_BATCH}"
+"""The row with all checks and the batch that the manual advises."""
+
 BARE: Final = {"trace_level": TraceLevel.COUNTERS, "threads": "one"}
 """Options that match the references: no trace, no safety checks, and one thread."""
 
@@ -30,6 +34,7 @@ REFERENCES: Final = (
 )
 NOTES: Final = {
     "ours": "ours: the default settings, with a full trace and all safety checks",
+    CHECKED_BATCHING: f"--batch {ADVISED_BATCH}: otherwise the default settings, with all checks",
     "ours, bare": "bare: no trace, no checks, and one thread for all nodes",
     "ours, waiting": "waiting: another thread waits for each result, then submits the next command",
     "ours, bare, thrifty": "thrifty: accepts go to a quorum of acceptors first",
@@ -72,6 +77,7 @@ def _our_tasks(case: Case, scale: Scale) -> dict[str, Sampler]:
     tasks = {"ours": load({}), "ours, bare": load(BARE)}
     if case.outstanding > 1:
         return tasks | {
+            CHECKED_BATCHING: load({"batch": ADVISED_BATCH}),
             "ours, batching": load({"batch": BATCH}),
             "ours, batching, bare": load({"batch": BATCH, **BARE}),
         }

@@ -13,7 +13,7 @@ import struct
 import subprocess
 import termios
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,6 +22,7 @@ from typing import Final
 import psutil  # type: ignore[import-untyped]
 
 from benchmarks import machine
+from benchmarks.screen_text import ScreenText
 
 TIMEOUT: Final = 60.0
 SIZE: Final = (40, 120)
@@ -50,10 +51,39 @@ class Terminal:
         self._master = master
         self._program = program
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        self._screen = ScreenText()
 
     def press(self, keys: str) -> None:
         """Send keys to the program."""
         os.write(self._master, keys.encode())
+
+    def time_key(self, keys: str, observe: Callable[[ScreenText], object]) -> float:
+        """Press `keys`, and return the seconds until `observe` finds the screen changed.
+
+        Raises:
+            RuntimeError: it did not change in time, or the program exited.
+        """
+        before, start = observe(self._screen), time.perf_counter()
+        self.press(keys)
+        while observe(self._screen) == before:
+            if time.perf_counter() - start > TIMEOUT or self._program.poll() is not None:
+                status = "".join(self._screen.lines[-2:-1]).strip()
+                raise RuntimeError(f"the key {keys!r} had no effect; status line: {status!r}")
+            self._read(0.5)
+        return time.perf_counter() - start
+
+    def read_number(self, number: re.Pattern[str]) -> int:
+        """Return the number that the pattern's only group matches, once it is on the screen.
+
+        Raises:
+            RuntimeError: it did not appear in time.
+        """
+        end = time.perf_counter() + TIMEOUT
+        while not (found := number.search("\n".join(self._screen.lines))):
+            if time.perf_counter() > end:
+                raise RuntimeError(f"nothing on the screen matches {number.pattern!r}")
+            self._read(0.5)
+        return int(found[1].replace(",", ""))
 
     def wait_for(self, text: str) -> float:
         """Return the seconds until `text` is painted; raise RuntimeError on timeout or exit."""
@@ -129,9 +159,11 @@ class Terminal:
         if not ready:
             return ""
         try:
-            return self._decoder.decode(os.read(self._master, 65_536))
+            output = self._decoder.decode(os.read(self._master, 65_536))
         except OSError:  # the program has closed its end
             return ""
+        self._screen.feed(output)
+        return output
 
 
 def rate_of_change(readings: Sequence[tuple[float, int]]) -> float:

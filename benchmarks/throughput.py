@@ -25,7 +25,10 @@ ACCEPTORS: Final = (3, 5, 7)
 SMALL: Final = Case(256)
 LARGE: Final = Case(256, size=16_384)
 IN_PROCESS: Final = ("ours", "ours, bare", "ours, batching, bare", *syncobj.SETTINGS)
-HEADLINE: Final = {SMALL: (*IN_PROCESS, BASELINE, syncobj.BATCHING_PROCESSES), LARGE: IN_PROCESS}
+HEADLINE: Final = {
+    SMALL: (*IN_PROCESS, systems.CHECKED_BATCHING, BASELINE, syncobj.BATCHING_PROCESSES),
+    LARGE: IN_PROCESS,
+}
 """The cases and rows that are measured without `--long`."""
 
 

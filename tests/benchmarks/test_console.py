@@ -1,4 +1,4 @@
-"""Calibration of the console's workload."""
+"""The console benchmark: calibration of the workload, and how it sees the effect of a key."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from benchmarks import console, terminal
+from benchmarks import aims, console, keys, terminal
+from benchmarks.scale import USUAL
+from benchmarks.screen_text import ScreenText
 from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers.submit import SubmitHandler
 
@@ -78,3 +80,33 @@ def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) 
 
 def test_a_number_rises_from_its_first_reading_to_its_last() -> None:
     assert terminal.rate_of_change([(10.0, 500), (10.5, 900), (12.0, 2_500)]) == 1_000
+
+
+def test_the_screen_is_the_same_wherever_the_output_is_cut() -> None:
+    output = "\x1b[?25l\x1b[1;1Hone \x1b[38;5;1mtwo\x1b[0m\r\nthree\x1b[1;5HT\x1b[3;3H> four"
+    for cut in range(len(output)):
+        screen = ScreenText()
+        screen.feed(output[:cut])
+        screen.feed(output[cut:])
+        assert screen.lines == ["one Two", "three", "  > four"]
+
+
+def test_each_key_is_judged_against_the_same_key_in_an_idle_console(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def key_to_paint(tours: int, load: int) -> dict[str, object]:
+        seconds = {name: [0.01] * tours for name in keys.KEYS}
+        seconds["T"] = [0.2 if load else 0.1] * tours
+        seconds["Tab"] = [0.04 if load else 0.01] * tours
+        return {**keys.summarize(seconds), console.PROCESS: {"MiB": 1.0}}
+
+    monkeypatch.setattr(console, "key_to_paint", key_to_paint)
+    results = {"console": [*console._key_tables(USUAL, lambda step: None)]}
+    missed = [aim["figure"] for aim in aims.as_data(results) if aim["verdict"] == "missed"]
+    assert [name.partition("events/s, ")[2] for name in missed] == [
+        "Tab, p95 ms",
+        "all keys, slowest ms",
+    ]
+    measured = [step.name for step in keys.tour() if step.name]
+    assert {*measured} == {*keys.KEYS}
+    assert len(measured) * keys.TOURS >= 200
