@@ -51,7 +51,8 @@ class ChoicePane(Drawn):
             lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
         # A low terminal leaves the message log few rows: give it the empty ones.
         is_tight = self.screen.has_class("-low")
-        self.styles.max_height = max(3, len(lines) + 1) if is_tight else None
+        if is_tight or self.styles.inline.has_rule("max_height"):  # None always causes a layout
+            self.styles.max_height = max(3, len(lines) + 1) if is_tight else None
         at = next((y for y, line in enumerate(lines) if line.is_selected), 0)
         self._top = max(0, at - height + 1, min(self._top, at, len(lines) - height))
         title, hint = "what can happen next", "arrows select"
