@@ -39,6 +39,8 @@ FINGERPRINTS = {
     ("textual.drivers.linux_driver", "_run_input_thread"): "01d495afb6d6",
     ("textual.drivers.linux_driver", "_sigcont_application"): "e5e28497ac10",
     ("textual.drivers.linux_driver", "_sigtstp_application"): "99c3cdaef4ac",
+    ("textual.drivers.web_driver", "_key_thread"): "8b8e1955cccc",
+    ("textual.drivers.web_driver", "_on_meta"): "255b9cfb534d",
     ("textual.screen", "_compositor"): "8148d8369d49",
     ("textual.screen", "_dirty_widgets"): "7b1717e1d2a2",
     ("textual.screen", "_on_timer_update"): "2482d734d146",

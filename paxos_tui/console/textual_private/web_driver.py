@@ -1,0 +1,89 @@
+"""The driver of a console whose screen and keys go through a server's pipes.
+
+Textual's own stops reading after a bad escape sequence, runs on when the server is gone, and
+ignores a short write.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+from collections.abc import Iterable
+from typing import Any, Final
+
+from textual import constants
+from textual._xterm_parser import XTermParser  # there is no public parser
+from textual.app import App
+from textual.drivers.web_driver import WebDriver
+from textual.message import Message
+
+from paxos_tui.console.terminal import HUNG_UP
+from paxos_tui.console.textual_private.driver import DriverHost
+
+REPORT_DRAGS_ONLY: Final = "\x1b[?1003l\x1b[?1002h"
+"""Nothing reacts to a hovering mouse, and its movements would cost more than all keys."""
+
+_WRITE_LOCK: Final = threading.Lock()
+
+
+def send_packet(kind: bytes, payload: bytes) -> None:
+    """Write a packet of Textual's web protocol; exit if the server is gone."""
+    rest = memoryview(kind + len(payload).to_bytes(4, "big") + payload)
+    with _WRITE_LOCK:
+        try:
+            while rest:
+                rest = rest[os.write(1, rest) :]
+        except OSError:
+            os._exit(HUNG_UP)
+
+
+def _read(count: int) -> bytes:
+    """Read from the server; exit if it is gone. There is nothing to save."""
+    data = b""
+    while len(data) < count:
+        data += os.read(0, count - len(data)) or os._exit(HUNG_UP)
+    return data
+
+
+class PipeDriver(WebDriver):
+    """A web driver that ends with its server, and sleeps between keys."""
+
+    def __init__(self, app: App[Any], **options: Any) -> None:
+        super().__init__(app, **options)
+        assert isinstance(app, DriverHost)
+        self._host: DriverHost = app
+        self._key_thread.daemon = True  # it blocks in `read`, and must not hold up the exit
+
+    def start_application_mode(self) -> None:
+        """Set up the browser's terminal."""
+        super().start_application_mode()
+        self.write(REPORT_DRAGS_ONLY)
+
+    def write(self, data: str) -> None:
+        """Send output to the browser's terminal."""
+        send_packet(b"D", data.encode(errors="replace"))
+
+    def run_input_thread(self) -> None:
+        """Dispatch the server's packets, and report a bug like any other."""
+        try:
+            self._parser = XTermParser()
+            while True:
+                header = _read(5)
+                payload = _read(int.from_bytes(header[1:], "big"))
+                if header.startswith(b"M"):
+                    self._on_meta("M", payload)  # the public `on_meta` takes it parsed
+                elif payload:
+                    self._dispatch_keys(self._parser.feed(payload.decode(errors="replace")))
+                    if b"\x1b" in payload:  # a browser sends whole keys, so no rest will follow
+                        time.sleep(2 * constants.ESCAPE_DELAY)
+                        self._dispatch_keys(self._parser.tick())
+        except Exception as error:
+            self._host.fail(error)
+
+    def _dispatch_keys(self, messages: Iterable[Message]) -> None:
+        try:
+            for message in messages:
+                self.process_message(message)
+        except (ValueError, ArithmeticError):  # such as a key code beyond Unicode
+            self._parser = XTermParser()
