@@ -94,7 +94,10 @@ class CourseHandler(Handler):
         try:
             self._show(self._start(course, lesson, progress))
         except LabError as error:  # its source has changed since the course was checked
-            self.dialogs.show_status(visible(sentence(error), full=True), warning=True)
+            self.dialogs.show_status(self._describe_failure(error), warning=True)
+
+    def _describe_failure(self, error: Exception) -> str:
+        return visible(sentence(error), full=True)
 
     def _start(self, course: Course, lesson: Lesson, progress: CourseProgress) -> LessonSession:
         return LessonSession(course, lesson, progress)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import shlex
 from collections.abc import Callable, Iterable
@@ -26,6 +27,8 @@ FIRST_RULE: Final = "own-value"
 
 class BranchHandler(LabHandler):
     """Handles the "branch" actions."""
+
+    max_search_seconds: float = math.inf
 
     def rules(self) -> None:
         """Prompt for a wrong rule or the right rules, and replay the moves under them."""
@@ -78,17 +81,21 @@ class BranchHandler(LabHandler):
                 job.text, job.progress = progress.text, (progress.tried, progress.max_tries)
                 if progress.best is not None:
                     job.hint = "escape: play what was found"
-                if job.is_cancelled:
+                if job.is_cancelled or job.elapsed() >= self.max_search_seconds:
                     break
             return progress
 
-        self.run(Job("Searching for a violation.", search), self._show_result)
+        job = Job("Searching for a violation.", search)
+        self.run(job, partial(self._show_result, job))
 
-    def _show_result(self, result: SearchProgress) -> None:
+    def _show_result(self, job: Job[SearchProgress], result: SearchProgress) -> None:
         timeline, moves = self.timeline, result.best.moves if result.best else ()
+        summary = result.summary
+        if result.stage != "done" and job.elapsed() >= self.max_search_seconds:
+            summary = f"The search ended at its limit of {self.max_search_seconds:g} s. {summary}"
 
         def show(_: object = None) -> None:
-            timeline.remark = result.summary
+            timeline.remark = summary
             timeline.play_moves(moves[1:])
             self.viewer.repaint()
 

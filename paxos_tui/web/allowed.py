@@ -1,0 +1,36 @@
+"""What a visitor may do. An action that is not listed here is refused."""
+
+from __future__ import annotations
+
+from typing import Final
+
+_METHODS: Final = {
+    "course": "hint lessons solution",
+    "lesson": "answer back mark proceed skip",
+    "lab": "column enter expand line message redo row run_on scroll select take_over"
+    " type_move undo",
+    "branch": "break_it rules save",
+    "enter": "lab leave resume what_if",
+    # A visitor has no cluster, so the next three are only ever moves in the lab.
+    "submit": "burst give_up one rate workload",
+    "nodes": "crash new_disk pause recover_all slow_disks toggle toggle_focus toggle_primary"
+    " write_off",
+    "network": "adversary fill_gaps heal isolate make_gap next_profile partition",
+    "time": "event interest moment now other_rules play row rows seek speed start step violation",
+    "why": "here node wait",
+    "look": "about back chart clear copy export_rows filter help lists messages next_node"
+    " next_story next_theme palette quit redraw save_range scenarios screenshot show_pane zoom",
+}
+
+ALLOWED_ACTIONS: Final = frozenset(
+    f"{handler}.{method}" for handler, methods in _METHODS.items() for method in methods.split()
+)
+"""Those that write a file in a terminal make a download instead: see `handlers.py`."""
+
+LEFT_OUT_ACTIONS: Final[frozenset[str]] = frozenset()
+"""Actions that are knowingly kept from visitors. A test demands that each is in one of the sets."""
+
+ALLOWED_APP_ACTIONS: Final = ("do", "leave_now", "redraw", "command_palette")
+"""Textual's application has more, which suspend the process or write a screenshot."""
+
+NOT_ALLOWED: Final = "This is not available in the browser."

@@ -1,0 +1,104 @@
+"""The console that a visitor sees."""
+
+from __future__ import annotations
+
+import asyncio
+import traceback
+from typing import Final
+
+from textual import events
+
+from paxos_engine.lab import Lab
+from paxos_engine.runner import THREADS, Runner
+from paxos_tui.console.app import PaxosApp
+from paxos_tui.console.screens.work import WorkScreen
+from paxos_tui.prose import readable
+from paxos_tui.timeline.lab import LabTimeline, as_lab, welcome
+from paxos_tui.timeline.timeline import Timeline
+from paxos_tui.web.allowed import ALLOWED_ACTIONS, ALLOWED_APP_ACTIONS, NOT_ALLOWED
+from paxos_tui.web.handlers import RemoteProgress, ReportingSession, VisitorHandlers
+from paxos_tui.web.protocol import Start
+
+FRAME_SECONDS: Final = 0.1
+
+
+class VisitorApp(PaxosApp):
+    """A console without a cluster or files, which performs only the allowed actions."""
+
+    HANDLERS = VisitorHandlers
+    handlers: VisitorHandlers
+
+    def __init__(self, start: Start, progress: RemoteProgress, runner: Runner = THREADS) -> None:
+        super().__init__(timeline=_first_timeline(start, progress), fps=0, runner=runner)
+        self.handlers.connect(progress)
+        self._is_frame_due = False
+
+    async def on_event(self, event: events.Event) -> None:
+        """Keep the focus where it is, and do not take an attempt to copy for quitting."""
+        if isinstance(event, events.InputEvent | events.Paste | events.Resize):
+            self._request_frame()
+        if isinstance(event, events.Key) and event.key == "ctrl+c":
+            self.dialogs.show_status("Press q to quit.")
+        elif not isinstance(event, events.AppBlur):
+            await super().on_event(event)
+
+    def action_do(self, name: str, *args: int | str) -> None:
+        """Perform an action if it is allowed. Keys, clicks and the palette all come here."""
+        self._request_frame()
+        if name in ALLOWED_ACTIONS:
+            super().action_do(name, *args)
+        else:
+            self.dialogs.show_status(NOT_ALLOWED, warning=True)
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Disable the application's actions that are not allowed."""
+        return action in ALLOWED_APP_ACTIONS and super().check_action(action, parameters)
+
+    def _report_crash(self, error: Exception) -> str:
+        """Return the traceback for standard error, which only the server reads."""
+        lines = "".join(traceback.format_exception(error)).splitlines()
+        return "\n".join(map(readable, lines))
+
+    # --- frames --------------------------------------------------------------------------
+    # There is no frame timer: in sixty consoles at rest, it would take most of a core.
+
+    def _request_frame(self) -> None:
+        if not self._is_frame_due:
+            self._is_frame_due, self._last_frame = True, self._clock()
+            asyncio.get_running_loop().call_later(FRAME_SECONDS, self.call_later, self._run_frame)
+
+    def _run_frame(self) -> None:
+        """Paint, and go on until a frame begins and ends at rest."""
+        was_moving = self._is_moving
+        (self.tick if was_moving else self.frame)()
+        self._is_frame_due = False
+        if was_moving or self._is_moving:
+            self._request_frame()
+
+    @property
+    def _is_moving(self) -> bool:
+        """Whether the screen will change without input."""
+        if not self.screen_stack:
+            return False  # the console is closing
+        timeline, lab = self.timeline, as_lab(self.timeline)
+        return bool(
+            not self.main.is_fully_mounted
+            or isinstance(self.screen, WorkScreen)
+            or self.dialogs.status_message.text
+            or (lab is not None and lab.queued_moves)
+            or timeline.player.playing
+            or timeline.is_opening
+            or timeline.is_seeking
+            or not timeline.is_indexed
+        )
+
+
+def _first_timeline(start: Start, progress: RemoteProgress) -> Timeline:
+    if start.view != "course":
+        timeline = LabTimeline(Lab.single() if start.view == "single" else Lab())
+        timeline.remark = welcome(timeline.lab)
+        return timeline
+    lessons = progress.course.lessons
+    last = next((n for n, each in enumerate(lessons) if each.scenario.id == start.last_lesson), 0)
+    unfinished = (each for each in lessons[last:] if progress.status(each) == "new")
+    return ReportingSession(next(unfinished, progress.first_unfinished()), progress).timeline

@@ -1,0 +1,65 @@
+"""What the server and a visitor's console tell each other, besides keys and screens."""
+
+from __future__ import annotations
+
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from paxos_tui.course.progress import Status
+
+View: TypeAlias = Literal["course", "lab", "single"]
+"""Where a console starts: in a lesson, in the lab, or in the lab's textbook case."""
+
+
+class Start(msgspec.Struct):
+    """The argument of a console's process.
+
+    Args:
+        course: the folder or file of the lessons, from the working directory.
+        view: what to open.
+        statuses: the visitor's results, by lesson id.
+        last_lesson: the id of the lesson that they opened last, or "".
+    """
+
+    course: str
+    view: View
+    statuses: dict[str, Status]
+    last_lesson: str
+
+
+class Opened(msgspec.Struct, tag="opened"):
+    """The visitor has opened a lesson."""
+
+    lesson: str
+
+
+class Finished(msgspec.Struct, tag="finished"):
+    """The visitor has solved a lesson, or watched its solution."""
+
+    lesson: str
+    status: Status
+
+
+class Answered(msgspec.Struct, tag="answered"):
+    """The visitor has answered a question."""
+
+    lesson: str
+    question: str
+    choice: str
+    is_right: bool
+
+
+class Download(msgspec.Struct, tag="download"):
+    """A file for the browser to save."""
+
+    name: str
+    text: str
+
+
+class Exiting(msgspec.Struct, tag="exit"):
+    """Textual's own notice that the screen has closed."""
+
+
+ProgressEvent: TypeAlias = Opened | Finished | Answered
+ConsoleEvent: TypeAlias = ProgressEvent | Download | Exiting

@@ -1,0 +1,126 @@
+"""The console of a visitor in the browser reaches nothing on the host."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+from contextlib import asynccontextmanager
+
+import pytest
+
+from paxos_engine.lessons.catalog import read_course
+from paxos_tui.web import console as web_console
+from paxos_tui.web.allowed import ALLOWED_ACTIONS, LEFT_OUT_ACTIONS, NOT_ALLOWED
+from paxos_tui.web.console import VisitorApp
+from paxos_tui.web.guard import guard
+from paxos_tui.web.handlers import UNREADABLE_LESSON, RemoteProgress, VisitorBranches
+from paxos_tui.web.protocol import Answered, Download, Finished, Opened, Start
+from tests.layers import TUI
+from tests.tui.driving import ConsoleDriver
+from tests.tui.lessons import COURSE, EXAMPLE
+from tests.virtual_time import current_runner
+
+
+@asynccontextmanager
+async def visit(view="course", statuses=None, last="", course=COURSE):
+    sent, start = [], Start(".", view, statuses or {}, last)
+    app = VisitorApp(start, RemoteProgress(course, start.statuses, sent.append), current_runner())
+    async with app.run_test(size=(100, 30)) as pilot:
+        console = ConsoleDriver(app, pilot)
+        console.sent = sent
+        await console.wait_for_text("L1")
+        yield console
+
+
+def test_every_action_is_allowed_or_knowingly_left_out():
+    sources = "".join(path.read_text() for path in (TUI / "console").rglob("*.py"))
+    named = {*re.findall(r'(?:Action|Do|_do)\(\s*(?:\*\()?"(\w+\.\w+)"', sources)}
+    handlers = "|".join({name.partition(".")[0] for name in named})
+    named |= {*re.findall(rf'"((?:{handlers})\.\w+)"', sources)}
+    assert named == ALLOWED_ACTIONS | LEFT_OUT_ACTIONS, "decide in paxos_tui/web/allowed.py"
+
+
+async def test_an_action_that_is_not_listed_is_refused_by_key_and_palette(monkeypatch):
+    monkeypatch.setattr(web_console, "ALLOWED_ACTIONS", ALLOWED_ACTIONS - {"lab.take_over"})
+    async with visit("lab") as console:
+        app = console.app
+        await console.press("T")
+        assert console.last_message() == NOT_ALLOWED
+        next(c for c in app.get_system_commands(app.screen) if c.title == "take over").callback()
+        await console.press("ctrl+c")
+        assert (app.timeline.moves, app.is_running) == ((), True)
+        assert not await app.run_action("screenshot")
+        assert not await app.run_action("suspend_process")
+        await console.press(".")
+        assert len(app.timeline.moves) == 1
+
+
+async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    async with visit("lab") as console:
+        await console.press(".", "S", "y", "P", "Y")
+        await console.type("2")
+        await console.press("M")
+        await console.type("rules your-code")
+        assert len(console.app.timeline.moves) == 1
+    assert all(isinstance(each, Download) and each.text for each in console.sent)
+    suffixes = [each.name.rpartition(".")[2] for each in console.sent]
+    assert suffixes == ["toml", "txt", "mmd", "svg", "txt", "mmd"]
+    assert os.listdir(tmp_path) == []
+
+
+async def test_progress_goes_to_the_server_and_the_screen_moves_without_keys(tmp_path):
+    async with visit(statuses={"majority": "solved"}, last="majority") as console:
+        assert console.app.timeline.session.lesson.number == 3
+        await console.press("U", "up", "enter")
+        session = console.app.timeline.session
+        while not session.choices:
+            await console.press("enter")
+        first = session.choices[0]
+        await console.press("1", "backspace", "2")
+        while not session.can_move:
+            await console.press("1" if session.choices else "enter")
+        await console.press("V")
+        await console.wait_for_text("Solved!")
+        await asyncio.sleep(10)
+        assert not console.app._is_frame_due
+    opened, answered, *others, finished = console.sent
+    assert (opened, finished) == (Opened("majority"), Finished("majority", "watched"))
+    question = next(s.prediction for s in session.lesson.scenario.steps if s.prediction)
+    assert answered == Answered("majority", question.ask, first, first == question.choices[0])
+    assert question.ask not in [each.question for each in others]
+    assert not (tmp_path / "state").exists()
+
+
+async def test_a_search_ends_at_its_limit(monkeypatch):
+    monkeypatch.setattr(VisitorBranches, "max_search_seconds", 0)
+    async with visit("single") as console:
+        await console.press("B", "enter")
+        await console.wait_for_text("The search ended at its limit of 0 s.")
+
+
+async def test_the_lab_leads_to_the_served_course_and_an_error_shows_no_path(tmp_path):
+    (tmp_path / "1.toml").write_text(EXAMPLE.replace('"single"', '"gone.toml"'))
+    async with visit("lab", course=read_course(tmp_path)) as console:
+        await console.press("U", "enter")
+        assert console.last_message() == UNREADABLE_LESSON
+
+
+@pytest.mark.parametrize(
+    ("event", "arguments", "is_allowed"),
+    [
+        ("open", ("/lib/module.py", "r", os.O_RDONLY), True),
+        ("open", ("/tmp/tmpabc", None, os.O_RDWR | os.O_CREAT | os.O_EXCL), True),
+        ("open", ("/tmp/export.txt", "w", os.O_WRONLY | os.O_CREAT), False),
+        ("open", ("export.txt", "x", os.O_WRONLY | os.O_CREAT | os.O_EXCL), False),
+        ("subprocess.Popen", (), False),
+        ("socket.bind", (), False),
+    ],
+)
+def test_the_process_cannot_write_files_start_programs_or_listen(event, arguments, is_allowed):
+    if is_allowed:
+        assert guard("/tmp", event, arguments) is None
+    else:
+        with pytest.raises(PermissionError):
+            guard("/tmp", event, arguments)
