@@ -38,6 +38,7 @@ LAZY_COMMANDS: Final = {
     "play": "Watch and learn",
     "lab": "Watch and learn",
     "grade": "Watch and learn",
+    "serve": "Watch and learn",
     "run": "Watch and learn",
     "replay": "Recordings",
     "explain": "Recordings",

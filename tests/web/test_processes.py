@@ -1,0 +1,73 @@
+"""The real server with real consoles, visited through a WebSocket."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+from urllib.parse import urlsplit
+
+import pytest
+
+from paxos_engine.lessons.catalog import read_course
+from paxos_tui.web.visit import Ending
+from tests.tui.command import call
+from tests.tui.lessons import EXAMPLE
+from tests.web.client import gone, server, student
+
+pytestmark = pytest.mark.real_time
+
+
+async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
+    course, folder = tmp_path / "week 3", tmp_path / "class"
+    course.mkdir()
+    (course / "1.toml").write_text(EXAMPLE)
+    (course / "textual.py").write_text("raise SystemExit('code of the course was loaded')")
+    with server(folder, str(course)) as process:
+        assert process.link.startswith("http://127.0.0.1:")
+        async with student(process.link, "Ann") as ann:
+            console = await ann.connect("width=120&height=36")
+            await console.expect("lesson 1 of 1")
+            await console.press("\x1b[1114112u")  # Textual's own driver would stop reading
+            await console.press("\r1\r")
+            await console.expect("Task:")
+            moves = read_course(course).lessons[0].puzzle.solution
+            await console.press("".join(f"M\x1b[200~{move}\x1b[201~\r" for _, move in moves))
+            await console.expect("Solved!")
+            await console.press("S")
+            await console.expect("Downloading lab-A.toml")
+            ((kind, file),) = console.messages
+            assert (kind, file["name"]) == ("download", "lab-A.toml")
+            await console.press("\x1b")
+            await console.expect("1 of 1 done")
+            (child,) = process.children()
+            process.kill()
+            await gone(child)
+    assert sorted(path.name for path in course.iterdir()) == ["1.toml", "textual.py"]
+    report = call("serve", str(course), "--report", "--data-dir", str(folder)).stdout
+    assert "Ann (visitor 1): 1 solved" in report
+    assert " of 1  A1's vote arrives twice. Is X chosen?" in report
+
+
+async def test_quitting_and_ctrl_c_leave_nothing_behind_and_the_log_has_no_secret(tmp_path):
+    with server(tmp_path) as process:
+        link = urlsplit(process.link)
+        second = call("serve", "--port", str(link.port), "--data-dir", str(tmp_path))
+        assert (second.returncode, f"port {link.port} is in use" in second.stderr) == (2, True)
+        assert "another server uses" in call("serve", "--port=0", f"--data-dir={tmp_path}").stderr
+        reader, writer = await asyncio.open_connection(link.hostname, link.port)
+        writer.write(f"GET {link.path} BROKEN\r\n\r\n".encode())
+        assert b" 400 " in await reader.readline()
+        writer.close()
+        async with student(process.link, "Ann") as ann:
+            console = await ann.connect("view=lab")
+            await console.expect("what can happen next")
+            await console.press("q")
+            assert await console.ending() == Ending.QUIT
+            console = await ann.connect()
+            while not (children := process.children()):
+                await asyncio.sleep(0.01)
+            process.send_signal(signal.SIGINT)
+            assert await console.ending() == Ending.STOPPED
+        assert process.wait(30) == 0
+        assert not any(child.is_running() for child in children)
+        assert process.stdout.read().splitlines()[3:] == []

@@ -1,0 +1,19 @@
+"""The parts of textual-serve on which the server relies are still those that were read."""
+
+from __future__ import annotations
+
+import hashlib
+from pathlib import Path
+
+import textual_serve
+
+FINGERPRINTS = {
+    "app_service.py": "0ac514eaee22",  # paxos_tui/web/visit.py overrides its private parts
+    "static/js/textual.js": "c1e7f29ed0fa",  # our page.js wraps its socket and its start
+}
+
+
+def test_nothing_that_is_overridden_has_changed():
+    folder = Path(textual_serve.__file__).parent
+    found = {name: hashlib.sha256((folder / name).read_bytes()) for name in FINGERPRINTS}
+    assert {name: digest.hexdigest()[:12] for name, digest in found.items()} == FINGERPRINTS
