@@ -97,7 +97,8 @@ def list_choices(world: LabWorld, new_ids: Collection[str]) -> list[Choice]:
     for envelope in world.pending():
         body, is_copy = envelope.message, envelope.id in seen
         topic = topic_of(RowMessage(0, 0.0, envelope.id, envelope.sender, envelope.to, body))
-        key = (type(body), topic)
+        # A leader that uses a number twice may have accepts for two values under way.
+        key = (type(body), topic, body.value if isinstance(body, msg.Accept) else None)
         if not is_copy:  # a round is as new as its latest message
             rounds[key] = rounds.pop(key, [])
         rounds[key].append(Pending(envelope, is_copy))

@@ -39,10 +39,25 @@ def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) ->
     if len(voters) < needed:
         sizes = {"count": len(voters), "needed": needed}
         return because("learned too early", [entry], acceptors=voters, **sizes, **fields)
+    if mistaken := _for_another_value(evidence, entry, learned):
+        names = tuple(sorted(mistaken))
+        return because("mistook votes", [*mistaken.values(), entry], acceptors=names, **fields)
     if early := _unsynced(evidence, entry, learned):
         names = tuple(sorted(early))
         return because("answered too early", [*early.values(), entry], acceptors=names, **fields)
     return None
+
+
+def _for_another_value(
+    evidence: Evidence, entry: ev.Entry, learned: ev.Learned
+) -> dict[str, ev.Entry]:
+    """Return the counted votes that were cast for another value under the same number."""
+    latest = {
+        found.node: (found, event.value)
+        for found, event in evidence.about(learned.instance, ev.AcceptedValue)
+        if event.number == learned.number and found.seq < entry.seq and found.node in learned.voters
+    }
+    return {name: found for name, (found, value) in latest.items() if value != learned.value}
 
 
 def _unsynced(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> dict[str, ev.Entry]:

@@ -66,7 +66,7 @@ def state_lines(
         lines["number"].cells[node.name] = _number(node.number, "plain")
         _add_promises(lines["promised"], node, tracker, len(view.acceptors), since)
         _add_votes(lines["accepted"], node, view, tracker, since)
-        _add_value(lines["value"], node, view, instance, single=single)
+        _add_value(lines["value"], node, view, tracker, single=single)
     for state in states or _observed(view, instance):
         _add_acceptor(lines, state, view, is_exact=bool(states))
         if tracker.restarted_at.get(state.name, 0) > since:  # it may forget without an event
@@ -134,11 +134,17 @@ def _heard_note(leader: str, names: str, is_everyone: bool, suffix: str = "") ->
 
 
 def _add_value(
-    line: _Line, node: NodeView, view: ClusterView, instance: int, *, single: bool
+    line: _Line, node: NodeView, view: ClusterView, tracker: InstanceTracker, *, single: bool
 ) -> None:
-    cell = view.cell(node.name, instance)
+    cell = view.cell(node.name, tracker.instance)
+    # A leader that uses a number again has forgotten what it proposed under it.
+    is_forgotten = (
+        node.name in tracker.restarted_at and (node.name, node.number) not in tracker.acted_at
+    )
     has_learned = cell.state in (CellState.CHOSEN, CellState.NOOP)
-    if cell.value is not None and (has_learned or cell.number == node.number):
+    if cell.value is not None and (
+        has_learned or (cell.number == node.number and not is_forgotten)
+    ):
         text = visible(words(cell.value), 200)
         line.cells[node.name] = Part(text, "chosen" if has_learned else "accepted")
         note = f"{'learned' if has_learned else 'proposes'} {text}"

@@ -148,6 +148,15 @@ def _answered_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     )
 
 
+@confirms("mistook votes")
+def _mistook_votes(moment: TracePrefix, given: SentenceFields) -> bool:
+    instance, number, value = given["instance"], given["number"], given["value"]
+    accepted = moment.about(ev.AcceptedValue, instance)
+    others = {e.node for e, vote in accepted if vote.number == number and vote.value != value}
+    learned = {(entry.node, event.value) for entry, event in moment.about(ev.Learned, instance)}
+    return others >= {*given["acceptors"]} and (given["leader"], value) in learned
+
+
 @confirms("applied too early")
 def _applied_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     command = None if isinstance(given["value"], NoOp) else given["value"]

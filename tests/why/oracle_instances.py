@@ -133,7 +133,7 @@ def _lower_report(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("had to")
 def _had_to(moment: TracePrefix, given: SentenceFields) -> bool:
     reported = dict(reports(moment, given["instance"], given["number"]))
-    best = max(report.number for report in reported.values())
+    best = max((report.number for report in reported.values()), default=None)
     able = {name for name, report in reported.items() if report.number == best} | {*given["others"]}
     unheard = {*moment.header.acceptors} - cited_acceptors(
         moment, given["instance"], given["number"]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 
 import pytest
 
@@ -38,15 +38,35 @@ LESSONS = read_course().lessons
 RULE_NAMES = re.compile("|".join(WRONG_RULES))
 
 
+def attempts(entries: Sequence[ev.Entry]) -> Iterator[TracePrefix]:
+    """Yield the run, and if a number is used twice, also the run without its first use.
+
+    The oracle finds an attempt by its number, and a sentence may be about either.
+    """
+    yield TracePrefix(entries)
+    prepared = set()
+    for at, entry in enumerate(entries):
+        if isinstance(entry.event, ev.Prepared):
+            if (number := entry.event.number) in prepared:
+                kinds = ev.Proposed | ev.BecamePrimary
+                first = [
+                    e
+                    for e in entries[:at]
+                    if isinstance(e.event, kinds) and e.event.number == number
+                ]
+                yield TracePrefix([each for each in entries if each not in first])
+            prepared.add(number)
+
+
 def faults(moments: Iterable[Moment]) -> set[str]:
     """Return the sentences that are false, or do not fit their run."""
     found = set()
     for moment in moments:
-        prefix = TracePrefix(moment.entries)
+        prefixes = [*attempts(moment.entries)]
         for explanation in explanations(moment):
             assert explanation.title.wording.is_textbook is moment.is_single
             if explanation.title.kind != "rule broken":  # the oracle has no checker
-                found |= {*unconfirmed(prefix, explanation)}
+                found |= set.intersection(*({*unconfirmed(it, explanation)} for it in prefixes))
             for text in texts(explanation):
                 own_words = re.sub(r"'[^' ]*'", "", text)
                 is_hedged = "right rules" in text or text.startswith("An invariant is violated")

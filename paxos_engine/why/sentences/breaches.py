@@ -47,6 +47,10 @@ SENTENCES: Final = {
         "{acceptors} sent {leader} a vote for {value} before it was on disk. A power cut can erase"
         " that vote."
     ),
+    "mistook votes": (
+        "{leader} learned {value}, but {acceptors} had voted for another value. A vote names only"
+        " its number, and {number} was used for both."
+    ),
     "applied too early": (
         "{leader} applied {value}[ in #{instance}] without knowing what is chosen[ there]."
     ),
