@@ -10,7 +10,9 @@ from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.roles import events
 from paxos_engine.roles.messages import Admit
+from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.trace.event_text import decision_text
+from paxos_engine.trace.value_text import value_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,11 +81,11 @@ def _outcome(lesson: Lesson, lab: Lab) -> str:
 
 
 def _chosen_text(lab: Lab) -> str:
+    if lab.is_single and (value := lab.checker.agreement.chosen(INSTANCE)) is not None:
+        return f"{value_text(value)} is chosen"  # perhaps before the task began
     chosen = lab.chosen()
     if not chosen:
         return "Nothing is chosen"
-    if lab.is_single:
-        return f"{chosen[1]} is chosen"
     return "Chosen: " + ", ".join(f"{value} in #{instance}" for instance, value in chosen.items())
 
 
@@ -103,16 +105,18 @@ def _first_difference(
 def _decisions(entries: Iterable[events.Entry]) -> dict[str, list[str]]:
     by_node: dict[str, list[str]] = {}
     for entry in entries:
-        if text := decision_text(entry.event) or _admission_text(entry.event):
+        if text := decision_text(entry.event) or _leader_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node
 
 
-def _admission_text(event: events.Event) -> str:
-    """Describe what a primary does about a new disk; return "" for any other event."""
+def _leader_text(event: events.Event) -> str:
+    """Describe a leader's phase 1, or its admission of a disk; return "" for any other event."""
     match event:
         case events.Sent(body=Admit()):
             return f"admits {event.to}"
         case events.Prepared(reason="rejoin"):
             return f"first runs phase 1 under {event.number}"
+        case events.Prepared():
+            return f"prepares {event.number}"
     return ""

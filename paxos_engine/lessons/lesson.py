@@ -86,6 +86,9 @@ class Lesson:
             self._check_steps(number, step.line)
         self._check_steps(self.puzzle.after, goal_line)
         lab = self.lab()
+        config = lab.config
+        if self.puzzle.select not in ("", *config.leader_names, *config.acceptor_names):
+            raise self._error(goal_line, f"select: {self.puzzle.select} is no leader or acceptor")
         if not self.unmet(lab):
             raise self._error(goal_line, "goal: it is met before the first move")
         for line, move in self.puzzle.solution:

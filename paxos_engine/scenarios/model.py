@@ -34,6 +34,7 @@ class Feature(StrEnum):
     TAKEOVER = "takeover"
     BRANCHES = "branches"
     POWER_CUTS = "power cuts"
+    DUPLICATES = "duplicates"
     INSTANCES = "instances"
     INSTANCE_TABLE = "instance table"
     SUBMITTING = "submitting"
@@ -207,6 +208,7 @@ class Puzzle:
         hide_rule: whether the wrong rule is a secret until the task is solved.
         success: what meeting the goal means in the lesson's story, such as the harm done.
         outlook: what to do after the lesson.
+        select: the node that is selected when the lesson opens; empty for the first leader.
     """
 
     after: int
@@ -219,6 +221,7 @@ class Puzzle:
     hide_rule: bool = False
     success: str = ""
     outlook: str = ""
+    select: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -290,7 +290,17 @@ class _TableParser:
             table.flag("hide_rule"),
             table.text("success"),
             table.text("outlook"),
+            self._selected_node(table),
         )
+
+    def _selected_node(self, table: TomlTable) -> str:
+        name = table.text("select").upper()
+        is_known = name in self._nodes or self.start.source not in ("", *BUILT_IN_STARTS)
+        if name and not (is_known and NODE.fullmatch(name)):
+            raise table.error(
+                "select", f"there is no node {name!r:.80}{suggestion(name, self._nodes)}"
+            )
+        return name
 
     def aside(self, table: TomlTable) -> Aside:
         """Parse an `[[aside]]` table."""

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Prediction
 from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
+
+LABEL_WIDTH: Final = 7
+"""The cells before pseudocode, for "rule", "WRONG" or "RIGHT"."""
 
 
 class Page(NamedTuple):
@@ -31,12 +34,14 @@ class Paragraph(NamedTuple):
         paint: the style.
         answer: the number of the choice that it offers, or 0.
         is_attached: whether it follows the previous paragraph without an empty line.
+        indent: the cells before each line but the first.
     """
 
     text: str
     paint: str = "plain"
     answer: int = 0
     is_attached: bool = False
+    indent: int = 0
 
 
 def pages_of(lesson: Lesson) -> Iterator[Page]:
@@ -71,13 +76,19 @@ def pseudocode(lesson: Lesson, *versions: Literal["wrong", "right"]) -> Iterator
     """Yield the rule of the task. Under a wrong rule, `versions` of its line are marked."""
     if not lesson.wrong_rule:
         for number, line in enumerate(lesson.puzzle.rule):
-            yield Paragraph(f"{'' if number else 'rule':7}{line}", "primary", 0, number > 0)
+            yield _code_line("" if number else "rule", line, "primary")
         return
     code = PSEUDOCODE[lesson.wrong_rule]
-    yield Paragraph(f"{'rule':7}{code.trigger}", "primary")
+    yield _code_line("rule", code.trigger, "primary")
     for version in versions:
         line, paint = (code.wrong, "lost") if version == "wrong" else (code.right, "chosen")
-        yield Paragraph(f"{version.upper():7}  {line}", paint, is_attached=True)
+        yield _code_line(version.upper(), f"  {line}", paint)
+
+
+def _code_line(label: str, line: str, paint: str) -> Paragraph:
+    """Return a line of pseudocode, which goes on under its own beginning if it is too long."""
+    indent = LABEL_WIDTH + len(line) - len(line.lstrip(" "))
+    return Paragraph(f"{label:{LABEL_WIDTH}}{line}", paint, 0, label != "rule", indent)
 
 
 def success(lesson: Lesson, lab: Lab) -> str:

@@ -5,12 +5,15 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator
 from enum import Enum, auto
+from functools import cached_property
+from typing import NamedTuple
 
 from paxos_engine.lab import Lab
 from paxos_engine.lab.narration import describe_move
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.comparison import Comparison, compare_with_right_rules
 from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.roles.events import SessionOpened
 from paxos_engine.scenarios.model import Feature, Prediction
 from paxos_tui.course.guide import TASK_KEYS, log_legend
 from paxos_tui.course.pages import Paragraph, feedback, pages_of, pseudocode, success
@@ -27,6 +30,13 @@ class Stage(Enum):
     SOLVED = auto()
     REPLAY = auto()
     CONCLUSION = auto()
+
+
+class Startup(NamedTuple):
+    """The event by which the client has its session, and that session's instance; 0 for none."""
+
+    seq: int = 0
+    instance: int = 0
 
 
 class LessonTimeline(LabTimeline):
@@ -79,6 +89,20 @@ class LessonTimeline(LabTimeline):
     def shows_table(self) -> bool:
         """Whether the instance table is shown."""
         return not self.is_single and Feature.INSTANCE_TABLE not in self.session.hidden
+
+    @cached_property
+    def startup(self) -> Startup:
+        """The start of the run that is left out, because the course does not teach sessions."""
+        if self.session.course.is_built_in:
+            for entry in self.lab.history():
+                if isinstance(entry.event, SessionOpened):
+                    return Startup(entry.seq, entry.event.session)
+        return Startup()
+
+    @property
+    def shown_instance(self) -> int:
+        """The instance for the nodes' state, but not that of the startup."""
+        return max(super().shown_instance, self.startup.instance + 1)
 
     @property
     def shows_times(self) -> bool:
@@ -339,7 +363,8 @@ class LessonSession:
         yield from (Paragraph(text, "strong" if page.asks else "plain") for text in page.paragraphs)
         for number, choice in enumerate(self.choices, 1):
             mark, paint = (">", "primary") if number == self.marked else (" ", "plain")
-            yield Paragraph(f"{mark} {number}  {choice}", paint, number, is_attached=number > 1)
+            label = f"{mark} {number}  "
+            yield Paragraph(label + choice, paint, number, number > 1, indent=len(label))
         if page.asks:
             yield Paragraph(f"Answer with 1 to {len(self.choices)}.", "dim")
         elif self._page == len(self._pages) - 1:

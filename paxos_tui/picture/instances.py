@@ -20,7 +20,13 @@ GONE = "no longer kept: go back to see it"
 
 
 def instance_row(
-    view: ClusterView, instance: int, columns: Columns, glyphs: Glyphs = GLYPHS, which: int = 0
+    view: ClusterView,
+    instance: int,
+    columns: Columns,
+    glyphs: Glyphs = GLYPHS,
+    which: int = 0,
+    *,
+    note: str = "",
 ) -> list[Part]:
     """Render the row of one instance.
 
@@ -30,6 +36,7 @@ def instance_row(
         columns: the column layout.
         glyphs: the glyph set to draw with.
         which: the index of the chosen value; there are several only after a safety violation.
+        note: stands in place of the value, unless it is empty.
     """
     canvas = Canvas(columns.label_x)
     name, free = f"#{instance}", columns.ends[0] - 2
@@ -48,7 +55,8 @@ def instance_row(
         x = columns.positions[name]
         if len(number) + 2 <= min(columns.step, columns.label_x - x):
             canvas.write(x + 1, number, "dim")
-    return [*canvas.parts(), *_label(view, instance, which, width)]
+    label = [Part(fit(note, width), "dim")] if note else _label(view, instance, which, width)
+    return [*canvas.parts(), *label]
 
 
 def row_glyphs(

@@ -23,15 +23,18 @@ SOLUTIONS = {
     "highest": ("right right . > >", "L1 proposes Y in #1"),
     "stale-accept": ("> > > down >", "A1 answers 1.L1 with a nack"),
     "disk": ("n n n K r down > down down >", "A2 answers 1.L1 with a nack, because it has"),
+    "duplicate": (". * >", "L1 keeps waiting"),
+    "restart": ("K r T > > down > >", "L2 prepares 2.L2"),
     "duel": ("T > > down > T > down down >", ""),
+    "commands": ("L . > > >", ""),
     "log": ("s Y enter > >", ""),
     "gap": ("L p T > > >", ""),
-    "no-op": ("> L p T > > >", "L2 proposes X in #2"),
+    "no-op": ("> . l . p L T > > > >", "L2 proposes X in #2"),
     "retry": ("T > > down > space", "L2 skips #3"),
     "same-number": ("T right l > > >", ""),
     "be-the-leader": ("T l . . l . > L T > > >", ""),
     "mystery": ("l l l > T . . . L > . . . L T l l > > >", "L1 proposes Y in #1"),
-    "new-disk": ("n n D . > down . . T . l . > s Y enter >", "L1 first runs phase 1 under 2.L1"),
+    "new-disk": ("D . > down . . T . l . > s Y enter >", "L1 first runs phase 1 under 2.L1"),
 }
 """The keys that solve each lesson, and what the right rule then does instead."""
 

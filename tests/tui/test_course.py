@@ -12,6 +12,8 @@ from textual.pilot import Pilot
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.lessons.comparison import compare_with_right_rules
+from paxos_tui.console.widgets.lesson_pane import _wrapped
+from paxos_tui.course.pages import pseudocode
 from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console, painted, timeline_of
@@ -93,7 +95,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         await console.keys("V space")
         assert "Solved!" in text(console)
         await console.keys("enter enter")
-        assert "lesson 6 of 17" in console.top()
+        assert "lesson 6 of 20" in console.top()
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
@@ -103,7 +105,7 @@ async def test_the_next_lesson_opens_from_an_explanation() -> None:
         await console.keys("enter")
         await console.until(lambda: console.app.main.why.has_focus)
         await console.keys("J enter")
-        assert "lesson 6 of 17" in console.top()
+        assert "lesson 6 of 20" in console.top()
         assert "Answer with" in text(console)
 
 
@@ -122,7 +124,7 @@ async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
         await console.keys("> >")
         assert "cannot be saved" in console.status()
         await console.keys("U")
-        await console.until(lambda: "1 of 17 done" in painted(console))
+        await console.until(lambda: "1 of 20 done" in painted(console))
 
 
 async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Path) -> None:
@@ -169,10 +171,42 @@ def test_a_forgotten_promise_is_not_shown_as_a_number() -> None:
         ("highest", "deliver promise *->L1"),
         ("stale-accept", "deliver accept L1->*; deliver prepare L2->*; deliver promise *->L2"),
         ("disk", "deliver accept L2->*"),
+        ("duplicate", "deliver accept L1->A1; deliver accepted A1->L1"),
+        ("restart", "claim L2"),
+        (
+            "restart",
+            "power-cut L2; restart L2; claim L2; deliver prepare L2->A2,A3; deliver promise *->L2",
+        ),
     ],
 )
 def test_the_obvious_wrong_attempt_is_explained(name: str, moves: str) -> None:
     assert "Backspace" in COURSE.find(name).aside(attempt(name, moves))
+
+
+def test_a_repeated_accept_also_makes_a_counter_count_twice() -> None:
+    found = COURSE.find("duplicate")
+    lab = attempt("duplicate", "double accept L1->A1; deliver accept L1->A1; deliver accepted *->*")
+    assert not found.unmet(lab)
+    assert compare_with_right_rules(found, lab).outcome.endswith("do no harm. Y is chosen.")
+
+
+async def test_a_lesson_selects_its_node_and_a_restart_forgets_the_proposal() -> None:
+    async with open_lab(lesson("restart")) as console:
+        await read_introduction(console)
+        await console.keys("K r T")
+        assert "L2 wants Y" in console.screen()
+        await console.keys("n")
+        assert console.app.main.selected_node == "A1"
+        await console.keys("J")
+        assert console.app.main.selected_node == "L1"
+
+
+@pytest.mark.parametrize(("width", "count"), [(74, 2), (54, 3)])
+def test_a_rule_fits_80_columns_or_goes_on_under_its_beginning(width: int, count: int) -> None:
+    for name in ("gap", "same-number", "be-the-leader"):
+        lines = [*_wrapped([*pseudocode(COURSE.find(name))], width, is_spaced=False)]
+        assert len(lines) == count
+        assert {len(line.text) - len(line.text.lstrip()) for line in lines[1:]} == {9}
 
 
 async def test_the_single_instance_lab_names_the_four_panes() -> None:

@@ -19,9 +19,12 @@ DETOURS: Final = {
     "two-phases": "down . . . . . down down . . . . . . . .",
     "adopt": "T > down > > > >",
     "disk": "K > r",
+    "duplicate": "* . . . . T > >",
+    "restart": "> K r T > > >",
+    "commands": "L . l > L . > l .",
     "log": "down . . . . . .",
     "gap": "p T > > L L .",
-    "new-disk": "n n D . > > down . . n n n",
+    "new-disk": "D . > > down . . n n n n n",
 }
 """Moves off the main path. Other lessons deliver and lose whatever is marked."""
 

@@ -17,7 +17,7 @@ from tests.tui.lessons import COURSE, EXAMPLE
 
 def test_the_built_in_course_passes_its_check() -> None:
     code, output, _ = call("learn", "--check")
-    assert (code, output.splitlines()[-1]) == (0, "17 of 17 lessons passed")
+    assert (code, output.splitlines()[-1]) == (0, "20 of 20 lessons passed")
 
 
 def test_no_built_in_lesson_is_solved_by_letting_it_run() -> None:

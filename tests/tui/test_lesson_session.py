@@ -120,7 +120,7 @@ def test_a_hidden_rule_is_named_only_after_the_solution() -> None:
 
 
 def test_the_course_ends_by_offering_the_grader() -> None:
-    assert "harder puzzles" in COURSE.find("13").puzzle.outlook
+    assert "harder puzzles" in COURSE.find("retry").puzzle.outlook
     session = at_task(COURSE.lessons[-1].scenario.id)
     play(session)
     while not session.is_finished:
@@ -146,7 +146,8 @@ def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
     )
     assert [*lab.checker.agreement.disputed] == [4]
     assert [check.text for check in COURSE.find("no-op").unmet(lab)] == [
-        "the violation is in instance 2"
+        "the violation is in instance 2",
+        "seen: L2 learned instance 2 value no-op",
     ]
 
 

@@ -16,6 +16,7 @@ WORDS: Final = (
     *("primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on"),
     *("instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote"),
     *("redirect", "decision message", "lab\\b", "rejoin", "admit", "joining"),
+    *("proposer", "learner", "duplicate"),
 )
 SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫"
 KEYS: Final = {

@@ -68,7 +68,7 @@ _LESSON_TASK: Final = {
     "H": "hint",
     "V": "solution",
     "U": "all lessons",
-    **{key: _LAB[key] for key in ("L", "s", "p", "enter")},
+    **{key: _LAB[key] for key in ("L", "*", "s", "p", "enter")},
 }
 _LESSON_PAGE: Final = {"enter": "continue", "backspace": "back", "U": "all lessons"}
 
@@ -109,7 +109,8 @@ def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEn
         _TABLES[mode_of(timeline)] if lesson is None else _lesson_tables(lesson.session)
     )
     node = timeline.latest.nodes.get(selected_node)
-    if node is not None and _may_get_disk(node, mode_of(timeline)) and is_offered(timeline, "D"):
+    needs_disk = node is not None and _may_get_disk(node, mode_of(timeline))
+    if needs_disk and is_offered(timeline, "D") and not (lesson is not None and lesson.is_reading):
         labels, actions = {"D": "new disk", **labels}, {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}
     if timeline.violation and lesson is None:

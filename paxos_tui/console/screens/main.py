@@ -49,7 +49,7 @@ from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
-    from paxos_tui.course.session import LessonTimeline
+    from paxos_tui.course.session import LessonSession, LessonTimeline
 
 MIN_SIZE: Final = (60, 16)
 """Minimum usable terminal size, as (columns, rows)."""
@@ -120,6 +120,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
+        self._session: LessonSession | None = None  # the lesson that was shown last
         self._lesson_classes: set[str] = set()
         self._columns: Columns | None = None
         # Keep references: querying for a widget every frame costs more than painting it.
@@ -254,11 +255,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
             notes: status line notes on background activity.
         """
         self._timeline, self._notes = timeline, notes
-        view = timeline.view
-        if self.selected_node not in view.nodes and view.leaders:  # it belongs to another run
-            self.selected_node = view.leaders[0].name
-            self._node.focus_on(self.selected_node)
-        lesson, columns = as_lesson(timeline), self._lay_out_columns(timeline)
+        view, lesson = timeline.view, as_lesson(timeline)
+        self._update_selection(view, lesson)
+        columns = self._lay_out_columns(timeline)
         if lesson is not None and not lesson.shows_times:
             columns = replace(columns, has_times=False)
         self._columns = columns
@@ -290,6 +289,17 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._status.show(timeline, notes, message)
         self.set_class(timeline.story is not None and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline, self.selected_node))
+
+    def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
+        """Select the node that a new lesson names, or the first leader if the node is gone."""
+        node = self.selected_node
+        if lesson is not None and lesson.session is not self._session:
+            self._session, node = lesson.session, lesson.session.lesson.puzzle.select
+        if node not in view.nodes:
+            node = view.leaders[0].name if view.leaders else self.selected_node
+        if node != self.selected_node:
+            self.selected_node = node
+            self._node.focus_on(node)
 
     def show_heartbeats(self, view: ClusterView) -> None:
         """Update only the heartbeat strips, because nothing else has changed."""
@@ -337,6 +347,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Hide what the course has not introduced, and give a page the room that it needs."""
         classes: set[str] = set()
         self.ladder.legend = lesson.log_legend if lesson is not None else None
+        startup = lesson.startup if lesson is not None else (0, 0)
+        self.ladder.startup_seq, self._instances.startup_instance = startup
         self._status.shows_cluster = lesson is None or lesson.shows_status
         if lesson is not None:
             self._top.show_lesson(lesson)

@@ -71,6 +71,7 @@ class Instances(InstanceTable):
     HEADING_MARGIN: ClassVar[int] = 0  # a rule runs to the edge
 
     columns: Columns = lay_out(["L1"], 80)
+    startup_instance = 0  # a lesson leaves out the value of this instance
 
     def row_count(self) -> int:
         """Return how many rows there are: an instance with two chosen values has two."""
@@ -93,7 +94,12 @@ class Instances(InstanceTable):
 
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with the instances and the column layout."""
-        return (view.matrix.version, self.columns, view.now // 1 if view.pending else 0)
+        return (
+            view.matrix.version,
+            self.columns,
+            self.startup_instance,
+            view.now // 1 if view.pending else 0,
+        )
 
     def heading(self, width: int) -> list[Part]:
         """Return the title and the glyph legend."""
@@ -115,7 +121,8 @@ class Instances(InstanceTable):
         assert self.view is not None
         instance, which = self.instance_of_row(number)
         columns = replace(self.columns, width=width)
-        return instance_row(self.view, instance, columns, self.glyphs, which)
+        note = "used at startup" if instance == self.startup_instance else ""
+        return instance_row(self.view, instance, columns, self.glyphs, which, note=note)
 
 
 class NodeTable(InstanceTable):

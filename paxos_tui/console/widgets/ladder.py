@@ -54,6 +54,7 @@ class LadderPane(Drawn, can_focus=True):
 
     in_lab = False
     shows_elections = True
+    startup_seq = 0  # a lesson leaves out the rows up to this event
     legend: str | None = None  # replaces the usual signs and keys in the heading
     filter_text = ""
     cleared_seq = 0  # rows up to this event are hidden
@@ -77,6 +78,8 @@ class LadderPane(Drawn, can_focus=True):
     def shows(self, row: Row) -> bool:
         """Return whether a row matches the filter and has not been cleared."""
         if row.seq <= self.cleared_seq or (row.event is BecamePrimary and not self.shows_elections):
+            return False
+        if row.seq <= self.startup_seq:
             return False
         if not self.filter_text:
             return True

@@ -120,7 +120,14 @@ def _wrapped(
     for paragraph in paragraphs:
         if is_spaced and not paragraph.is_attached:
             yield paragraph._replace(text="", answer=0)
-        yield from (paragraph._replace(text=line) for line in wrap_prose(paragraph.text, width))
+        yield from (paragraph._replace(text=line) for line in _hanging(paragraph, width))
+
+
+def _hanging(paragraph: Paragraph, width: int) -> list[str]:
+    """Wrap a paragraph; its first `indent` characters are a label that the rest stays clear of."""
+    indent = min(paragraph.indent, width // 2)
+    label, lines = paragraph.text[:indent], wrap_prose(paragraph.text[indent:], width - indent)
+    return [f"{'' if number else label:{indent}}{line}" for number, line in enumerate(lines)]
 
 
 class CastPane(Drawn):

@@ -1,0 +1,96 @@
+"""What students, their stored files and `grade` rely on in the built-in course."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.lessons.catalog import BUILT_IN, read_course
+from paxos_engine.scenarios.parser import ScenarioError
+from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
+from paxos_tui.console.lesson_actions import LESSON_ACTIONS
+from paxos_tui.course import guide
+from paxos_tui.course.progress import CourseProgress
+from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS
+from tests.tui.vocabulary import text_before
+
+RELEASED_STEPS = {
+    "01-two-phases": 6,
+    "02-majority": 2,
+    "03-overlap": 3,
+    "04-adopt": 3,
+    "05-replace": 3,
+    "06-highest": 3,
+    "07-stale-accept": 3,
+    "08-disk": 3,
+    "09-duel": 2,
+    "10-log": 5,
+    "11-gap": 3,
+    "12-no-op": 3,
+    "13-retry": 3,
+    "14-same-number": 4,
+    "15-be-the-leader": 9,
+    "16-mystery": 2,
+    "17-new-disk": 4,
+}
+"""The lesson files of version 0.3.0, each with its number of steps."""
+
+BROWSER_KEY = re.compile(r"(?i)\bctrl[-+ ][rlwtnq]\b|\bf5\b")
+"""The keys that a browser keeps for itself."""
+
+
+def test_released_progress_shows_the_same_lessons_as_solved() -> None:
+    solved = {name[3:]: "solved" for name in RELEASED_STEPS}
+    path = CourseProgress(COURSE).path
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(json.dumps({"built-in": solved}))
+    progress = CourseProgress(COURSE)
+    statuses = {each.scenario.id: progress.status(each) for each in COURSE.lessons}
+    assert statuses == solved | dict.fromkeys(("duplicate", "restart", "commands"), "new")
+    assert progress.first_unfinished().scenario.id == "duplicate"
+
+
+def test_files_and_steps_that_saved_branches_name_still_exist() -> None:
+    steps = {Path(each.scenario.file).stem: len(each.scenario.steps) for each in COURSE.lessons}
+    assert RELEASED_STEPS.items() <= steps.items()
+
+
+def test_what_is_graded_is_taught_before_the_rules_are_called_known() -> None:
+    (last,) = (each for each in COURSE.lessons if "You now know" in each.puzzle.outlook)
+    rules = {each.wrong_rule for each in COURSE.lessons[: last.number]}
+    assert {"count-messages", "reuse-numbers"} <= rules
+    assert all(word in text_before(last) for word in ("proposer", "learner", "ballot"))
+
+
+def test_no_lesson_speaks_of_sessions() -> None:
+    """So the check of the vocabulary fails for every screen that shows one."""
+    assert not [file for file in BUILT_IN.glob("*.toml") if "session" in file.read_text("utf-8")]
+
+
+def test_nothing_needs_a_key_that_a_browser_keeps() -> None:
+    actions = (*ACTIONS, *LAB_ACTIONS, *SELECTION_ACTIONS, *LESSON_ACTIONS)
+    texts = [
+        *(text for each in actions for text in (each.key_label, each.keys.split(",")[0])),
+        *(keys for keys, _ in SOLUTIONS.values()),
+        *(f"{each.name} {each.meaning}" for each in (*guide.PAGE_KEYS, *guide.TASK_KEYS)),
+        *(file.read_text("utf-8") for file in BUILT_IN.glob("*.toml")),
+    ]
+    assert not [text for text in texts if BROWSER_KEY.search(text)]
+
+
+@pytest.mark.parametrize(("name", "mistake"), [("a2", ""), ("A9", "no node"), ("C1", "no leader")])
+def test_a_lesson_selects_only_a_node_that_it_has(tmp_path: Path, name: str, mistake: str) -> None:
+    (tmp_path / "a.toml").write_text(f'{EXAMPLE}select = "{name}"\n')
+    course = read_course(tmp_path)
+    found = " ".join(course.mistakes)
+    for lesson in course.lessons:
+        assert lesson.puzzle.select == name.upper()
+        try:
+            lesson.verify()
+        except ScenarioError as error:
+            found = str(error)
+    assert mistake in found if mistake else not found
