@@ -17,7 +17,7 @@ from paxos_engine.why.glossary import GLOSSARY
 from paxos_engine.why.reason import Explanation, because, worded
 from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
 from paxos_engine.why.wording import Wording
-from tests.why.oracle import unconfirmed
+from tests.why.oracle import is_confirmed
 from tests.why.sweep import Moment, explanations, lesson_moments, scenario_moments, texts
 from tests.why.trace_prefix import TracePrefix
 from tests.work_budget import one_in
@@ -66,7 +66,11 @@ def faults(moments: Iterable[Moment]) -> set[str]:
         for explanation in explanations(moment):
             assert explanation.title.wording.is_textbook is moment.is_single
             if explanation.title.kind != "rule broken":  # the oracle has no checker
-                found |= set.intersection(*({*unconfirmed(it, explanation)} for it in prefixes))
+                found |= {
+                    line.text
+                    for line in explanation.lines
+                    if not any(is_confirmed(prefix, explanation, line) for prefix in prefixes)
+                }
             for text in texts(explanation):
                 own_words = re.sub(r"'[^' ]*'", "", text)
                 is_hedged = "right rules" in text or text.startswith("An invariant is violated")
