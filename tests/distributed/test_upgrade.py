@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from contextlib import ExitStack, closing
@@ -11,8 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import connect
+from paxos_engine import Connection, connect
 from paxos_engine.distributed.attach.attached import AttachedCluster
+from paxos_engine.distributed.spec import CLUSTER_FILE
 from tests.distributed.commands import run
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow
@@ -88,9 +90,18 @@ def versions(directory: Path) -> list[bool]:
     return [bool(node["version"]) for node in json.loads(result.stdout)["nodes"][:3]]
 
 
+def outrun_absent_leaders(connection: Connection) -> None:
+    """Compact the history, so that a leader that is away must fetch a snapshot of many chunks."""
+    for future in [connection.submit(f"set big{n} {'x' * 2000}") for n in range(350)]:
+        future.result(TIMEOUT)
+
+
 def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) -> None:
     old, directory = Release("0.3.0", tmp_path), tmp_path / "c"
     assert old.run("init", directory, "--leaders", 3, "--clients", 3) == 0
+    settings = (directory / CLUSTER_FILE).read_text()
+    settings = re.sub(r"(?m)^snapshot_every = .*$", "snapshot_every = 100", settings)
+    (directory / CLUSTER_FILE).write_text(settings)
     with ExitStack() as stack:
         machines = [stack.push(Machine(directory, [f"L{n}", f"A{n}", f"C{n}"])) for n in (1, 2, 3)]
         for machine in machines:
@@ -100,17 +111,25 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
         view = follow(console)
         connection = stack.enter_context(connect(directory, TIMEOUT))
         assert run("restart", directory, "A1", "L3").exit_code == 0
+        wait_for(lambda: view().primaries and console.lag < 1)
+        assert not console.checked, "it has read every event of the old nodes"
         program = stack.enter_context(closing(Program(connection)))
 
         for number, machine in enumerate(machines):
             machine.stop()  # 0.3.0 does not drain, so `program` may get an unknown outcome
+            machine.wait_until_ready()
+            outrun_absent_leaders(connection)
             machine.up()
             assert versions(directory) == [n <= number for n in range(3)]
             with closing(Load(connection, f"n{number}", burst=3)) as load:
-                # Every node counts: the quorums and takeovers below mix the versions.
+                # The quorums and takeovers mix the versions.
                 result = run("restart", directory, "A1", "A2", "A3", "L1", "L2", "L3", "C1")
                 assert result.exit_code == 0, result.output
                 load.check()
+            machine.control("L3", "kill")  # until the last round, it is of 0.3.0
+            machine.wait_until_ready()
+            outrun_absent_leaders(connection)
+            assert run("restart", directory, "L3").exit_code == 0
             program.wait_for_answers()
             assert old.run("status", directory, "--timeout", TIMEOUT) == 0
             assert old.run("submit", directory, "incr by_old") == 0
