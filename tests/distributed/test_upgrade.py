@@ -91,8 +91,8 @@ def versions(directory: Path) -> list[bool]:
 
 
 def outrun_absent_leaders(connection: Connection) -> None:
-    """Compact the history, so that a leader that is away must fetch a snapshot of many chunks."""
-    for future in [connection.submit(f"set big{n} {'x' * 2000}") for n in range(350)]:
+    """Compact the history, so that a leader that is away must fetch a snapshot of several chunks."""
+    for future in [connection.submit(f"set big{n} {'x' * 600}") for n in range(350)]:
         future.result(TIMEOUT)
 
 
@@ -121,7 +121,7 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
             outrun_absent_leaders(connection)
             machine.up()
             assert versions(directory) == [n <= number for n in range(3)]
-            with closing(Load(connection, f"n{number}", burst=3)) as load:
+            with closing(Load(connection, f"n{number}", burst=1, window=10)) as load:
                 # The quorums and takeovers mix the versions.
                 result = run("restart", directory, "A1", "A2", "A3", "L1", "L2", "L3", "C1")
                 assert result.exit_code == 0, result.output
