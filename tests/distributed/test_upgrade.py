@@ -91,7 +91,7 @@ def versions(directory: Path) -> list[bool]:
 
 
 def outrun_absent_leaders(connection: Connection) -> None:
-    """Compact the history, so that a leader that is away must fetch a snapshot of several chunks."""
+    """Compact the history, so that an absent leader must fetch a snapshot of several chunks."""
     for future in [connection.submit(f"set big{n} {'x' * 600}") for n in range(350)]:
         future.result(TIMEOUT)
 
