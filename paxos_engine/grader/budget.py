@@ -35,11 +35,6 @@ class Budget:
         """The work so far."""
         return self._charged + CALL_COST * self._program.step_count
 
-    @property
-    def used_share(self) -> float:
-        """The part of the budget that is spent."""
-        return self.spent / self._limit
-
     def charge(self, work: int) -> None:
         """Count work. Raises BudgetSpent if that exceeds the limit."""
         self._charged += work

@@ -127,7 +127,7 @@ class _Adversary:
         run, rng = self.run, self._rng
         self._begin()
         for _ in range(rng.choice((0, 1, 1, 1, 1, 1, 1, 2, 2))):
-            self.attempt(self._next_proposer(), rng.choice((0, 1, *[run.majority - 1] * 2)))
+            self.attempt(self._next_proposer(), rng.choice((0, 0, 1, *[run.majority - 1] * 2)))
         if self._sent("accepted") and not run.chosen and rng.random() < 0.6:
             self._branch(("stale answers", "votes")).mix_votes()
         self._branch(rng.choice(REHEARSALS)).attempt(self._next_proposer(), run.majority)
@@ -136,6 +136,9 @@ class _Adversary:
             self.attempt(self._next_proposer(), rng.choice((0, 0, 1, run.majority)))
         for faults in rng.sample(CHALLENGES, CHALLENGES_PER_RUN):
             self._branch(faults).challenge()
+        votes = {move.message[1] for move in self._sent("accepted")}
+        if any(move.message[1] not in votes for move in self._sent("accept")):
+            self._branch(("late accept",)).challenge()
         for proposer in self._interrupted:
             self._branch(()).resume(proposer)
 
@@ -185,7 +188,7 @@ class _Adversary:
         known = len(run.network)
         if self._uses("proposer crash"):
             self._play([Move(self._proposer, "", CRASH)])
-        self._phase_one(gives_up=not voters and not run.chosen and self._rng.random() < 0.7)
+        self._phase_one(gives_up=not voters and not run.chosen and self._rng.random() < 0.5)
         self._branch().deliver_all_accepts()
         accepts = [move for move in [*run.network][known:] if move.message[0] == "accept"]
         if accepts:
@@ -218,12 +221,15 @@ class _Adversary:
                 self._interrupted += (self._proposer,)
                 del names[rng.randrange(1, self.run.majority) :]
             asked += 1
-            if self._collect(sent[-1], names) or gives_up or not outbids or asked == 3:
+            has_proposed = self._collect(sent[-1], names)
+            if not self.run.chosen and rng.random() < 0.4:  # their answers stay on the way
+                self._play(move for move in sent if self.run.network[move])
+            if has_proposed or gives_up or not outbids or asked == 3:
                 return
 
     def _collect(self, prepare: Move, names: Sequence[str]) -> bool:
         """Ask one acceptor after the other; return whether the proposer has proposed."""
-        old = [move for move in self.run.network if move.node == prepare.sender]
+        old = [m for m in self.run.network if m.node == prepare.sender and self.run.allows(m)]
         uses_old = self._uses("stale answers")
         if uses_old and self._rng.random() < 0.7:  # one new promise is to complete the old ones
             earlier = [move for move in old if move.message[1] != prepare.message[1]]
@@ -277,12 +283,16 @@ class _Adversary:
 
     def deliver_all_accepts(self) -> None:
         """Give every proposal its best chance to be chosen: from the lowest number up."""
+        accepts = sorted(self._sent("accept"), key=lambda move: move.message[1])
+        if len({move.message[2] for move in accepts}) < 2:
+            return
         if self._uses("late prepare"):
             self._play(reversed(self._sent("prepare")))
         if self._uses("acceptor crash"):
             self._play(Move(name, "", CRASH) for name in self.run.acceptors)
-        for accept in sorted(self._sent("accept"), key=lambda move: move.message[1]):
-            self._ask_for_vote(accept)
+        for accept in accepts:
+            if accept.message[2] not in self.run.chosen:
+                self._ask_for_vote(accept)
 
     # --- faults --------------------------------------------------------------------------
 

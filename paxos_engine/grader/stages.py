@@ -6,6 +6,7 @@ import contextlib
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from itertools import product
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.grader.budget import Budget, BudgetSpent
@@ -25,8 +26,9 @@ STALE_ANSWERS: Final = {
 }
 """The kinds of answer that a search may drop, with their names in the report."""
 
-MIN_RUNS: Final = 100
-"""A stage of random runs is finished if its budget has lasted for so many."""
+MIN_RUNS: Final = 120
+OVERDRAFT: Final = 4
+"""A pass needs `MIN_RUNS` in each random stage, which may spend this many budgets to get them."""
 
 EXTRA_RUNS: Final = 60
 """The random runs after the first fault, which look for a shorter story."""
@@ -204,15 +206,17 @@ def _search(
 def _run_randomly(
     program: Program, stage: Stage, model: FaultModel, report: Report, result: Grade
 ) -> None:
-    budget, runs, end = Budget(program, stage.budget), 0, stage.runs
+    budget, runs, end = Budget(program, OVERDRAFT * stage.budget), 0, stage.runs
     first_seed = sum(each.stage.runs for each in result.searched)
-    story = _stuck_in_larger_cluster(program) if stage.progress else None
+    story = _first_attempt_fault(program) if stage.progress else None
     stories = [story] if story else []
     with contextlib.suppress(BudgetSpent):
         while runs < end and not program.fatal:
-            if runs % 10 == 0:
-                # Mostly the budget ends the stage, so it tells how many runs there will be.
-                report(stage, runs, max(1, min(end, runs / max(budget.used_share, 1e-9))))
+            used = budget.spent / stage.budget
+            if used >= 1 and runs >= MIN_RUNS:
+                break
+            if runs % 10 == 0:  # mostly the budget ends the stage, and tells how far it has come
+                report(stage, runs, min(end, max(MIN_RUNS, runs / used)) if used else end)
             if stage.progress:
                 story = progress_run(program, first_seed + runs, budget)
             else:
@@ -235,10 +239,19 @@ def _size(story: Story) -> tuple[int, int, int]:
     return len(story.moves), story.acceptors, story.proposers
 
 
-def _stuck_in_larger_cluster(program: Program) -> Story | None:
+def perfect_network_fault(program: Program) -> Story | None:
+    """Let each proposer run on its own with all of 3, 4 and 5 acceptors."""
+    for acceptors, rank in product((3, 4, 5), (1, 2, 3)):
+        alone = (f"L{rank}", *acceptor_names(acceptors))
+        if story := confirm(program, Story(Fault.STUCK, acceptors, max(2, rank), (), alone)):
+            return story
+    return None
+
+
+def _first_attempt_fault(program: Program) -> Story | None:
     """Test the first attempt, since a quorum can be right for 3 acceptors and too large for 5."""
     for acceptors in (4, 5):
         alone = ("L1", *acceptor_names(acceptors // 2 + 1))
         if story := confirm(program, Story(Fault.STUCK, acceptors, 2, (), alone)):
             return story
-    return None
+    return perfect_network_fault(program)

@@ -140,11 +140,12 @@ class Run:
         """Make those moves that are possible, up to a fault; return the messages that they send."""
         sent: list[Move] = []
         for move in moves:
-            if self.fault is None and self._is_possible(move):
+            if self.fault is None and self.allows(move):
                 sent += self._make(move)
         return sent
 
-    def _is_possible(self, move: Move) -> bool:
+    def allows(self, move: Move) -> bool:
+        """Return whether a move is possible now."""
         if not move.sender:
             return self._model.crashes or move.message != CRASH
         return move in self.network and (self._model.duplicates or self.network[move] > 0)

@@ -53,7 +53,7 @@ def test_a_budget_cuts_a_search_and_larger_ones_are_left_out(tmp_path: Path) -> 
 
 def test_too_few_random_runs_are_no_pass(tmp_path: Path) -> None:
     with loaded(tmp_path, {}) as program:
-        result = grade(program, stages=[Stage(3, runs=1_000, budget=30_000)])
+        result = grade(program, stages=[Stage(3, runs=1_000, budget=10_000)])
     assert result.verdict == "incomplete"
     assert 0 < result.searched[0].size < 10
 
