@@ -81,7 +81,7 @@ def serve(connection: Connection[Any, Any], status: memoryview) -> None:
             else:
                 answer = getattr(runner, name)(*arguments)
     except CodeError as error:
-        reply("invalid", str(error))
+        reply("invalid", str(error), error.line)
     except GraderError as error:
         reply("failure", str(error))
     except Exception as error:

@@ -186,10 +186,12 @@ def with_hint(error: BaseException, text: str) -> str:
     return text
 
 
-def check_classes(module: ModuleType, label: Callable[[CodeType], str]) -> None:
+def check_classes(
+    module: ModuleType, first_line: Callable[[CodeType], int], label: Callable[[int], str]
+) -> None:
     """Raise CodeError unless the module has both classes with their methods.
 
-    `label` names the line at which a function begins.
+    `first_line` finds the line at which a function begins, and `label` names it.
     """
     for role, methods in METHODS.items():
         kind = vars(module).get(role)
@@ -203,16 +205,16 @@ def check_classes(module: ModuleType, label: Callable[[CodeType], str]) -> None:
             if not callable(method) or method is object.__init__:
                 raise CodeError(f"class {role} has no method {wanted}")
             if inspect.isfunction(inspect.getattr_static(kind, name)):
-                where = label(inspect.unwrap(method).__code__)
+                where = label(line := first_line(inspect.unwrap(method).__code__))
                 title = f"{where}: " * bool(where) + f"{role}.{name}"
-                _check_method(method, len(parameters) + 1, title, wanted)
+                _check_method(method, len(parameters) + 1, title, wanted, line)
 
 
-def _check_method(method: Any, arguments: int, name: str, wanted: str) -> None:
+def _check_method(method: Any, arguments: int, name: str, wanted: str, line: int) -> None:
     code = method.__code__
     if code.co_flags & (inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR):
-        raise CodeError(f"{name} must be a plain method, without async or yield")
+        raise CodeError(f"{name} must be a plain method, without async or yield", line)
     try:
         inspect.signature(method, follow_wrapped=False).bind(*range(arguments))
     except TypeError:
-        raise CodeError(f"{name} has other parameters than {wanted}") from None
+        raise CodeError(f"{name} has other parameters than {wanted}", line) from None

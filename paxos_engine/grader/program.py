@@ -87,10 +87,14 @@ class Program:
         try:
             self.has_on_nack: bool = self._ask(source, os.path.abspath(path))
         except _ChildEnded as ended:
-            raise CodeError(ended.step.error_text) from None
+            raise self._code_error(ended.step.error_text, ended.step.error_line) from None
         except BaseException:
             self.close()
             raise
+
+    def _code_error(self, text: str, line: int) -> CodeError:
+        place = self.sources.place(line)
+        return CodeError(text, place.line, str(place.path)) if place else CodeError(text)
 
     def _start_child(self) -> None:
         self._connection, theirs = Pipe()
@@ -226,7 +230,7 @@ class Program:
                 if kind == "answer":
                     return content[0]
                 if kind != "file":
-                    raise (CodeError if kind == "invalid" else GraderError)(*content)
+                    raise (self._code_error if kind == "invalid" else GraderError)(*content)
                 self.sources.add(*content)
             status, reason = self._status(), f"no return after {self._max_seconds:g} seconds"
             failure = "its process does not answer"

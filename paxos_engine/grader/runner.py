@@ -136,14 +136,12 @@ class Runner:
         try:
             self._module = self._modules.load()
         except BaseException as error:
-            where = self._sources.label(self._line_of(error))
-            raise CodeError(f"{where}: " * bool(where) + error_text(error)) from None
+            where = self._sources.label(line := self._line_of(error))
+            raise CodeError(f"{where}: " * bool(where) + error_text(error), line) from None
         finally:
             sys.settrace(None)
             self._status[IN_USER_CODE] = False
-        check_classes(
-            self._module, lambda code: self._sources.label(self._modules.first_line(code))
-        )
+        check_classes(self._module, self._modules.first_line, self._sources.label)
         self._ambient.forget_files()
         self._shared = SharedState(self._modules, self._codec)
         self._shared.add_modules()

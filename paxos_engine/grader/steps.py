@@ -69,7 +69,14 @@ class Step(NamedTuple):
 
 
 class CodeError(ValueError):
-    """The user's file cannot be loaded; the text says why, in one line."""
+    """The user's file cannot be loaded; the text says why, in one line.
+
+    `line` is where, or 0. From a `Program`, it is a line of `file`.
+    """
+
+    def __init__(self, text: str, line: int = 0, file: str = "") -> None:
+        super().__init__(text)
+        self.line, self.file = line, file
 
 
 class GraderError(RuntimeError):
