@@ -14,11 +14,12 @@ from typing import Final
 import psutil  # type: ignore[import-untyped]
 
 from benchmarks.harness import Progress, Sample, Table, make_rows
-from benchmarks.paxos_variants import RARE_BUGS, USUAL_BUGS, Edits, variant
+from benchmarks.paxos_variants import RARE_BUGS, STYLES, USUAL_BUGS, variant
 from benchmarks.scale import Scale
 
 TITLE: Final = "paxos-tui grade, from its start to its exit"
 CORRECT: Final = "a correct file"
+STYLE: Final = "the slowest correct style"
 USUAL: Final = "the slowest usual bug"
 RARE: Final = "the slowest rare bug"
 
@@ -26,17 +27,23 @@ POLL_SECONDS: Final = 0.05
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Yield the table of the correct file, and of the bugs."""
-    example: dict[str, Edits] = {CORRECT: {}}
-    groups = {USUAL: USUAL_BUGS, CORRECT: example} | ({RARE: RARE_BUGS} if scale.is_long else {})
+    """Yield the table of the correct files, and of the bugs."""
+    groups = {
+        USUAL: {name: variant(edits) for name, edits in USUAL_BUGS.items()},
+        CORRECT: {CORRECT: variant({})},
+        STYLE: {style: variant({}, style) for style in STYLES},
+    }
+    if scale.is_long:
+        groups[RARE] = {name: variant(edits) for name, edits in RARE_BUGS.items()}
     if scale.is_quick:
-        groups = {USUAL: dict([next(iter(USUAL_BUGS.items()))])}
+        groups = {USUAL: dict([next(iter(groups[USUAL].items()))])}
     samples: dict[str, list[Sample]] = {name: [] for name in groups}
     slowest = {}
     for _ in range(scale.capped_rounds(1)):
         for group, files in groups.items():
             progress(group)
-            found = {name: _grade(edits) for name, edits in files.items()}
+            code = 0 if group in (CORRECT, STYLE) else 1
+            found = {name: _grade(name, source, code) for name, source in files.items()}
             slowest[group] = max(found, key=lambda name: found[name]["s"])
             samples[group].append(found[slowest[group]])
     notes = [f"{group}: {name}" for group, name in slowest.items() if name != group]
@@ -44,10 +51,10 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     yield Table(TITLE, make_rows(samples, [CORRECT]), notes)
 
 
-def _grade(edits: Edits) -> Sample:
+def _grade(name: str, source: str, exit_code: int) -> Sample:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "mine.py")
-        path.write_text(variant(edits), encoding="utf-8")
+        path.write_text(source, encoding="utf-8")
         command = [sys.executable, "-m", "paxos_tui", "grade", str(path)]
         start, peak, cpu = time.perf_counter(), 0, {}
         with psutil.Popen(command, stdout=subprocess.DEVNULL) as process:
@@ -58,6 +65,6 @@ def _grade(edits: Edits) -> Sample:
                     cpu.update({each.pid: sum(each.cpu_times()[:2]) for each in family})
                 time.sleep(POLL_SECONDS)
         seconds = time.perf_counter() - start
-    if process.returncode != bool(edits):
-        raise RuntimeError(f"grade ended with {process.returncode} for {edits or CORRECT}")
+    if process.returncode != exit_code:
+        raise RuntimeError(f"grade ended with {process.returncode} for {name}")
     return {"s": seconds, "CPU s": sum(cpu.values()), "MB": peak / 1e6}
