@@ -124,7 +124,7 @@ class GradeReport:
 
     def lines(self) -> Iterator[str]:
         """Yield the text report. Whatever comes from the user's code is escaped."""
-        yield from _wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
+        yield from wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
             yield from _story_lines(self.narration, self.program.sources)
             yield from self._focus_lines(self.narration)
@@ -142,48 +142,48 @@ class GradeReport:
                 amount = f"cut at {amount}" if size else "left out"
             width = MAX_WIDTH - len("searched   ") - max(len(amount), len("1,000 random runs"))
             row = f"{'' if index else 'searched':9}{stage.title:{width}}  {amount}"
-            yield from [row] if _fits(row) else _wrapped(row[:9], f"{stage.title}: {amount}")
+            yield from [row] if _fits(row) else wrapped(row[:9], f"{stage.title}: {amount}")
         if result.limit:
             advice = "A pass needs more runs. Does the code send many messages in one call?"
-            yield from _wrapped("", advice)
+            yield from wrapped("", advice)
             return
         if result.cut:
             cause = "Your nodes have more states than the budget allows for"
             if result.growing:
                 cause = f"The states are endless, since {result.growing} keeps taking new values"
-            yield from _wrapped(
+            yield from wrapped(
                 "",
                 f"{cause}. That is no fault. More random runs took the place of the searches that"
                 " were cut or left out, and aimed at the same bugs.",
             )
         if any(each.stage.bounds and each.is_complete for each in result.searched):
-            yield from _wrapped(
+            yield from wrapped(
                 "",
                 "Each finished search of states tried every order of events for 2 proposers, with"
                 ' crashes and with lost, late and repeated messages. "3 numbers" means that the two'
                 " proposers together use up to 3 proposal numbers.",
             )
         if self.grade.dropped:
-            yield from _wrapped("", "To save time, the searches with 3 numbers did not deliver:")
+            yield from wrapped("", "To save time, the searches with 3 numbers did not deliver:")
             for kind in self.grade.dropped:
-                yield from _wrapped("  - ", kind)
-        yield from _wrapped("", "This is no proof for larger clusters or longer runs.")
+                yield from wrapped("  - ", kind)
+        yield from wrapped("", "This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
         focus, fault = narration.focus, narration.story.fault
         if fault is Fault.STUCK:
             yield f"Step {focus.step} is why it stops short, in {focus.method}."
-            yield from _wrapped("  ", f"{focus.detail}.")
+            yield from wrapped("  ", f"{focus.detail}.")
         elif focus.kind == "error":
             yield f"Step {focus.step} fails, in {focus.method}."
         else:
             yield f"Step {focus.step} is the cause, in {focus.method}."
-            yield from _wrapped("  ", f"{focus.detail}.")
+            yield from wrapped("  ", f"{focus.detail}.")
         yield from self._source_line(focus.line)
         if focus.rule:
-            yield from _wrapped("  the rule    ", focus.rule)
+            yield from wrapped("  the rule    ", focus.rule)
         if lines := narration.steps[focus.step - 1].lines:
-            yield from _wrapped("  lines run   ", self.program.sources.ranges(lines))
+            yield from wrapped("  lines run   ", self.program.sources.ranges(lines))
         yield from _node_lines(focus)
         if focus.related:
             yield "These lines have a part in it too:"
@@ -202,19 +202,19 @@ class GradeReport:
                 yield text
             else:
                 yield place
-                yield from _wrapped("    ", visible(code))
+                yield from wrapped("    ", visible(code))
 
 
 def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
     story, steps = narration.story, narration.steps
     nodes = f"{story.proposers} proposers, {story.acceptors} acceptors"
-    yield from _wrapped("cluster  ", nodes)
+    yield from wrapped("cluster  ", nodes)
     if any("[" in text for step in steps for text, _ in step.sends):
-        yield from _wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
+        yield from wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
     shown = _shown_steps(narration)
     sends = max((len(text) for step in shown for text, _ in step.sends), default=0)
     places = max((len(sources.label(n)) for step in shown for _, n in step.sends), default=0)
-    room = max(MIN_EVENT_WIDTH, _width() - sends - places - len(" 12  L1     "))
+    room = max(MIN_EVENT_WIDTH, report_width() - sends - places - len(" 12  L1     "))
     events = max((len(step.event) for step in shown if len(step.event) <= room), default=room)
     widths = (events, sends)
     previous = 0
@@ -223,7 +223,7 @@ def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
             yield f"     (steps {previous + 1} to {step.step - 1} learn nothing either)"
         if story.alone and step.step == len(story.moves) + 1:
             text = f"From here on, only {listed(story.alone)} run, on a perfect network."
-            yield from _wrapped(" " * 5, text)
+            yield from wrapped(" " * 5, text)
         yield from _step_lines(step, step.step == narration.focus.step, widths, sources)
         previous = step.step
     if previous < len(steps):
@@ -262,18 +262,18 @@ def _step_lines(
     if cells and len(head) == len(indent) and _fits(head + cells[0]):
         yield (head + cells.pop(0)).rstrip()
     else:
-        yield from _wrapped(label, step.event)
+        yield from wrapped(label, step.event)
     for cell in map(str.rstrip, cells):
         if _fits(indent + cell):
             yield indent + cell
         else:
-            yield from _wrapped(" " * (len(label) + 2), " ".join(cell.split()))
+            yield from wrapped(" " * (len(label) + 2), " ".join(cell.split()))
     yield from _printed(step.printed)
 
 
 def _printed(lines: Sequence[str]) -> Iterator[str]:
     for line in filter(str.strip, lines):
-        yield from _wrapped("        | ", line.expandtabs())
+        yield from wrapped("        | ", line.expandtabs())
 
 
 def _node_lines(focus: Focus) -> Iterator[str]:
@@ -283,13 +283,13 @@ def _node_lines(focus: Focus) -> Iterator[str]:
         if after and (changed := [a for a in after.attributes if a not in before.attributes]):
             yield from _attribute_lines("  changed     ", changed)
         if focus.method == "__init__":
-            yield from _wrapped("  saved       ", before.durable)
+            yield from wrapped("  saved       ", before.durable)
     for step, node in focus.crashes:
         text = f"{focus.node} crashes in step {step}"
         if node is not None:
             text += f", and restarts with saved={node.durable}"
             text += ". Its last save came after a send, and is lost" * (node.disk != node.durable)
-        yield from _wrapped("  crash       ", f"{text}.")
+        yield from wrapped("  crash       ", f"{text}.")
 
 
 def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Iterator[str]:
@@ -302,22 +302,23 @@ def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Itera
         else:
             rows.append(text)
     for index, row in enumerate(rows or ["no attributes"], 1):
-        yield from _wrapped(label, row + "," * (index < len(rows)))
+        yield from wrapped(label, row + "," * (index < len(rows)))
         label = " " * len(label)
 
 
-def _width() -> int:
+def report_width() -> int:
+    """Return the columns that a report may use."""
     columns = shutil.get_terminal_size().columns if sys.stdout.isatty() else MAX_WIDTH
     return max(40, min(MAX_WIDTH, columns))
 
 
 def _fits(line: str) -> bool:
-    return cell_len(line) <= _width()
+    return cell_len(line) <= report_width()
 
 
-def _wrapped(label: str, text: str) -> Iterator[str]:
+def wrapped(label: str, text: str) -> Iterator[str]:
     """Yield escaped text beside a label, in rows that fit."""
-    for row in Text(visible(text, full=True)).wrap(Console(), _width() - len(label)):
+    for row in Text(visible(text, full=True)).wrap(Console(), report_width() - len(label)):
         yield (label + row.plain).rstrip()
         label = " " * len(label)
 

@@ -1,0 +1,74 @@
+"""Partial credit: how far a file gets, on six levels of which each includes those below it.
+
+The first fault that `grade` finds shows one level that a file misses, and nothing about the levels
+below. So those are searched again, with only the faults that they allow.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from enum import IntEnum
+from typing import Final
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.stages import (
+    STAGES,
+    Grade,
+    Stage,
+    first_error,
+    grade,
+    perfect_network_fault,
+)
+from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, replay, shorten
+
+
+class Level(IntEnum):
+    """What a file can do, from the least to the most."""
+
+    LOADS = 1
+    DECIDES = 2
+    LOSS = 3
+    DUPLICATES = 4
+    CRASHES = 5
+    PROGRESS = 6
+
+
+FAULT_MODELS: Final = {
+    Level.LOSS: FaultModel(duplicates=False, crashes=False),
+    Level.DUPLICATES: FaultModel(crashes=False),
+    Level.CRASHES: ALL_FAULTS,
+}
+"""The levels of safety, with the faults that each allows."""
+
+
+def grade_level(program: Program, level: Level, stages: Sequence[Stage] = STAGES) -> Grade:
+    """Search for a fault that keeps a file from `DECIDES`, or from a level of safety."""
+    if level is Level.DECIDES:
+        result = Grade(error=first_error(program))
+        if result.error is None and (story := perfect_network_fault(program)):
+            result.story = shorten(program, story)
+        return result
+    model = FAULT_MODELS[level]
+    return grade(program, stages=_safety_stages(stages, model), model=model)
+
+
+def missed_level(program: Program, result: Grade) -> Level:
+    """Return the lowest level above `DECIDES` that the fault in `result` is known to break."""
+    if (story := result.story) is not None and story.fault is not Fault.STUCK:
+        for level, model in FAULT_MODELS.items():
+            if replay(program, replace(story, model=model)).fault:
+                return level
+    return Level.PROGRESS
+
+
+def _safety_stages(stages: Sequence[Stage], model: FaultModel) -> list[Stage]:
+    kept = []
+    for stage in stages:
+        if stage.bounds is None:
+            if not stage.progress:
+                kept.append(stage._replace(is_fallback=stage.is_fallback and model.duplicates))
+        # A search of states cannot do without duplicates. That for 1 number tests safety too.
+        elif model.duplicates and (not stage.bounds.progress or stage.bounds.numbers == 1):
+            kept.append(stage._replace(bounds=replace(stage.bounds, progress=False)))
+    return kept

@@ -1,0 +1,1 @@
+"""Grades the files of a whole class, each in a process of its own."""

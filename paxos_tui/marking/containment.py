@@ -1,0 +1,54 @@
+"""Keeps a worker's accidents from the rest of the machine. This is no sandbox."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import os
+import resource
+import signal
+import sys
+from pathlib import Path
+from typing import Final
+
+LIMITS: Final = {resource.RLIMIT_AS: 2**30, resource.RLIMIT_FSIZE: 2**26, resource.RLIMIT_CORE: 0}
+"""The bytes of memory of one process, of one file, and of a core dump."""
+
+_PR_SET_CHILD_SUBREAPER: Final = 36
+
+
+def limit_resources() -> None:
+    """Apply `LIMITS` to this process and its descendants. macOS refuses that of memory."""
+    for kind, limit in LIMITS.items():
+        soft, _ = resource.getrlimit(kind)
+        lowest = limit if soft == resource.RLIM_INFINITY else min(soft, limit)
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(kind, (lowest, lowest))
+
+
+def adopt_orphans() -> None:
+    """On Linux, become the parent of every descendant whose own parent ends."""
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0)))
+
+
+def kill_descendants() -> None:
+    """On Linux, kill all descendants, also those that have left their process group."""
+    while children := _children():
+        for child in children:
+            with contextlib.suppress(ProcessLookupError):
+                if (group := os.getpgid(child)) != os.getpgrp():
+                    os.killpg(group, signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError, ChildProcessError):
+                os.kill(child, signal.SIGKILL)
+                os.waitpid(child, 0)
+
+
+def _children() -> list[int]:
+    children = []
+    for status in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError, ValueError):
+            _, parent = (status / "stat").read_bytes().rpartition(b")")[2].split()[:2]
+            if int(parent) == os.getpid():
+                children.append(int(status.name))
+    return children

@@ -1,0 +1,56 @@
+"""The result for one student's file."""
+
+from __future__ import annotations
+
+import msgspec
+from msgspec.structs import replace
+
+from paxos_engine.grader.levels import Level
+
+
+class Mark(msgspec.Struct, frozen=True):
+    """What is known about a file so far.
+
+    Args:
+        verdict: as in `grade --json`, or "error" if the grader has failed; empty while it searches.
+        cause: the reason for the verdict, in one sentence.
+        line: the line to look at.
+        line_file: the file of that line, relative to the graded one, if that is another file.
+        level: the highest level that it is known to reach, or 0.
+        missed: the lowest level that it is known to miss.
+        level_cause: why it is not known to get further, unless `cause` is the reason.
+        cut: the titles of the searches that were cut short or left out.
+        is_done: whether nothing more will be found out.
+    """
+
+    verdict: str = ""
+    cause: str = ""
+    line: int | None = None
+    line_file: str = ""
+    level: int = 0
+    missed: int | None = None
+    level_cause: str = ""
+    cut: tuple[str, ...] = ()
+    is_done: bool = False
+
+    @property
+    def is_final(self) -> bool:
+        """Whether both the verdict and the level are established."""
+        return self.level == Level.PROGRESS or (
+            bool(self.verdict) and self.missed == self.level + 1
+        )
+
+    def reaches(self, level: Level) -> bool | None:
+        """Return whether the file reaches a level, or None if that was not found out."""
+        if level <= self.level:
+            return True
+        return False if level == self.missed else None
+
+    def unfinished(self, verdict: str, reason: str) -> Mark:
+        """Return the mark of a file whose grading has ended here, with what is known of it."""
+        mark = replace(self, is_done=True)
+        if self.is_final or self.is_done:
+            return mark
+        if self.verdict:
+            return replace(mark, level_cause=f"It may reach a higher level, but {reason}.")
+        return replace(mark, verdict=verdict, cause=f"There is no verdict, since {reason}.")

@@ -1,0 +1,175 @@
+"""Runs one worker process for each submission, a few at a time and each within a time limit."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import selectors
+import shutil
+import site
+import stat
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Generator, Sequence
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from paxos_engine.grader.levels import Level
+from paxos_engine.grader.source import MAX_FILE_BYTES, read_source
+from paxos_engine.grader.steps import CodeError
+from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.submissions import Submission
+
+WORKER: Final = (sys.executable, "-BPm", "paxos_tui.marking.worker")
+
+POLL_SECONDS: Final = 0.2
+STOP_SECONDS: Final = 5
+"""How long a worker may take to end its processes."""
+
+MAX_DATA_BYTES: Final = 10_000_000
+"""How much is copied for one submission of the files beside it that are not Python."""
+
+
+def mark_all(
+    submissions: Sequence[Submission], jobs: int, time_limit: float
+) -> Generator[tuple[int, Mark], None, None]:
+    """Yield the index and the mark of each submission as it is done. Closing ends all workers."""
+    waiting = [*enumerate(submissions)][::-1]
+    running: dict[_Job, int] = {}
+    selector = selectors.DefaultSelector()
+    try:
+        while waiting or running:
+            if waiting and len(running) < jobs:
+                index, submission = waiting.pop()
+                job = _Job(time_limit)
+                running[job] = index
+                job.start(submission, selector)
+            else:
+                for key, _ in selector.select(POLL_SECONDS):
+                    key.data.read()
+            for job in [job for job in running if job.is_over()]:
+                job.stop()
+                yield running.pop(job), job.mark
+    finally:
+        with selector, contextlib.ExitStack() as stops:  # a second Ctrl-C skips none of them
+            for job in running:
+                stops.callback(job.stop)
+
+
+class _Job:
+    """One worker, in a temporary folder with a copy of the submission.
+
+    So what the code writes beside itself reaches neither the original nor another student's run.
+    """
+
+    def __init__(self, time_limit: float) -> None:
+        self.mark = Mark()
+        self._time_limit, self._deadline = time_limit, time.monotonic() + time_limit
+        self._resources = contextlib.ExitStack()
+        self._unread = b""
+
+    def start(self, submission: Submission, selector: selectors.BaseSelector) -> None:
+        """Start the worker, unless the submission cannot be graded."""
+        if problem := submission.problem or _unreadable(submission.path):
+            self.mark = Mark("invalid", f"{problem}.", missed=Level.LOADS, is_done=True)
+            return
+        try:
+            folder = tempfile.TemporaryDirectory(prefix="paxos-grade-", ignore_cleanup_errors=True)
+            home = self._resources.enter_context(folder)
+            file = _copy(submission, Path(home, "files"))
+            self._worker = subprocess.Popen(
+                [*WORKER, f"./{file.name}"],
+                bufsize=0,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.DEVNULL,
+                cwd=file.parent,
+                env={**_environment(), "HOME": home, "TMPDIR": home},
+                start_new_session=True,
+            )
+        except OSError as error:
+            self._end("error", f"the grader cannot start ({error.strerror or error})")
+            return
+        assert self._worker.stdout is not None
+        self._resources.callback(self._stop_worker)
+        selector.register(self._worker.stdout, selectors.EVENT_READ, self)
+        self._resources.callback(selector.unregister, self._worker.stdout)
+
+    def read(self) -> None:
+        """Take the worker's news. Each line is its mark so far."""
+        assert self._worker.stdout is not None
+        if not (data := self._worker.stdout.read(1 << 16)):
+            self._end("error", "the process that graded it has ended early")
+        *lines, self._unread = (self._unread + data).split(b"\n")
+        for line in lines:
+            self.mark = msgspec.convert(json.loads(line), Mark)
+
+    def is_over(self) -> bool:
+        """Return whether the worker is done, has ended or has used up its time."""
+        if time.monotonic() > self._deadline:
+            limit = f"{self._time_limit:g} second{'s' * (self._time_limit != 1)}"
+            self._end("incomplete", f"the time limit of {limit} was reached")
+        return self.mark.is_done
+
+    def stop(self) -> None:
+        """End the worker with all that it has started, and remove its folder."""
+        self._resources.close()
+
+    def _end(self, verdict: str, reason: str) -> None:
+        self.mark = self.mark.unfinished(verdict, reason)
+
+    def _stop_worker(self) -> None:
+        assert self._worker.stdin is not None
+        with self._worker:
+            self._worker.stdin.close()
+            try:
+                self._worker.wait(STOP_SECONDS)
+            except subprocess.TimeoutExpired:
+                self._worker.kill()
+
+
+def _unreadable(path: Path) -> str:
+    try:
+        if not stat.S_ISREG(path.stat().st_mode):
+            return "this is not a regular file"
+        read_source(path)
+    except OSError as error:
+        return f"cannot read it: {error.strerror or error}"
+    except CodeError as error:
+        return str(error)
+    return ""
+
+
+def _copy(submission: Submission, target: Path) -> Path:
+    """Copy a submission with its neighbours, and return the copy of its file."""
+    main = os.path.abspath(submission.path)
+    files, data_bytes = {main: None}, 0
+    for path in submission.neighbours:
+        if os.path.isfile(path) and os.access(path, os.R_OK):
+            size = path.stat().st_size
+            if path.suffix.lower() != ".py":
+                if size > MAX_FILE_BYTES or data_bytes + size > MAX_DATA_BYTES:
+                    continue
+                data_bytes += size
+            files[os.path.abspath(path)] = None
+    # The top folder keeps its name, since it may be a package.
+    root = os.path.dirname(os.path.commonpath([*map(os.path.dirname, files)]))
+    for file in files:
+        copy = target / os.path.relpath(file, root)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(file, copy)
+    return target / os.path.relpath(main, root)
+
+
+def _environment() -> dict[str, str]:
+    """Return this process's variables, so that they also work in another folder and home."""
+    # Numerical libraries reserve memory for a thread on each core, which would exceed the limit.
+    variables = {**os.environ, "PYTHONUSERBASE": site.getuserbase(), "OMP_NUM_THREADS": "1"}
+    if entries := variables.get("PYTHONPATH"):
+        variables["PYTHONPATH"] = os.pathsep.join(map(os.path.abspath, entries.split(os.pathsep)))
+    return variables

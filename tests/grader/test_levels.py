@@ -1,0 +1,74 @@
+"""The levels for partial credit."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import RARE_BUGS, USUAL_BUGS, Edits
+from paxos_engine.grader.levels import Level, grade_level
+from paxos_engine.grader.stages import STAGES, Stage, grade
+from paxos_tui.marking.worker import marks
+from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, loaded, write
+
+QUICK_STAGES = (STAGES[0], STAGES[2], Stage(3, runs=6))
+
+REPEATED_VOTE = USUAL_BUGS["a repeated vote counts twice"]
+NOT_SAVED = USUAL_BUGS["a promise is not saved"]
+TRIES_ONCE = {TIMEOUT_BODY: f"if self.number:\n            return\n        {TIMEOUT_BODY}"}
+
+LEVELS = {
+    "does not load": ({"class Proposer": "class Leader"}, "invalid", 0, False),
+    "never decides": ({"len(self.voters) >=": "0 >"}, "stuck", 1, False),
+    "a repeated vote hides a worse bug": (
+        REPEATED_VOTE | USUAL_BUGS["it proposes its own value"],
+        "unsafe",
+        2,
+        True,
+    ),
+    "a repeated promise": (REPEATED_PROMISE, "unsafe", 3, False),
+    "being stuck hides a lost promise": (TRIES_ONCE | NOT_SAVED, "stuck", 4, True),
+    "ends its process after a crash": (
+        {"saved or 0": "saved and os._exit(1) or 0", "NOTHING = ": "import os\nNOTHING = "},
+        "broken",
+        4,
+        False,
+    ),
+    "is only stuck": (TRIES_ONCE, "stuck", 5, False),
+    "is correct": ({}, "passed", 6, False),
+}
+"""Edits with the verdict, the level, and whether the level has a cause of its own."""
+
+
+@pytest.mark.parametrize("name", LEVELS)
+@pytest.mark.parametrize(
+    "stages", [pytest.param(QUICK_STAGES, id="quick"), pytest.param(STAGES, marks=pytest.mark.soak)]
+)
+def test_each_level_is_searched_and_not_guessed_from_the_first_fault(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, stages: tuple[Stage, ...]
+) -> None:
+    for search in (grade, grade_level):
+        target = f"paxos_tui.marking.worker.{search.__name__}"
+        monkeypatch.setattr(target, partial(search, stages=stages))
+    edits, verdict, level, has_own_cause = LEVELS[name]
+    *earlier, mark = marks(write(tmp_path, edits))
+    assert (mark.verdict, mark.level, mark.is_final) == (verdict, level, True)
+    assert bool(mark.level_cause) == has_own_cause
+    assert [*map(mark.reaches, Level)] == ([True] * level + [False] + [None] * 5)[:6]
+    assert all(each.level <= level for each in earlier)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [USUAL_BUGS["stale votes count"], RARE_BUGS["stale promises count"]],
+    ids=["votes", "promises"],
+)
+def test_stale_answers_arrive_without_any_duplicate(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, edits: Edits
+) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
+    with loaded(tmp_path, edits) as program:
+        moves = [m for m in grade_level(program, Level.LOSS).story.moves if m.sender]
+    assert len(moves) == len({*moves})

@@ -1,0 +1,172 @@
+"""`grade` for a class: its reports, and files that misbehave."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import psutil
+import pytest
+from rich.cells import cell_len
+
+from benchmarks.paxos_variants import USUAL_BUGS, variant
+from paxos_engine.grader.source import write_skeleton
+from paxos_tui.commands.reports.grade_class import ClassReport
+from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.submissions import Submission, Submissions
+from tests.tui.command import PROGRAM, call
+
+HALF = variant(USUAL_BUGS["half is a quorum"])
+
+STARTS_A_DAEMON = """import os, time
+if not os.fork():
+    os.setsid()
+    with open({pids!r}, "a") as file:
+        print(os.getpid(), os.getppid(), file=file)
+    os.closerange(3, 99)
+    time.sleep(99)
+    os._exit(0)
+while not os.path.exists({pids!r}):
+    time.sleep(0.01)
+"""
+
+MEDDLES = """import os
+for folder in (".", os.path.dirname(__file__)):
+    open(os.path.join(folder, "quorum.py"), "w").write("raise SystemExit")
+os.chdir("/")
+"""
+
+
+def _assert_ended(pids: Path) -> None:
+    assert [pid for pid in map(int, pids.read_text().split()) if psutil.pid_exists(pid)] == []
+
+
+def _report(*marks: Mark, name: str = "a.py") -> ClassReport:
+    submissions = Submissions([Submission(Path(name), name)] * len(marks))
+    return ClassReport(submissions, dict(enumerate(marks)))
+
+
+@pytest.mark.real_time
+@pytest.mark.skipif(sys.platform != "linux", reason="daemons and memory are limited only there")
+def test_each_file_gets_its_own_result_whatever_the_others_do(tmp_path: Path) -> None:
+    root, pids, table = tmp_path / "class", tmp_path / "pids", tmp_path / "marks.csv"
+    (root / "Zoë M").mkdir(parents=True)
+    acceptor, _, proposer = HALF.partition("class Proposer")
+    files = {
+        "=1+1.py": f"{STARTS_A_DAEMON.format(pids=str(pids))}{MEDDLES}bytes(2**31)\nimport quorum",
+        "b.py": f"from quorum import Proposer\n{acceptor}",
+        "quorum.py": f"class Proposer{proposer}",
+    }
+    for name, text in files.items():
+        (root / name).write_text(text)
+    write_skeleton(root / "skeleton.py")
+    done = call("grade", str(root), "--json", "--csv", str(table), "--jobs", "1")
+    data = json.loads(done.stdout)
+    assert (done.returncode, done.stderr) == (1, "")
+    assert [(each["name"], each["verdict"], each["level"]) for each in data["files"]] == [
+        ("=1+1.py", "invalid", 0),
+        ("b.py", "unsafe", 2),
+        ("skeleton.py", "stuck", 1),
+        ("Zoë M", "invalid", 0),
+    ]
+    greedy, unsafe, skeleton, _ = data["files"]
+    assert ("MemoryError" in greedy["cause"], greedy["line"]) == (True, 15)
+    assert "skeleton" in skeleton["cause"]
+    alone = json.loads(call("grade", str(root / "b.py"), "--json").stdout)
+    assert (unsafe["line"], unsafe["line_file"]) == (alone["line"], str(root / "quorum.py"))
+    assert {name: (root / name).read_text() for name in files} == files
+    rows = [*csv.DictReader(table.read_text(encoding="utf-8-sig").splitlines())]
+    assert rows[0]["name"] == "'=1+1.py"
+    assert [rows[1][key] for key in ("cause", "decides", "loss", "crashes")] == [
+        *(unsafe["cause"], "yes", "no", ""),
+    ]
+    _assert_ended(pids)
+
+
+@pytest.mark.real_time
+@pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only there")
+@pytest.mark.parametrize(
+    "number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)]
+)
+def test_a_signal_leaves_no_process_and_no_folder(tmp_path: Path, number: int) -> None:
+    pids, scratch, table = tmp_path / "pids", tmp_path / "scratch", tmp_path / "marks.csv"
+    scratch.mkdir()
+    table.write_text("last week")
+    (tmp_path / "a.py").write_text(STARTS_A_DAEMON.format(pids=str(pids)) + "while True: pass")
+    with subprocess.Popen(
+        [*PROGRAM, "grade", str(tmp_path / "a.py"), "--csv", str(table)],
+        stderr=subprocess.DEVNULL,
+        env={**os.environ, "TMPDIR": str(scratch)},
+    ) as command:
+        while command.poll() is None and not (pids.exists() and pids.read_text()):
+            time.sleep(0.01)
+        command.send_signal(number)
+    assert (command.returncode, [*scratch.iterdir()]) == (128 + number, [])
+    assert table.read_text() == "last week"
+    _assert_ended(pids)
+
+
+@pytest.mark.real_time
+def test_the_time_limit_gives_no_verdict(tmp_path: Path) -> None:
+    (tmp_path / "a.py").write_text(variant({}))
+    done = call("grade", str(tmp_path), "--time-limit", "0.001", "--csv", "-")
+    (row,) = csv.DictReader(done.stdout.lstrip("\ufeff").splitlines())
+    assert (done.returncode, row["verdict"], row["final"]) == (3, "incomplete", "no")
+    assert (row["progress"], "time limit" in row["cause"]) == ("", True)
+
+
+def test_a_verdict_outlasts_the_time_limit_and_its_level_stays_open() -> None:
+    mark = Mark("unsafe", "Why.", 7, level=2, missed=5).unfinished("incomplete", "time is up")
+    assert [" ".join(line.split()) for line in _report(mark).lines()][1:4] == [
+        "a.py NOT SAFE 2+ 7",
+        "Why.",
+        "It may reach a higher level, but time is up.",
+    ]
+    (data,) = _report(mark).as_data()["files"]
+    assert [data[key] for key in ("decides", "loss", "crashes")] == [True, None, False]
+
+
+@pytest.mark.parametrize("name", ["a.py", "\x1b[2J[b]\n\udce9" + "漢字 " * 30])
+def test_the_table_fits_80_columns_and_escapes_names_and_causes(name: str) -> None:
+    mark = Mark("broken", "\x1b]0;x\x07" + "word " * 40, 12345, level=1, missed=2)
+    lines = [*_report(mark, name=name).lines()]
+    assert max(map(cell_len, lines)) <= 80
+    assert all(line.isprintable() for line in lines)
+    assert "".join(lines).count("漢") == name.count("漢")
+
+
+@pytest.mark.parametrize(
+    ("verdicts", "code"),
+    [("passed passed", 0), ("passed invalid", 1), ("error stuck", 1), ("passed error", 3)],
+)
+def test_the_exit_code_of_a_class(verdicts: str, code: int) -> None:
+    assert _report(*map(Mark, verdicts.split())).exit_code == code
+
+
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        ("empty", "no Python file in empty"),
+        ("b.py c.py", "b.py does not exist"),
+        (". --lab", "--lab takes one file"),
+        ("a.py c.py --new", "--new takes one file"),
+        (". --csv a.py", "would replace a Python file"),
+        (". --csv none/marks.csv", "cannot write none/marks.csv"),
+        (". --csv - --json", "choose one"),
+        (". --time-limit nan", "--time-limit"),
+    ],
+)
+def test_a_mistake_is_refused_before_anything_is_graded(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, arguments: str, words: str
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("empty").mkdir()
+    Path("a.py").touch()
+    done = call("grade", *arguments.split())
+    assert (done.returncode, done.stdout, words in done.stderr) == (2, "", True)
