@@ -26,7 +26,7 @@ TIME_LIMIT: Final = 300
 
 @click.command()
 @click.argument(
-    "files",
+    "file",
     nargs=-1,
     required=True,
     metavar="FILE...",
@@ -54,7 +54,7 @@ TIME_LIMIT: Final = 300
 )
 @console_options
 def grade(
-    files: tuple[Path, ...],
+    file: tuple[Path, ...],
     new: bool,
     as_json: bool,
     in_lab: bool,
@@ -65,7 +65,7 @@ def grade(
     no_mouse: bool,
     plain: bool,
 ) -> None:
-    """Find the bugs in a Paxos that you have written, or mark a class.
+    """Find the bugs in your own Paxos, or mark a class.
 
     FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
     "paxos-tui help grade". A folder or several files are graded as a class, with a table of
@@ -77,20 +77,20 @@ def grade(
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
-    file = files[0]
+    path = file[0]
     has_class_option = (table, time_limit, jobs) != (None, None, None)
-    if has_class_option or len(files) > 1 or (os.path.isdir(file) and not new):
+    if has_class_option or len(file) > 1 or (os.path.isdir(path) and not new):
         if new or in_lab:
             fail(f"--{'new' if new else 'lab'} takes one file, and no option for a class")
-        _grade_class(files, as_json, table, TIME_LIMIT if time_limit is None else time_limit, jobs)
+        _grade_class(file, as_json, table, TIME_LIMIT if time_limit is None else time_limit, jobs)
         return
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
     if new:
-        _write_skeleton(file)
+        _write_skeleton(path)
         return
-    with grader_failures(file, as_json=as_json):
-        _grade_file(file, as_json, in_lab, (theme, no_mouse, plain))
+    with grader_failures(path, as_json=as_json):
+        _grade_file(path, as_json, in_lab, (theme, no_mouse, plain))
 
 
 def _grade_file(file: Path, as_json: bool, in_lab: bool, console: tuple[str, bool, bool]) -> None:

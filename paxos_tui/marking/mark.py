@@ -8,6 +8,13 @@ from msgspec.structs import replace
 from paxos_engine.grader.levels import Level
 
 
+def as_sentence(text: str) -> str:
+    """Return a cause with a full stop, and with a capital unless it begins with a name in code."""
+    if text.partition(" ")[0].isalpha():
+        text = text[0].upper() + text[1:]
+    return text if text.endswith((".", "?", "!")) else f"{text}."
+
+
 class Mark(msgspec.Struct, frozen=True):
     """What is known about a file so far.
 

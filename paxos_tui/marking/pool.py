@@ -22,7 +22,7 @@ import msgspec
 from paxos_engine.grader.levels import Level
 from paxos_engine.grader.source import MAX_FILE_BYTES, read_source
 from paxos_engine.grader.steps import CodeError
-from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.mark import Mark, as_sentence
 from paxos_tui.marking.submissions import Submission
 
 WORKER: Final = (sys.executable, "-BPm", "paxos_tui.marking.worker")
@@ -76,7 +76,7 @@ class _Job:
     def start(self, submission: Submission, selector: selectors.BaseSelector) -> None:
         """Start the worker, unless the submission cannot be graded."""
         if problem := submission.problem or _unreadable(submission.path):
-            self.mark = Mark("invalid", f"{problem}.", missed=Level.LOADS, is_done=True)
+            self.mark = Mark("invalid", as_sentence(problem), missed=Level.LOADS, is_done=True)
             return
         try:
             folder = tempfile.TemporaryDirectory(prefix="paxos-grade-", ignore_cleanup_errors=True)

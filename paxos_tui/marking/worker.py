@@ -24,7 +24,7 @@ from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
-from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.mark import Mark, as_sentence
 
 
 def main(path: Path) -> None:
@@ -129,8 +129,8 @@ def _is_skeleton(program: Program) -> bool:
 
 
 def _sentence(text: str) -> str:
-    """Return a cause with a full stop, and without the temporary folder in its paths."""
-    return text.replace(os.getcwd() + os.sep, "").rstrip(".") + "."
+    """Return a cause as a sentence, without the temporary folder in its paths."""
+    return as_sentence(text.replace(os.getcwd() + os.sep, ""))
 
 
 def _send(mark: Mark) -> None:

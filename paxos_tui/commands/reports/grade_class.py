@@ -23,6 +23,17 @@ from paxos_tui.text import fit, visible
 
 VERDICTS: Final = {**HEADLINES, "invalid": "DOES NOT LOAD", "error": "GRADER FAILED"}
 
+TOTALS: Final = {
+    "passed": "passed",
+    "unsafe": "not safe",
+    "stuck": "stuck",
+    "broken": "with failing code",
+    "invalid": "not loaded",
+    "incomplete": "incomplete",
+    "error": "not graded",
+}
+"""The verdicts as they follow a count of files."""
+
 LEVELS: Final = {
     Level.LOADS: "loads",
     Level.DECIDES: "decides on a perfect network",
@@ -117,7 +128,7 @@ def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
         yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""
     counts = Counter(mark.verdict for mark in marks)
-    parts = [f"{counts[verdict]} {word}" for verdict, word in VERDICTS.items() if counts[verdict]]
+    parts = [f"{counts[verdict]} {word}" for verdict, word in TOTALS.items() if counts[verdict]]
     yield from wrapped("", f"{counted(len(marks), 'file')}: {', '.join(parts)}.")
     if not all(mark.is_final for mark in marks):
         yield from wrapped(
