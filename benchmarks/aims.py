@@ -16,6 +16,7 @@ from benchmarks import (
     keys,
     large_state,
     latency,
+    serve,
     throughput,
 )
 from benchmarks.harness import Spread
@@ -86,6 +87,10 @@ def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
 
+def _serve(unit: str) -> Metric:
+    return Metric(f"`serve`, {serve.CLASS}", "serve", serve.TITLE, serve.CLASS, unit)
+
+
 def _grade(row: str, unit: str) -> Metric:
     return Metric(f"`grade`, {row}", "grade", grade.TITLE, row, unit)
 
@@ -131,6 +136,8 @@ AIMS: Final = (
     Aim(_grade(grade.USUAL, "s"), "at most", 3),
     Aim(_grade(grade.CORRECT, "s"), "at most", 15),
     Aim(_grade(grade.CORRECT, "MB"), "at most", 500),
+    Aim(_serve(serve.MEMORY), "at most", 4000),
+    Aim(_serve(serve.P95), "at most", 200),
 )
 
 
