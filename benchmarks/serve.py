@@ -18,6 +18,8 @@ import psutil  # type: ignore[import-untyped]
 from benchmarks.harness import Progress, Sample, Table, interleave, make_rows, percentile
 from benchmarks.scale import Scale
 from paxos_engine.lessons.catalog import read_course
+from paxos_engine.lessons.lesson import Lesson
+from paxos_tui.course.pages import pages_of
 from paxos_tui.web.limits import DEFAULT_VISITORS
 from paxos_tui.web.roster import Roster
 
@@ -32,7 +34,7 @@ MEMORY: Final = "MB"
 
 SIZE: Final = {"width": 140, "height": 32}
 LESSONS: Final = ("two-phases", "majority", "highest", "disk", "log", "no-op")
-TIMEOUT: Final = 300
+START_TIMEOUT: Final = 180
 
 _ESCAPE: Final = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]")
 
@@ -57,32 +59,32 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
 
 def _sample(visitors: int, seconds: int) -> Sample:
     with tempfile.TemporaryDirectory() as folder:
-        roster, course = Roster(Path(folder)), read_course()
+        roster, course, codes = Roster(Path(folder)), read_course(), {}
         for number in range(visitors):
             visitor = roster.add(f"student {number}")
-            visitor.result_for(course, course.find(LESSONS[number % len(LESSONS)]))
+            codes[visitor.code] = course.find(LESSONS[number % len(LESSONS)])
+            visitor.result_for(course, codes[visitor.code])
             roster.save(visitor)
         command = [sys.executable, "-m", "paxos_tui", "serve", "--port", "0", "--data-dir", folder]
         with psutil.Popen(command, stdout=subprocess.PIPE, text=True) as server:
             try:
                 if not (link := re.search(r"http\S+", server.stdout.readline())):
                     raise RuntimeError("the server did not start")
-                codes = [visitor.code for visitor in roster.visitors]
-                return asyncio.run(
-                    asyncio.wait_for(_play(server, link[0], codes, seconds), TIMEOUT)
-                )
+                return asyncio.run(_play(server, link[0], codes, seconds))
             finally:
                 server.terminate()
 
 
-async def _play(server: psutil.Process, link: str, codes: list[str], seconds: int) -> Sample:
+async def _play(
+    server: psutil.Process, link: str, codes: dict[str, Lesson], seconds: int
+) -> Sample:
     import aiohttp  # noqa: PLC0415 - only the extra has it
 
     async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0)) as session:
         start = time.perf_counter()
         students = await asyncio.gather(*(_Student.arrive(session, link, code) for code in codes))
         started = time.perf_counter() - start
-        await asyncio.gather(*(student.go_to_task() for student in students))
+        await asyncio.gather(*map(_Student.go_to_task, students, codes.values()))
         family = [server, *server.children(recursive=True)]
         await asyncio.sleep(1)
         cpu, start = _cpu_seconds(family), time.perf_counter()
@@ -113,14 +115,14 @@ class _Student:
     async def arrive(cls, session: ClientSession, link: str, code: str) -> _Student:
         cookie = {"Cookie": f"paxos-tui-bench={code}"}
         student = cls(await session.ws_connect(f"{link}ws", params=SIZE, headers=cookie))
-        await student._wait_for(rb"page 1 of")
+        await student._wait_for(b"page 1 of", START_TIMEOUT)
         return student
 
-    async def go_to_task(self) -> None:
-        while b"Task:" not in self._text:
-            await self._press("1" if b"Answer with" in self._text else "\r")
-            await self._wait_for(rb"page \d+ of|move 0|Task:")
-            await asyncio.sleep(0.3)
+    async def go_to_task(self, lesson: Lesson) -> None:
+        pages = [*pages_of(lesson)]
+        for number, page in enumerate(pages, 1):
+            await self._press("1" if page.asks else "\r")
+            await self._wait_for(b"page %d of" % (number + 1) if number < len(pages) else b"move 0")
 
     async def press_keys(self, start: float, count: int) -> list[float]:
         """Return the delays, from the moments at which the keys were due."""
@@ -128,7 +130,7 @@ class _Student:
         for number in range(count):
             await asyncio.sleep(start + number - time.perf_counter())
             await self._press("\x7f" if number % 2 else ".")
-            await self._wait_for(rb"move 0" if number % 2 else rb"move 1")
+            await self._wait_for(b"move 0" if number % 2 else b"move 1")
             delays.append(time.perf_counter() - start - number)
         return delays
 
@@ -136,12 +138,15 @@ class _Student:
         self._text = b""
         await self._socket.send_json(["stdin", key])
 
-    async def _wait_for(self, pattern: bytes) -> None:
-        while not re.search(pattern, self._text):
+    async def _wait_for(self, pattern: bytes, timeout: int = 30) -> None:
+        while pattern not in self._text:
             if self._reader.done():
                 raise RuntimeError(f"a visit ended with code {self._socket.close_code}")
             self._has_news.clear()
-            await self._has_news.wait()
+            try:
+                await asyncio.wait_for(self._has_news.wait(), timeout)
+            except TimeoutError:
+                raise RuntimeError(f"{pattern!r} did not appear within {timeout} s") from None
 
     async def _read(self) -> None:
         try:
