@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import threading
+import time
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from typing import Any, Final, Generic, TypeVar
@@ -24,8 +25,11 @@ THINNING_RATIO: Final = 5
 PACKED_SPACING_RATIO: Final = 8
 """How many times further apart packed checkpoints lie than the newest ones."""
 
-ACTIVE_SPACING_RATIO: Final = 48
-"""The same while the user presses keys. Under heavy load, packing takes a tenth of a core."""
+ACTIVE_INTERVAL: Final = 10.0
+"""Seconds between two packings while the user presses keys.
+
+That matters only under heavy load, where packing would take a tenth of a core.
+"""
 
 _packing: Final = threading.Lock()
 """Packing needs about as much memory as the checkpoint, so only one is packed at a time."""
@@ -126,11 +130,12 @@ class PackedCheckpoints(Checkpoints[P]):
         super().__init__(spacing)
         self.yield_cpu: Callable[[], None] = lambda: None  # may block, so that a UI comes first
         self.is_user_active: Callable[[], bool] = bool
-        self._newest_gap = spacing
+        self._min_gap = PACKED_SPACING_RATIO * spacing
         self._max_unpacked = max_unpacked
         self._unpacked: list[int] = []  # positions, in the order in which they were added
         self._throttle = Throttle(time_ratio)
         self._packer: threading.Thread | None = None
+        self._packed_at = float("-inf")
 
     def add(self, place: int, moment: P) -> None:
         """Add or replace the checkpoint at position `place`; an older one may be packed."""
@@ -151,9 +156,10 @@ class PackedCheckpoints(Checkpoints[P]):
         positions = self._positions
         is_needed = index in (0, len(positions) - 1, bisect_right(positions, self.keep) - 1)
         is_idle = self._throttle.may and not (self._packer and self._packer.is_alive())
-        ratio = ACTIVE_SPACING_RATIO if self.is_user_active() else PACKED_SPACING_RATIO
-        is_far = positions[index] - positions[index - 1] >= ratio * self._newest_gap
-        if is_needed or (is_idle and is_far):
+        if self.is_user_active() and time.monotonic() < self._packed_at + ACTIVE_INTERVAL:
+            is_idle = False
+        if is_needed or (is_idle and positions[index] - positions[index - 1] >= self._min_gap):
+            self._packed_at = time.monotonic()
             arguments = (self._checkpoints[index], self._packer)
             self._packer = threading.Thread(
                 target=self._pack, args=arguments, name="paxos-pack", daemon=True

@@ -5,13 +5,14 @@ from __future__ import annotations
 import gc
 import threading
 import weakref
+from types import SimpleNamespace
 
 import pytest
 
 from paxos_engine import SafetyChecker
 from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.journal.checkpoints import (
-    ACTIVE_SPACING_RATIO,
+    ACTIVE_INTERVAL,
     PACKED_SPACING_RATIO,
     PackedCheckpoints,
 )
@@ -24,9 +25,9 @@ from paxos_engine.trace.store.packed import Packable, Shared
 from tests.journal.journaled_runs import simulate
 
 
-def filled(count: int, keep: int = -1, *, active: bool = False) -> PackedCheckpoints[Packable[int]]:
+def filled(count: int, keep: int = -1) -> PackedCheckpoints[Packable[int]]:
     checkpoints = PackedCheckpoints[Packable[int]](1, 2, 0)
-    checkpoints.keep, checkpoints.is_user_active = keep, lambda: active
+    checkpoints.keep = keep
     for place in range(count):
         checkpoints.add(place, Packable(place))
         checkpoints.wait()
@@ -40,10 +41,20 @@ def test_all_but_the_newest_are_packed_or_dropped() -> None:
     assert found == [(at, at, at in old) for at in (*old, *new)]
 
 
-def test_fewer_are_packed_while_the_user_presses_keys_but_the_gaps_have_a_limit() -> None:
-    gap = ACTIVE_SPACING_RATIO
-    packed = [at for at, each in filled(2 * gap + 5, active=True) if each.is_packed]
-    assert packed == [0, gap, 2 * gap]
+@pytest.mark.parametrize(
+    ("places_per_interval", "gap"), [(32, 32), (PACKED_SPACING_RATIO / 2, PACKED_SPACING_RATIO)]
+)
+def test_keys_make_packed_checkpoints_rarer_only_in_a_fast_run(
+    monkeypatch: pytest.MonkeyPatch, places_per_interval: float, gap: int
+) -> None:
+    clock = SimpleNamespace(monotonic=lambda: place * ACTIVE_INTERVAL / places_per_interval)
+    monkeypatch.setattr("paxos_engine.journal.checkpoints.time", clock)
+    checkpoints = PackedCheckpoints[Packable[int]](1, 2, 0)
+    checkpoints.is_user_active = lambda: True
+    for place in range(2 * gap + 5):
+        checkpoints.add(place, Packable(place))
+        checkpoints.wait()
+    assert [at for at, each in checkpoints if each.is_packed] == [0, gap, 2 * gap]
 
 
 def test_the_checkpoint_to_keep_is_neither_dropped_nor_thinned_out() -> None:
