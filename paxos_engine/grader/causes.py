@@ -8,6 +8,7 @@ here assumes who owns a number, or that a rule which the outcome does not need i
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from typing import Final
 
@@ -24,6 +25,8 @@ TRUE_REPORT: Final = "a promise reports the vote with the highest number"
 TAKES_HIGHEST: Final = "the reported value with the highest number is proposed"
 LEARNS_CHOSEN: Final = "only the value that a majority has accepted is learned"
 
+_ACCEPT: Final = re.compile(r"\.accept\(|getattr\(")
+
 
 def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
     """Return the cause of a story that ends with two chosen values, or one wrongly learned."""
@@ -31,13 +34,24 @@ def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
 
 
 def error_cause(evidence: Evidence) -> Cause:
-    """Return the failure in the last step, or the number that was used again and led to it."""
+    """Return the failure in the last step, or the half-true report or reused number behind it."""
     last = len(evidence.played)
     (node, sender, message), _, step, _ = evidence.played[-1]
     failure = Cause(last, "error", step.error, lines_of(step.error_line))
     prepares = evidence.sent("prepare", node=node)
     if not sender or not prepares or evidence.program.fatal:
         return failure
+    for arrival in evidence.steps(node, 1, last, "promise"):
+        promise = evidence.origin(arrival)
+        for vote in _votes_before(evidence, promise)[-1:]:
+            if (promise.message[2] == vote.message[1]) != (promise.message[3] == vote.message[2]):
+                cause = _hidden_vote(evidence, vote, promise)
+                return cause._replace(lines=lines_of(*cause.lines, step.error_line))
+    trail = evidence.trail(node)
+    is_proposing = any(_ACCEPT.search(point.statement.code) for point in trail.of(last)[-1:])
+    if is_proposing and (point := trail.none_origin(last, prepares[-1].step)):
+        text = f"{node} takes None from a promise without a vote, and proposes it in step {last}"
+        return Cause(point.step, "none proposed", text, lines_of(point, step.error_line))
     name = number_text(message[1])
     if prepares[-1].message[1] != message[1]:
         return failure._replace(text=f"{step.error}. This answer is for an earlier number, {name}")
@@ -117,6 +131,9 @@ def _wrongly_learned(evidence: Evidence) -> Cause:
         return _one_number(evidence, number)
     right = votes[0].message[2]
     proposal = next(each for each in requests if each.message == ("accept", number, right))
+    promises = {step: evidence.origin(step) for step in answers_to(evidence, proposal, number)}
+    if (best := _best_report(evidence, promises)) and promises[best].message[3] == value:
+        return _ignored_report(evidence, proposal, promises)  # it should have proposed `value`
     point = evidence.trail(node).choice(last, learn.message, right, proposal.step)
     text = f"{node} learns {value}, but the votes for {number_text(number)} were for {right}"
     step = point.step if point else last
@@ -138,6 +155,11 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
     if again and (crashes := evidence.crashes_that_matter(prepares[0], again[0])):
         effect = f"uses {name} again, and proposes {both} under it"
         return forgotten(evidence, prepares[0], crashes[0], again[0], effect)
+    for step in evidence.steps(node, prepares[0].step, again[0].step, "nack") if again else ():
+        if step < again[0].step and again[0].message not in evidence.without(again[0], [step]):
+            text = f"{node} goes back after a nack, so it uses {name} again and proposes {both}"
+            lines = lines_of(evidence.trail(node).recorder(step), again[0])
+            return Cause(step, "number repeated", text, lines, ONE_VALUE)
     if again:
         text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
         origin = evidence.trail(node).number_origin(again[0].step, again[0].message)
@@ -251,13 +273,25 @@ def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
 
 
 def _overwriter(evidence: Evidence, promise: Sent, step: int) -> Point | None:
-    """Return the statement of a step that changes the attributes which a promise reports."""
-    sends = evidence.ran(promise)[-1:]
-    reads = {name for point in sends for name in point.statement.reads}
-    is_own = is_number(evidence.move(step).message[1]) if step != promise.step else None
-    points = [p for p in evidence.trail(promise.node).of(step) if {*p.changed} & reads]
-    points = [p for p in points if is_own or not p.sees(is_number(promise.message[1]))]
-    return points[-1] if points and (sends[0].index > points[-1].index) else None
+    """Return the statement of a step that replaces a part of the acceptor's latest vote."""
+    _, number, value = _votes_before(evidence, promise)[-1].message
+    reported = {name for point in evidence.ran(promise)[-1:] for name in point.statement.reads}
+    points = (
+        evidence.ran(promise)[:-1]
+        if step == promise.step
+        else evidence.trail(promise.node).of(step)
+    )
+    for point in points:
+        old, new = (" ".join(each.attributes.values()) for each in (point.before, point.after))
+        if repr(value) in old and repr(value) not in new:
+            return point
+    changes = [(p, name) for p in points for name in p.changed if name in reported]
+    found = [point for point, name in changes if is_number(number)(point.text(name))]
+    # The promise has the same number as the vote, and of course it changes.
+    compared = {
+        name for point in points if point.statement.orders for name in point.statement.reads
+    }
+    return next((point for point in found if not compared >= {*point.changed}), None)
 
 
 def _false_report(evidence: Evidence, promise: Sent) -> Cause:
@@ -291,12 +325,19 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
 # --- the choice of a value ---------------------------------------------------------------
 
 
+def _best_report(evidence: Evidence, promises: dict[int, Sent]) -> int:
+    """Return the step in which the vote with the highest number is reported, or 0."""
+    best = 0
+    for step, promise in promises.items():
+        is_higher = not best or evidence.is_below(promises[best].message[2], promise.message[2])
+        if promise.message[3] is not None and is_higher:
+            best = step
+    return best
+
+
 def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent]) -> Cause:
     node, (_, number, value) = proposal.node, proposal.message
-    best, *others = (step for step, each in promises.items() if each.message[3] is not None)
-    for step in others:
-        if evidence.is_below(promises[best].message[2], promises[step].message[2]):
-            best = step
+    best = _best_report(evidence, promises)
     promise = promises[best]
     fact = f"{promise.node} has reported {_report_text(promise)}"
     if cause := stale_answer(evidence, proposal, number, f"proposes {value}, although {fact}"):

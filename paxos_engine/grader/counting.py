@@ -6,7 +6,7 @@ from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.steps import Number, acceptor_names, number_text
-from paxos_engine.grader.trail import Point, number_test, quorum_test
+from paxos_engine.grader.trail import Point, last_test, number_test, quorum_test
 from paxos_engine.trace.wording import counted
 
 _ANSWERS: Final = {"accept": ("promise", "promise"), "learn": ("accepted", "vote")}
@@ -42,17 +42,18 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
         text = f"{node} counts the {noun} of {sender} twice, so it {outcome}"
         lines = lines_of(trail.recorder(repeats[0], counters), test, action)
         return Cause(repeats[0], f"repeated {noun}", text, lines, "each acceptor counts once")
-    if evidence.move(action.step).message[0] != _ANSWERS[kind][0] or test is None:
-        return Cause(
-            action.step, f"no {noun}s", f"{node} {outcome}", lines_of(action), _RULES[kind]
-        )
+    if evidence.move(action.step).message[0] != _ANSWERS[kind][0]:
+        return Cause(action.step, "no quorum", f"{node} {outcome}", lines_of(action), _RULES[kind])
+    if test is None:
+        lines = lines_of(last_test(evidence.ran(action)), action)
+        return Cause(action.step, "no quorum", f"{node} {outcome}", lines, _RULES[kind])
     for other in acceptor_names(evidence.acceptors):
         if other not in senders and (point := _counts(evidence, action, test, other)):
             text = f"{node} counts {other}, which has sent no such {noun}, so it {outcome}"
             lines = lines_of(point, test, action)
             return Cause(point.step, "other answer", text, lines, _RULES[kind])
     limits = [] if test.statement.calculates else trail.thresholds(test)
-    low = [line for _, line, value in limits if value is None or value < evidence.majority]
+    low = [line for _, line, value in limits if value < evidence.majority]
     text = f"{node} {outcome}, but a majority of {evidence.acceptors} is {evidence.majority}"
     return Cause(action.step, "small quorum", text, lines_of(*low, test, action), _RULES[kind])
 

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from itertools import pairwise
+from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.steps import TIMEOUT, method_name, number_text
 from paxos_engine.grader.story import MAX_DELIVERIES, Story
-from paxos_engine.grader.trail import Trail, last_test, number_test, quorum_test
+from paxos_engine.grader.trail import Point, Trail, last_test, number_test, quorum_test
 from paxos_engine.trace.wording import listed
+
+_MESSAGE: Final = re.compile(r"prepare|promise|accept|learn|nack|[(\[{]|^'[XYZ]'$", re.IGNORECASE)
+"""What a returned value looks like if it was meant as a message."""
 
 
 def stuck_cause(evidence: Evidence, story: Story) -> Cause:
@@ -18,7 +23,11 @@ def stuck_cause(evidence: Evidence, story: Story) -> Cause:
     attempts = [range(a, b) for a, b in pairwise([*begins, end])]
     attempt = attempts.pop()
     stall = _stall(evidence, attempt)
-    while attempts and (earlier := _stall(evidence, attempts[-1])).kind == stall.kind:
+    while attempts:
+        earlier = _stall(evidence, attempts[-1])
+        has_given_up = stall.kind == "silent" and earlier.kind == "no learn"
+        if earlier.kind != stall.kind and not has_given_up:
+            break
         stall, attempt = earlier, attempts.pop()
     return _with_line(evidence, stall, attempt)
 
@@ -70,7 +79,7 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
     move, before, step, _ = evidence.played[stall.step - 1]
     trail = _trail(evidence, stall.step)
     points = trail.of(stall.step)
-    if not step.sent and (result := evidence.program.returned(before, move.input)):
+    if not step.sent and _MESSAGE.search(result := evidence.program.returned(before, move.input)):
         text = (
             f"{stall.text}: {method_name(move.input)} returns {result:.60}, but a message"
             " leaves only through a method of node"
@@ -87,13 +96,35 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
     # A test that was passed is not what has stopped it.
     if test and not step.sent and any(p.changed for p in points if p.index > test.index):
         test = None
+    if test and test is quorum_test(points) and test.after.result == "True":
+        test = trail.caller(points[-1])
     quorum = quorum_test(points) if stall.kind.startswith("no ") else None
     if quorum and test and quorum.line == test.line and not quorum.statement.calculates:
         for number, line, value in trail.thresholds(quorum):
-            if value is None or value > evidence.majority:
-                text = stall.text + f", since it waits for {value}" * (value is not None)
+            if value > evidence.majority:
+                text = f"{stall.text}, since it waits for {value:g}"
                 return Cause(number or stall.step, "large quorum", text, lines_of(line, quorum))
+    if (
+        test
+        and stall.kind.startswith("no ")
+        and (cause := _leftover(evidence, stall, attempt, trail, test))
+    ):
+        return cause
     return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
+
+
+def _leftover(
+    evidence: Evidence, stall: Cause, attempt: range, trail: Trail, test: Point
+) -> Cause | None:
+    """Blame the start of an attempt if what stops it was set by an answer to an earlier one."""
+    for prepare in _sent(evidence, attempt, "prepare")[-1:]:
+        for name in test.statement.reads:
+            writer = trail.writer(test, name)
+            if writer and 0 < writer.step < prepare.step and evidence.move(writer.step).sender:
+                text = f"{stall.text}, since self{name} is still {test.text(name):.40}"
+                text += f" from step {writer.step}"
+                return Cause(prepare.step, "not reset", text, lines_of(prepare, test, writer))
+    return None
 
 
 def _low_number(evidence: Evidence, stall: Cause, attempt: range) -> Cause | None:

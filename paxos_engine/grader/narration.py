@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from paxos_engine.grader.causes import error_cause, unsafe_cause
 from paxos_engine.grader.diagnosis import stuck_cause
-from paxos_engine.grader.evidence import Cause, Evidence, message_name
+from paxos_engine.grader.evidence import Cause, Evidence, lines_of, message_name
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import CRASH, TIMEOUT, Message, Step, method_name, number_text
 from paxos_engine.grader.story import Fault, Move, Played, Story, replay
@@ -133,11 +133,19 @@ def message_text(message: Message) -> str:
 
 def _cause(program: Program, story: Story, played: Sequence[Played]) -> Cause:
     evidence = Evidence(program, played, story.acceptors)
-    if story.fault is Fault.ERROR:
-        return error_cause(evidence)
-    if story.fault is Fault.STUCK:
-        return stuck_cause(evidence, story)
-    return unsafe_cause(evidence, story.fault)
+    try:
+        if story.fault is Fault.ERROR:
+            return error_cause(evidence)
+        if story.fault is Fault.STUCK:
+            return stuck_cause(evidence, story)
+        return unsafe_cause(evidence, story.fault)
+    except (LookupError, StopIteration, ValueError):  # the verdict stands without a cause
+        last = played[-1].step
+        lines = lines_of(last.error_line, *(line for _, line in last.sent))
+        text = (
+            f"The cause was not found; this is only where it shows that {last.error or story.fault}"
+        )
+        return Cause(len(played), "unknown", text, lines)
 
 
 def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:

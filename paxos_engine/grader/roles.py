@@ -10,7 +10,6 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
     CRASH,
-    INTEGER,
     NO_NUMBER,
     TIMEOUT,
     VALUES,
@@ -53,13 +52,8 @@ class WrittenNumber(ProposalNumber):
         """The proposer that has used it, whatever its parts are."""
         return self.sender or "L0"
 
-    @property
-    def word(self) -> str:
-        """A pair is spelled like our own numbers, so that its moves play under our rules too."""
-        return str(self) if self.rank == INTEGER else ProposalNumber.__str__(self)
-
     def __str__(self) -> str:
-        return number_text(self) if self.rank == INTEGER else super().__str__()
+        return number_text(self).replace(" ", "")  # one word in a move, and narrow in a column
 
 
 class Call(NamedTuple):

@@ -116,7 +116,7 @@ class Runner:
         self._sent: list[tuple[Message, int]] = []
         self._lines: list[int] = []
         self._misuse: Misuse | None = None
-        self._probe: Callable[[FrameType, str], None] | None = None
+        self._probe: Callable[[FrameType, str, object], None] | None = None
         self._disk = self._durable = self._empty = self._codec.dump(None)
         self._object: object = None
         self._result: object = None
@@ -201,27 +201,30 @@ class Runner:
         return Step(state, (), step.lines, step.printed, error, line, self._sources.label(line))
 
     def moments(self, state: int, given: Input) -> list[tuple[Any, ...]]:
-        """Make a call that does not fail, and return a `Moment` for each line and for its end."""
-        moments: list[tuple[Any, ...]] = []
+        """Make a call again, and return a `Moment` for each line and for its end."""
+        moments: list[Moment] = []
+        results: list[str] = []
 
         def add(line: int, frames: list[FrameType]) -> None:
-            variables = frames[0].f_locals if frames else {}
             if self._object is None and frames:  # the `self` of `__init__`
                 self._object = next(iter(frames[-1].f_locals.values()), None)
-            local = {name: value for name, value in variables.items() if value is not self._object}
-            texts = (
-                flat_texts(each, self._modules.defines)
-                for each in (local, attributes(self._object))
-            )
-            moments.append(tuple(Moment(line, len(frames), *texts, len(self._sent), self._saves)))  # type: ignore[call-arg,arg-type]
+            scope = frames[0].f_locals if frames else {}
+            variables = {name: value for name, value in scope.items() if value is not self._object}
+            local = flat_texts(variables, self._modules.defines)
+            own = flat_texts(attributes(self._object), self._modules.defines)
+            counts = len(self._sent), self._saves
+            moments.append(Moment(line, len(frames), local, own, *counts, "".join(results[:1])))
+            results.clear()
 
-        def probe(frame: FrameType, event: str) -> None:
-            if event == "line" and len(moments) < MAX_MOMENTS:
+        def probe(frame: FrameType, event: str, argument: object) -> None:
+            if event == "return":
+                results.append(value_text(argument))
+            elif event == "line" and len(moments) < MAX_MOMENTS:
                 add(self._line_in(frame), [*self._user_frames(frame)])
 
         self._probed(self._states[state], given, probe)
         add(0, [])
-        return moments
+        return [*map(tuple, moments)]
 
     def returned(self, state: int, given: Input) -> str:
         """Return what a call returns as text; empty for None and truth values."""
@@ -388,7 +391,7 @@ class Runner:
 
         def trace(frame: FrameType, event: str, argument: object) -> Any:
             if self._probe is not None:
-                self._probe(frame, event)
+                self._probe(frame, event, argument)
             if event == "line":
                 status[LINE] = line = offset + (frame.f_lineno or 0)
                 if self._shared is not None:
@@ -419,7 +422,7 @@ class Runner:
         return line
 
     def _probed(
-        self, before: _State, given: Input, probe: Callable[[FrameType, str], None] | None
+        self, before: _State, given: Input, probe: Callable[[FrameType, str, object], None] | None
     ) -> None:
         self._probe = probe
         with contextlib.suppress(_CodeFailed):  # the lines up to the error still tell
@@ -448,7 +451,9 @@ class Runner:
     ) -> list[tuple[int, object]]:
         """Make a call, and return each line that ran with what `look` saw after it."""
         seen: list[tuple[int, object]] = []
-        self._probed(before, given, lambda frame, _: seen.append((self._status[LINE], look(frame))))
+        self._probed(
+            before, given, lambda frame, *_: seen.append((self._status[LINE], look(frame)))
+        )
         return seen
 
     def _sharing(self, before: _State, given: Input, origin: Origin, step: Step) -> tuple[str, int]:

@@ -42,7 +42,7 @@ _PYTHONS_NAMES: Final = frozenset(
     __slotnames__ __dataclass_fields__ __dataclass_params__ __orig_bases__ __parameters__
     __type_params__ __abstractmethods__ __protocol_attrs__ __non_callable_proto_members__
     __subclasshook__ __objclass__ __signature__ _abc_impl _value2member_map_ _inverted_
-    _hashable_values_ _method_cache
+    _hashable_values_ _unhashable_values_ _unhashable_values_map_ _method_cache _clear_cache
     """.split()  # noqa: SIM905 - a list would take a line for each
 )
 """Attributes in which Python keeps its own records and caches."""

@@ -93,6 +93,7 @@ class Moment(NamedTuple):
         attributes: those of the node, and of the user's objects in it, by their last name.
         sends: how many messages have left.
         saves: how often `node.save` has been called.
+        result: what the line before has returned from its function, or empty.
     """
 
     line: int
@@ -101,6 +102,7 @@ class Moment(NamedTuple):
     attributes: dict[str, str]
     sends: int
     saves: int
+    result: str
 
 
 def as_written(number: Number) -> Number | int | None:

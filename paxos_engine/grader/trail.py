@@ -17,10 +17,11 @@ from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Moment, Number, 
 from paxos_engine.grader.story import Played
 
 _THRESHOLD: Final = re.compile(r"major|quorum|acceptors|half|need|thresh|require", re.IGNORECASE)
+_AMOUNT: Final = re.compile(r"\d+(\.\d+)?")
 _COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Point:
     """One run of a statement.
 
@@ -109,7 +110,7 @@ class Trail:
         depth = point.before.depth
         for earlier in self.points[: point.index][::-1]:
             if name.startswith("."):
-                if name in earlier.statement.writes:
+                if name in earlier.statement.writes and point not in self._called_by(earlier):
                     return earlier
             elif earlier.step != point.step:
                 break
@@ -136,7 +137,8 @@ class Trail:
 
     def _source(self, point: Point, test: Callable[[str], bool]) -> Point | None:
         """Return the writer of a value that passes a test, or the `return` of a call."""
-        for name in point.statement.reads:
+        # Locals come first, since an attribute of one may share its name with the node's.
+        for name in sorted(point.statement.reads, key=lambda name: name.startswith(".")):
             writer = self.writer(point, name)
             if writer is None or writer.statement.is_loop or writer.statement is point.statement:
                 continue
@@ -146,11 +148,26 @@ class Trail:
 
     def number_origin(self, step: int, message: Message) -> Point | None:
         """Return the statement that builds the number of a message."""
+        digits = " ".join(["", *_digits(number_text(message[1])), ""])
+
+        def has_number(text: str) -> bool:
+            is_inside = "=" in text and digits in " ".join(["", *_digits(text), ""])
+            return is_inside or is_number(message[1])(text)
+
         chain = self.until(step, message)[-1:]
-        while chain and (source := self._source(chain[-1], is_number(message[1]))):
+        while chain and (source := self._source(chain[-1], has_number)):
             if source in chain or source.step != step:
                 break
             chain.append(source)
+        if chain and "rank" not in chain[-1].statement.code:  # it only counts on from a nack
+            for name in chain[-1].statement.reads:
+                writer = self.writer(chain[-1], name)
+                if (
+                    writer
+                    and writer.step
+                    and self._played[writer.step - 1].move.message[0] == "nack"
+                ):
+                    return writer
         return chain[-1] if chain else None
 
     def choice(self, step: int, message: Message, right: str, known_since: int) -> Point | None:
@@ -183,10 +200,20 @@ class Trail:
         since = chain[-1].index if source is None else 0
         for point in self.points[since : ran[-1].index]:
             is_test = point.statement.is_condition and point.step >= known_since
-            is_quorum = quorum is not None and point.line == quorum.line
+            is_quorum = quorum is not None and quorum.line in self._lines_of(point)
             if is_test and not is_quorum and self._is_about_report(point, known_since, is_right):
                 return point
         return chain[-1]
+
+    def none_origin(self, step: int, since: int) -> Point | None:
+        """Return the statement after a step `since` that gives the last one of `step` a None."""
+        ran = self.of(step)
+        chain = [self.caller(point) for point in ran[-1:]]
+        while chain and (source := self._source(chain[-1], "None".__eq__)):
+            if source in chain or source.step <= since:
+                return None
+            chain.append(source)
+        return (self._guard_of(chain[-1], quorum_test(ran)) or chain[-1]) if chain[1:] else None
 
     def _is_about_report(self, point: Point, step: int, is_right: Callable[[str], bool]) -> bool:
         message = self._played[step - 1].move.message
@@ -196,11 +223,15 @@ class Trail:
 
     def _guard_of(self, point: Point, quorum: Point | None) -> Point | None:
         """Return the condition around a statement, unless that is the test for a quorum."""
-        line = point.statement.guard
-        if quorum is not None and line <= quorum.line and point.index > quorum.index:
-            return None
         earlier = self.points[: point.index][::-1]
-        return next((p for p in earlier if p.step == point.step and p.line == line), None)
+        for guard in earlier:
+            if guard.step == point.step and guard.line == point.statement.guard:
+                is_before = quorum is not None and guard.index <= quorum.index <= point.index
+                return None if is_before else guard
+        return None
+
+    def _lines_of(self, point: Point) -> list[int]:
+        return [each.line for each in (point, *self._called_by(point))]
 
     # --- which statement decides ---------------------------------------------------------
 
@@ -213,18 +244,17 @@ class Trail:
             return next((p for p in ran if p.step == step and name in p.statement.writes), point)
         return None
 
-    def thresholds(self, test: Point) -> Iterator[tuple[int, int, int | None]]:
+    def thresholds(self, test: Point) -> Iterator[tuple[int, int, float]]:
         """Yield the step, line and value of each limit with which a statement compares a count."""
         for name in test.statement.reads:
             writer, text = self.writer(test, name), test.text(name)
             statement = writer.statement if writer else self._statements.only_writer(name)
             if statement is None or name in statement.reads or statement.compares:
                 continue
-            if writer is None and not text:
-                text = statement.code.split()[-1]
+            text = text or (writer.after.result if writer else statement.code.split()[-1])
             is_limit = _THRESHOLD.search(name + statement.code) or (writer and not writer.step)
-            if is_limit and (text.isdecimal() or (not text and "/" in statement.code)):
-                yield writer.step if writer else 0, statement.line, int(text) if text else None
+            if is_limit and _AMOUNT.fullmatch(text):
+                yield writer.step if writer else 0, statement.line, float(text)
 
 
 def quorum_test(points: Sequence[Point]) -> Point | None:

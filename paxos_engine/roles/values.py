@@ -40,11 +40,6 @@ class ProposalNumber(NamedTuple):
         """The name of the only leader that may use this number."""
         return f"L{self.rank}"
 
-    @property
-    def word(self) -> str:
-        """The number as moves and scenarios spell it."""
-        return str(self)
-
     def __str__(self) -> str:
         return f"{self.round}.L{self.rank}"
 

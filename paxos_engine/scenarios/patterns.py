@@ -293,8 +293,8 @@ def _value_matches(actual: object, text: str) -> bool:
             return any(command.value == text for command in commands)
         case AcceptedReport(value=value):
             return _value_matches(value, text)
-        case ProposalNumber():
-            return actual.word == text
+        case ProposalNumber(round=first, rank=second):  # a user's code shows it as a pair
+            return text in (str(actual), f"{first}.L{second}", f"({first},{second})")
         case bool() | None:
             return text == {True: "yes", False: "no", None: "nobody"}[actual]
         case tuple() if type(actual) is tuple:

@@ -37,7 +37,7 @@ def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> 
 
 
 @pytest.mark.parametrize(
-    ("edits", "shown", "spelled"), [(INTEGERS, "7", "7"), ({}, "1.L1", "1.L1")]
+    ("edits", "shown", "spelled"), [(INTEGERS, "7", "7"), ({}, "(1,1)", "1.L1")]
 )
 def test_numbers_read_as_the_code_wrote_them_also_after_a_crash(
     tmp_path: Path, edits: Edits, shown: str, spelled: str
@@ -45,10 +45,14 @@ def test_numbers_read_as_the_code_wrote_them_also_after_a_crash(
     with loaded(tmp_path, edits) as program:
         lab = Lab.single(rules_of(program))
         lab.do("claim L1")
-        assert f" number {spelled} id " in move_for("deliver", lab.pending())
+        assert f" number {shown} id " in move_for("deliver", lab.pending())
         lab.do(f"deliver prepare L1->* number {spelled}", "run-on", "power-cut A1", "restart A1")
         number = lab.role("A1").highest
         assert (str(number), number.leader, lab.chosen()) == (shown, "L1", {1: "X"})
+        lab.rewind(1)
+        lab.do(move_for("deliver", lab.pending()))
+        lab.switch_rules("")
+        assert str(lab.role("A1").highest) == "1.L1"
 
 
 def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:
@@ -65,7 +69,7 @@ def test_two_values_under_one_number_are_both_chosen(tmp_path: Path) -> None:
         lab.do("claim L1", "run-on")
         lab.do("claim L2", "run-on")
         assert [each.rule for each in lab.violations] == [ONE_VALUE]
-        assert lab.violations[0].text.endswith("X was chosen under 1.L1, and Y under 1.L1")
+        assert lab.violations[0].text.endswith("X was chosen under (1,1), and Y under (1,1)")
 
 
 def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> None:

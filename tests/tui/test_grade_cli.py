@@ -168,7 +168,7 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             assert main._top.text.endswith(" SAFE ")
             assert lines_of(main._heads)[1].split()[:2] == ["up", "up"]
             assert " ".join(lines_of(main.acceptors)[0].split()) == (
-                "promised 1.L1 - - what the acceptors have sent"
+                "promised (1,1) - - what the acceptors have sent"
             )
             await console.keys("ctrl+r tab")
             listed = "\n".join(lines_of(main._code))
