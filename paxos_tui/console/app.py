@@ -22,6 +22,7 @@ from paxos_tui.console.actions import ACTIONS, QUIT_BINDING, REDRAW_BINDING
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import (
+    MAX_INDEX_LAG,
     FrameRateLimiter,
     FrameScheduler,
     fault_fingerprint,
@@ -58,7 +59,8 @@ from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import LiveTimeline, Timeline
 
 INDEX_SECONDS: Final = 0.01
-"""Time slice for indexing new events. A key ends it early."""
+LAGGING_INDEX_SECONDS: Final = 0.05
+"""Time slice for indexing new events, as a rule and while the screen lags. A key ends it early."""
 
 SWITCH_INTERVAL: Final = 0.001
 """Seconds for which a thread keeps the GIL from another. A key needs it several times."""
@@ -148,6 +150,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             run_frame=self.tick,
             index_slice=self._index_new_events,
             is_index_behind=self._is_index_behind,
+            index_lag=self._index_lag,
             call_later=self._call_after_others,
             call_after=self._call_after,
         )
@@ -433,7 +436,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
             home.postpone_checkpoints(self._expects_key)
-            end = self._clock() + INDEX_SECONDS
+            is_lagging = home.index.lag > MAX_INDEX_LAG
+            end = self._clock() + (LAGGING_INDEX_SECONDS if is_lagging else INDEX_SECONDS)
             home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 
     def _call_after_others(self, callback: Callable[[], None]) -> None:
@@ -450,6 +454,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     def _is_index_behind(self) -> bool:
         return self.viewer.home.is_live and not self.viewer.home.is_indexed
+
+    def _index_lag(self) -> float:
+        return home.index.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0
 
     def _notes(self) -> list[str]:
         notes = self.timeline.notes

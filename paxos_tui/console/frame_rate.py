@@ -27,6 +27,9 @@ MAX_INTERVAL: Final = 0.5
 Also the interval while a dialog is open, because the whole background must be tinted again.
 """
 
+MAX_INDEX_LAG: Final = 0.25
+"""Seconds by which the screen may lag the cluster before the nodes pause for the indexing."""
+
 TYPING_SECONDS: Final = 0.3
 """Seconds after a key press during which the user counts as typing."""
 
@@ -146,13 +149,14 @@ class FrameScheduler:
     3. A frame waits for a key, but only until the next frame is due. Each key is followed by a
        frame, so that slow work is done in the gap before the next key.
     4. Indexing gets the time that is left, one slice at a time, and none during a key or a paint.
-       While the user presses keys, it pauses the nodes, so that their effects are not shown late.
+       It pauses the nodes while the user presses keys, and while the screen lags noticeably.
 
     Args:
         ui_priority: pauses the nodes; None if there is no cluster.
         run_frame: does the work of one frame.
         index_slice: indexes new events for a short time.
         is_index_behind: returns whether there are events left to index.
+        index_lag: returns the seconds by which the index lags the cluster.
         call_later: runs a function after the messages that are already queued.
         call_after: runs a function after so many seconds.
     """
@@ -164,6 +168,7 @@ class FrameScheduler:
         run_frame: Callable[[], None],
         index_slice: Callable[[], None],
         is_index_behind: Callable[[], bool],
+        index_lag: Callable[[], float],
         call_later: Callable[[Callable[[], None]], object],
         call_after: Callable[[float, Callable[[], None]], object],
     ) -> None:
@@ -171,6 +176,7 @@ class FrameScheduler:
         self._run_frame = run_frame
         self._index_slice = index_slice
         self._is_index_behind = is_index_behind
+        self._index_lag = index_lag
         self._call_later = call_later
         self._call_after = call_after
         self._keys_read = self._keys_painted = 0  # each is written by one thread only
@@ -247,7 +253,8 @@ class FrameScheduler:
 
     def _run_slice(self) -> None:
         if not self._is_screen_busy:
-            is_urgent = self._ui_priority is not None and self._ui_priority.is_user_active()
+            is_active = self._ui_priority is not None and self._ui_priority.is_user_active()
+            is_urgent = is_active or self._index_lag() > MAX_INDEX_LAG
             if is_urgent:
                 self._pause_nodes()
             self._index_slice()

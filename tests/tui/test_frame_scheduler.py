@@ -7,14 +7,14 @@ from collections import deque
 from collections.abc import Callable
 
 from paxos_engine.runtime.ui_priority import UiPriority
-from paxos_tui.console.frame_rate import EFFECT_DELAYS, FrameScheduler
+from paxos_tui.console.frame_rate import EFFECT_DELAYS, MAX_INDEX_LAG, FrameScheduler
 from tests.tui.driving import open_run
 
 
 class Loop(UiPriority):
     """A scheduler with a queue in place of the event loop, and a log of its calls."""
 
-    def __init__(self, slices: int = 0) -> None:
+    def __init__(self, slices: int = 0, lag: float = 0.0) -> None:
         super().__init__()
         self.calls: list[str] = []
         self.queue: deque[Callable[[], None]] = deque()
@@ -23,6 +23,7 @@ class Loop(UiPriority):
             run_frame=lambda: self.calls.append("frame"),
             index_slice=lambda: self.calls.append("index"),
             is_index_behind=lambda: self.calls.count("index") < slices,
+            index_lag=lambda: lag,
             call_later=self.queue.append,
             call_after=lambda seconds, callback: self.queue.append(callback),
         )
@@ -85,6 +86,12 @@ def test_no_slice_is_queued_until_the_key_is_painted() -> None:
     loop.scheduler.catch_up()  # as each frame does
     slice_for_an_active_user = ["pause", "index", "resume"]
     assert loop.drain() == ["pause", "resume", "frame", *slice_for_an_active_user * 2]
+
+
+def test_the_nodes_pause_for_an_index_that_lags_noticeably() -> None:
+    loop = Loop(slices=1, lag=2 * MAX_INDEX_LAG)
+    loop.scheduler.catch_up()
+    assert loop.drain() == ["pause", "index", "resume"]
 
 
 def test_indexing_waits_for_a_paint() -> None:
