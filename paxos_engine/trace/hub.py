@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import itertools
 import threading
+import time
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
@@ -29,9 +30,10 @@ class TraceReader:
     Args:
         trace: the trace to detach from on `close`.
         limit: the ring buffer's size in entries; None for an unbounded reader that never skips.
+        min_wait: seconds for which a bounded reader waits out a race, however often it is drained.
     """
 
-    def __init__(self, trace: Trace, limit: int | None) -> None:
+    def __init__(self, trace: Trace, limit: int | None, min_wait: float = 0.0) -> None:
         self.missed = 0
         self._trace = trace
         self._limit = limit
@@ -41,6 +43,8 @@ class TraceReader:
         self._reorder_buffer: dict[int, Entry] = {}
         self._next_seq = 1
         self._stalled_drains = 0
+        self._min_wait = min_wait
+        self._skip_at = 0.0  # on the monotonic clock
 
     @property
     def backlog(self) -> int:
@@ -59,8 +63,11 @@ class TraceReader:
         if not self._reorder_buffer or self._next_seq in self._reorder_buffer:
             self._stalled_drains = 0
             return released
+        if released or not self._stalled_drains:  # this hole is new
+            self._skip_at = time.monotonic() + self._min_wait
         self._stalled_drains += 1
-        if self._limit is not None and (overflowed or self._stalled_drains >= MAX_STALLED_DRAINS):
+        is_lost = self._stalled_drains >= MAX_STALLED_DRAINS and time.monotonic() >= self._skip_at
+        if self._limit is not None and (overflowed or is_lost):
             if most is None or len(released) < most:
                 released.append(self._skip())
             self._release(released, most)
@@ -155,18 +162,19 @@ class Trace:
             for sink in self._sinks:
                 sink(entry)
 
-    def reader(self, limit: int | None = None) -> TraceReader:
+    def reader(self, limit: int | None = None, *, min_wait: float = 0.0) -> TraceReader:
         """Return a reader of the header and of everything from now on.
 
         Args:
             limit: the size of its ring in entries, for a reader that may skip; None: lossless.
+            min_wait: seconds for which such a reader waits for an entry that is still on its way.
 
         Raises:
             ValueError: `limit` is not positive.
         """
         if limit is not None and limit < 1:
             raise ValueError("a reader keeps at least 1 entry")
-        reader = TraceReader(self, limit)
+        reader = TraceReader(self, limit, min_wait)
         with self._readers_lock:
             self._set_readers((*self._readers, reader))
             if not self._has_published:

@@ -65,6 +65,9 @@ MAX_POSTPONED: Final = 30_000
 MAX_BACKLOG: Final = 400_000
 """Entries buffered for the console. If it lags further, it skips entries and shows the count."""
 
+LATE_ENTRY_SECONDS: Final = 2.0
+"""How long the index waits for an entry whose thread was interrupted while publishing it."""
+
 
 class ViewState(NamedTuple):
     """The view and ladder at one position. Copy both before applying entries to them."""
@@ -265,7 +268,7 @@ class LiveIndex(TraceIndex):
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self._cluster = cluster
-        self._reader = cluster.trace.reader(limit=MAX_BACKLOG)
+        self._reader = cluster.trace.reader(limit=MAX_BACKLOG, min_wait=LATE_ENTRY_SECONDS)
         (header,) = self._reader.drain(1)
         self.source = LiveSource(header, cluster.past)
         self.lag = 0.0  # seconds by which the view lags the cluster

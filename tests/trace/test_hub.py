@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+from types import SimpleNamespace
 
 import pytest
 
@@ -132,6 +133,21 @@ def test_a_bounded_reader_gives_up_a_hole_that_stays_and_drops_what_comes_too_la
     assert [entry.event for entry in drained[-1]] == [Skipped(1), event(2)]
     reader.offer(Entry(1, 0.0, "A1", event(1)))
     assert (reader.drain(), reader.missed, reader.backlog) == ([], 1, 0)
+
+
+def test_frequent_drains_do_not_shorten_the_wait_for_a_late_entry(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    now = 0.0
+    monkeypatch.setattr("paxos_engine.trace.hub.time", SimpleNamespace(monotonic=lambda: now))
+    trace = new_trace()
+    reader = trace.reader(limit=10, min_wait=2.0)
+    next(trace._seq_counter)
+    trace.publish("A2", event(2))
+    for _ in range(10 * MAX_STALLED_DRAINS):
+        assert seqs(reader.drain()) in ([0], [])
+    now = 2.0
+    assert [entry.event for entry in reader.drain()] == [Skipped(1), event(2)]
 
 
 def test_missed_and_read_entries_add_up_to_the_total() -> None:
