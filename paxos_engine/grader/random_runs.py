@@ -96,10 +96,15 @@ def progress_run(program: Program, seed: int, budget: Budget) -> Story | None:
         return found.story
     run = adversary.run
     moves = run.moves
+    votes = {move.sender: move.message[2] for move in run.network if move.message[0] == "accepted"}
     for end in (rng.randint(0, len(moves)), len(moves)):
         active = [move.node for move in moves[:end] if move.node in run.proposers]
         proposer = active[-1] if active and rng.random() < 0.6 else rng.choice(run.proposers)
-        alone = (proposer, *sorted(rng.sample(run.acceptors, run.majority)))
+        names = rng.sample(run.acceptors, len(run.acceptors))
+        if end == len(moves) and rng.random() < 0.8:  # a majority that disagrees is the hardest
+            witnesses = [*{votes[name]: name for name in names if name in votes}.values()]
+            names = [*dict.fromkeys(witnesses + names)]
+        alone = (proposer, *sorted(names[: run.majority]))
         story = Story(Fault.STUCK, len(run.acceptors), len(run.proposers), moves[:end], alone)
         if found_story := confirm(program, story):
             return found_story
@@ -171,7 +176,7 @@ class _Adversary:
         self.faults |= self._draw_faults() - {"high numbers"}
         self._begin()
         for _ in range(rng.choice((1, 2, 2, 3, 3, 4))):
-            self.attempt(self._next_proposer(), rng.randint(0, self.run.majority))
+            self.attempt(self._next_proposer(), rng.choice((0, 1, 1, self.run.majority)))
 
     def _begin(self) -> None:
         if "high numbers" in self.faults:  # so that they gain a digit during the run

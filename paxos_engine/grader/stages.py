@@ -30,6 +30,9 @@ MIN_RUNS: Final = 120
 OVERDRAFT: Final = 4
 """A pass needs `MIN_RUNS` in each random stage, which may spend this many budgets to get them."""
 
+LARGE_FIRST_SEARCH: Final = 300_000
+"""After so much work for 1 number, the search with 2 would be cut: it takes 8 times as much."""
+
 EXTRA_RUNS: Final = 60
 """The random runs after the first fault, which look for a shorter story."""
 
@@ -103,6 +106,7 @@ class Grade:
         limit: why the search is incomplete, or empty.
         dropped: the kinds of answer that the last stage left out.
         growing: the part of a node that makes its states endless, or empty.
+        is_large: whether the search with 1 number took more than `LARGE_FIRST_SEARCH`.
     """
 
     searched: list[Searched] = field(default_factory=list)
@@ -111,6 +115,7 @@ class Grade:
     limit: str = ""
     dropped: list[str] = field(default_factory=list)
     growing: str = ""
+    is_large: bool = False
 
     @property
     def cut(self) -> list[Stage]:
@@ -165,8 +170,10 @@ def first_error(program: Program) -> Step | None:
 
 
 def _is_hopeless(bounds: Bounds, result: Grade) -> bool:
-    """Return whether a smaller search was not finished, so that random runs are of more use."""
-    return bool(result.growing) or any(
+    """Return whether a smaller search shows that this one would not finish either."""
+    if result.growing or (result.is_large and bounds.acceptors > 2):
+        return True
+    return any(
         cut.bounds is not None
         and (not cut.bounds.progress or cut.bounds.numbers == 1)
         and cut.bounds.acceptors <= bounds.acceptors
@@ -201,6 +208,7 @@ def _search(
     except EndlessStates as endless:
         result.growing = str(endless)
     result.searched.append(Searched(stage, search.states, is_complete))
+    result.is_large |= stage.bounds.numbers == 1 and budget.spent > LARGE_FIRST_SEARCH
 
 
 def _run_randomly(

@@ -51,6 +51,15 @@ def test_a_budget_cuts_a_search_and_larger_ones_are_left_out(tmp_path: Path) -> 
     assert [each.size for each in result.searched[2:]] == [210, 0, 0, 0, 3]
 
 
+def test_after_a_large_first_search_no_work_goes_into_one_with_two_numbers(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.LARGE_FIRST_SEARCH", 1_000)
+    with loaded(tmp_path, {}) as program:
+        result = grade(program, stages=STAGES[:2])
+    assert result.searched == [(STAGES[0], 65, True), (STAGES[1], 0, False)]
+
+
 def test_too_few_random_runs_are_no_pass(tmp_path: Path) -> None:
     with loaded(tmp_path, {}) as program:
         result = grade(program, stages=[Stage(3, runs=1_000, budget=10_000)])

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.paxos_variants import ACCEPT_CHECK, RARE_BUGS, USUAL_BUGS, Edits
+from benchmarks.paxos_style_bugs import STUCK, UNSAFE
+from benchmarks.paxos_variants import ACCEPT_CHECK, RARE_BUGS, STYLES, USUAL_BUGS, Edits, variant
 from paxos_engine.grader.budget import Budget
 from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
 from paxos_engine.grader.lab import play_story
@@ -77,6 +78,24 @@ def test_a_correct_style_passes_every_stage(tmp_path: Path, name: str) -> None:
     assert result.verdict == "passed"
     assert all(each.is_complete for each in result.searched if each.stage.number in (1, 3))
     assert result.cut or [each.stage for each in result.searched] == [*STAGES[:-1]]
+
+
+STYLE_VERDICTS = {
+    **{f"{style}: correct": (variant({}, style), "passed") for style in STYLES},
+    **{": ".join(key): (variant(edits, key[0]), "unsafe") for key, edits in UNSAFE.items()},
+    **{": ".join(key): (variant(edits, key[0]), "stuck") for key, edits in STUCK.items()},
+}
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("name", STYLE_VERDICTS)
+def test_a_file_with_many_states_gets_its_verdict(tmp_path: Path, name: str) -> None:
+    source, verdict = STYLE_VERDICTS[name]
+    (tmp_path / "mine.py").write_text(source)
+    with Program(tmp_path / "mine.py") as program:
+        result = grade(program)
+    # Some of these bugs also make the code raise.
+    assert result.verdict == verdict or (verdict, result.verdict) == ("unsafe", "broken")
 
 
 @pytest.mark.parametrize(
