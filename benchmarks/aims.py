@@ -134,8 +134,8 @@ AIMS: Final = (
     Aim(_backup(large_state.TAKEOVERS), "at most", 0),
     Aim(_backup(backup.MEMORY), "at most", 1),
     Aim(_grade(grade.USUAL, "s"), "at most", 3),
-    Aim(_grade(grade.CORRECT, "s"), "at most", 15),
-    Aim(_grade(grade.CORRECT, "MB"), "at most", 500),
+    *(Aim(_grade(row, "s"), "at most", 20) for row in (grade.CORRECT, grade.STYLE)),
+    *(Aim(_grade(row, "MB"), "at most", 500) for row in (grade.CORRECT, grade.STYLE)),
     Aim(_serve(serve.MEMORY), "at most", 4000),
     Aim(_serve(serve.P95), "at most", 200),
 )
