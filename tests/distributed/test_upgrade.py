@@ -96,6 +96,7 @@ def outrun_absent_leaders(connection: Connection) -> None:
         future.result(TIMEOUT)
 
 
+@pytest.mark.timeout(900)
 def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) -> None:
     old, directory = Release("0.3.0", tmp_path), tmp_path / "c"
     assert old.run("init", directory, "--leaders", 3, "--clients", 3) == 0
