@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import os
 import re
 import sys
@@ -97,6 +98,7 @@ class _Finder:
         self.python_files: list[Path] = []
         self._outline = cache(_outline)
         self._entries = cache(_entries)
+        self._nested = cache(self._modules_in_subfolders)
 
     def one(self, file: Path) -> Iterator[_Row]:
         """Yield a file that the user has named."""
@@ -178,7 +180,8 @@ class _Finder:
         """Return the data files in a folder, and the modules there that `users` import."""
         files, folders = self._entries(folder)
         found = [file for file in files if not _python([file])]
-        modules = {file.stem: file for file in _python(files)} | {f.name: f for f in folders}
+        modules = {**self._nested(folder), **{f.stem: f for f in _python(files)}}
+        modules.update({each.name: each for each in folders})
         while names := sorted(self._imports(users) & modules.keys()):
             entries = [modules.pop(name) for name in names]
             new = [
@@ -187,6 +190,14 @@ class _Finder:
             found += new
             users = _python(new)
         return found
+
+    def _modules_in_subfolders(self, folder: Path) -> dict[str, Path]:
+        """Return the modules that code finds if it adds a subfolder to `sys.path`."""
+        modules = {}
+        for each in self._entries(folder)[1]:
+            with contextlib.suppress(OSError):
+                modules.update({file.stem: file for file in _python(self._entries(each)[0])})
+        return modules
 
     def _imports(self, files: list[Path]) -> set[str]:
         return {name for file in files for name in self._outline(file).imports - {file.stem}}

@@ -86,6 +86,12 @@ def test_a_submission_takes_its_helpers_and_data_along_but_no_classmate(tmp_path
     assert [path.name for path in find_submissions([tmp_path]).helpers] == ["more.py", "util.py"]
 
 
+def test_a_named_file_takes_along_a_module_from_a_subfolder(tmp_path: Path) -> None:
+    _write(tmp_path, {"p.py": "import sys; sys.path.append('lib'); import util", "lib/util.py": ""})
+    (found,) = find_submissions([tmp_path / "p.py"]).graded
+    assert found.neighbours == [tmp_path / "lib" / "util.py"]
+
+
 def test_pipes_and_circular_links_do_not_stop_the_search(tmp_path: Path) -> None:
     _write(tmp_path, {"a/p.py": BOTH})
     (tmp_path / "a" / "loop").symlink_to(tmp_path)
