@@ -16,9 +16,11 @@ import signal
 import sys
 import time
 import traceback
+from collections.abc import Callable
 from multiprocessing.connection import Connection
 from typing import Any
 
+from paxos_engine.grader.interface import Misuse
 from paxos_engine.grader.runner import Runner
 from paxos_engine.grader.steps import CALL, EXIT_CODE, LINE, STATUS, CodeError, GraderError
 
@@ -59,16 +61,48 @@ def _exit_code(worker: int) -> int | None:
     return None
 
 
+def _keep_open(channel: int) -> None:
+    """Spare the connection to the parent if the user's code closes descriptors."""
+    close, close_range = os.close, os.closerange
+
+    def close_other(descriptor: int) -> None:
+        if descriptor != channel:
+            close(descriptor)
+
+    def close_others(low: int, high: int) -> None:
+        close_range(low, min(high, channel))
+        close_range(max(low, channel + 1), high)
+
+    vars(os).update(close=close_other, closerange=close_others)
+
+
+def _refuse_forks(is_loaded: Callable[[], bool]) -> None:
+    fork = os.fork
+
+    def fork_while_loading() -> int:
+        if is_loaded():
+            raise Misuse("a method may not fork, since it is called thousands of times")
+        return fork()
+
+    vars(os)["fork"] = fork_while_loading
+
+
 def serve(connection: Connection[Any, Any], status: memoryview) -> None:
     """Answer requests. Each reply is a kind, followed by its content."""
+    worker, is_loaded = os.getpid(), False
 
     def reply(*parts: Any) -> None:
+        if os.getpid() != worker:  # a copy that the file has forked while loading
+            os._exit(0)
         connection.send_bytes(marshal.dumps(parts))
 
     source, path = marshal.loads(connection.recv_bytes())
     gc.set_threshold(50_000)
+    _keep_open(connection.fileno())
+    _refuse_forks(lambda: is_loaded)
     try:
         runner = Runner(source, path, status, lambda *file: reply("file", *file))
+        is_loaded = True
         answer: Any = runner.has_on_nack
         while True:
             status[LINE] = status[CALL] = 0

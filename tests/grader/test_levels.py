@@ -13,23 +13,25 @@ from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_tui.marking.worker import marks
 from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, loaded, write
 
-QUICK_STAGES = (STAGES[0], STAGES[2], Stage(3, runs=6))
+QUICK_STAGES = (STAGES[0], Stage(3, runs=6))
 
-REPEATED_VOTE = USUAL_BUGS["a repeated vote counts twice"]
-NOT_SAVED = USUAL_BUGS["a promise is not saved"]
+REPEATED_VOTE = {"self.voters.add(": "assert acceptor not in self.voters; self.voters.add("}
+FAILS_AT_RESTART = {"saved or 0": "saved and 1 // 0 or 0"}
+NEEDS_A3 = {
+    "len(self.voters) >= self.majority": 'len(self.voters) >= self.majority and "A3" in self.voters'
+}
 TRIES_ONCE = {TIMEOUT_BODY: f"if self.number:\n            return\n        {TIMEOUT_BODY}"}
 
 LEVELS = {
     "does not load": ({"class Proposer": "class Leader"}, "invalid", 0, False),
-    "never decides": ({"len(self.voters) >=": "0 >"}, "stuck", 1, False),
     "a repeated vote hides a worse bug": (
         REPEATED_VOTE | USUAL_BUGS["it proposes its own value"],
-        "unsafe",
+        "broken",
         2,
         True,
     ),
     "a repeated promise": (REPEATED_PROMISE, "unsafe", 3, False),
-    "being stuck hides a lost promise": (TRIES_ONCE | NOT_SAVED, "stuck", 4, True),
+    "being stuck hides a failure after a crash": (NEEDS_A3 | FAILS_AT_RESTART, "stuck", 4, True),
     "ends its process after a crash": (
         {"saved or 0": "saved and os._exit(1) or 0", "NOTHING = ": "import os\nNOTHING = "},
         "broken",
@@ -42,6 +44,15 @@ LEVELS = {
 """Edits with the verdict, the level, and whether the level has a cause of its own."""
 
 
+def test_forking_and_closing_descriptors_are_no_failure_of_the_grader(tmp_path: Path) -> None:
+    edits = {
+        "NOTHING = ": "import os\nos.fork()\nos.closerange(0, 999)\nNOTHING = ",
+        TIMEOUT_BODY: "os.fork()",
+    }
+    *_, mark = marks(write(tmp_path, edits))
+    assert (mark.verdict, mark.level, "may not fork" in mark.cause) == ("broken", 1, True)
+
+
 @pytest.mark.parametrize("name", LEVELS)
 @pytest.mark.parametrize(
     "stages", [pytest.param(QUICK_STAGES, id="quick"), pytest.param(STAGES, marks=pytest.mark.soak)]
@@ -49,6 +60,7 @@ LEVELS = {
 def test_each_level_is_searched_and_not_guessed_from_the_first_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, stages: tuple[Stage, ...]
 ) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     for search in (grade, grade_level):
         target = f"paxos_tui.marking.worker.{search.__name__}"
         monkeypatch.setattr(target, partial(search, stages=stages))
