@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import builtins
 import datetime
+import functools
 import io
 import logging
 import os
@@ -40,6 +41,7 @@ class Ambient:
         _limit_log_handlers()
 
     def _shifted(self, clock: Callable[[], float], unit: float) -> Callable[[], float]:
+        @functools.wraps(clock)
         def read_clock(*_: object) -> float:  # as a class attribute, it would be given `self`
             return clock() + type(unit)(self.shift * unit)
 

@@ -257,7 +257,7 @@ def _report_text(promise: Sent) -> str:
 
 def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
     """Explain a promise that reports less than a vote of its acceptor."""
-    node, trail, report = vote.node, evidence.trail(vote.node), _report_text(promise)
+    node, report = vote.node, _report_text(promise)
     between = [each for each in _votes_before(evidence, promise) if each.step > vote.step]
     for lower in between:
         if lower.message[1:] == promise.message[2:]:
@@ -265,9 +265,10 @@ def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
     if crashes := evidence.crashes_that_matter(vote, promise):
         return forgotten(evidence, vote, crashes[0], promise, f"reports {report}")
     for step in evidence.steps(node, vote.step + 1, promise.step - 1):
-        if promise.message not in evidence.without(promise, [step]):
+        point = _overwriter(evidence, promise, step)
+        if point and promise.message not in evidence.without(promise, [step]):
             text = f"{node} loses its vote here, so it reports {report} in step {promise.step}"
-            lines = lines_of(_overwriter(evidence, promise, step) or trail.recorder(step), promise)
+            lines = lines_of(point, promise)
             return Cause(step, "vote lost", text, lines, TRUE_REPORT)
     return _false_report(evidence, promise)
 
@@ -308,17 +309,25 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
         return forgotten(evidence, vote, crashes[0], promise, f"reports {report}")
     ran = trail.of(vote.step)
     has_value = not ran or any(repr(value) in text for text in ran[-1].after.attributes.values())
-    reads = {name for point in evidence.ran(promise)[-1:] for name in point.statement.reads}
-    is_old = promise.message[2] < number and promise.message[3] == value
-    unset = [n for n in reads if n[0] == "." and not any(n in p.statement.writes for p in ran)]
-    if not has_value or (is_old and unset):
+    sends, is_reported = evidence.ran(promise)[-1:], is_number(promise.message[2])
+    reads = {name for point in sends for name in point.statement.reads}
+    noted = ran[-1].after.attributes if ran else {}
+    outdated = {name for name in reads if name[0] == "." and is_reported(noted.get(name[1:], ""))}
+    if not has_value or (outdated and promise.message[2] != number):
         text = f"{node} accepts {truth} but does not note that,"
         text += f" so it reports {report} in step {promise.step}"
+        writers = [point for point in ran if outdated & point.statement.writes]
         tests = [point for point in evidence.ran(vote) if point.statement.is_condition][1:]
-        lines = lines_of(*tests[-1:], trail.recorder(vote.step, reads), vote, promise)
+        lines = lines_of(*tests[-1:], *writers, trail.recorder(vote.step, reads), vote, promise)
         return Cause(vote.step, "vote not noted", text, lines, TRUE_REPORT)
     text = f"{node} reports {report}, but it has accepted {truth} in step {vote.step}"
-    lines = lines_of(_overwriter(evidence, promise, promise.step), promise)
+    picks = [
+        trail.writer(p, n)
+        for p in sends
+        for n in sorted(reads)
+        if n[0] != "." and is_reported(p.text(n))
+    ]
+    lines = lines_of(_overwriter(evidence, promise, promise.step), *picks[:1], promise)
     return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
 
 

@@ -34,6 +34,8 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     does = f"{'proposes' if kind == 'accept' else 'learns'} {action.message[-1]}"
     has = f"only {counted(len({*senders}), noun)}" if senders else f"no {noun}"
     outcome = f"{does} with {has} for {number_text(number)}"
+    if evidence.move(action.step).message[0] != _ANSWERS[kind][0]:
+        return Cause(action.step, "no quorum", f"{node} {outcome}", lines_of(action), _RULES[kind])
     if cause := stale_answer(evidence, action, number, outcome):
         return cause
     repeats = [step for n, step in enumerate(answers) if senders[n] in senders[:n]]
@@ -42,30 +44,40 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
         text = f"{node} counts the {noun} of {sender} twice, so it {outcome}"
         lines = lines_of(trail.recorder(repeats[0], counters), test, action)
         return Cause(repeats[0], f"repeated {noun}", text, lines, "each acceptor counts once")
-    if evidence.move(action.step).message[0] != _ANSWERS[kind][0]:
-        return Cause(action.step, "no quorum", f"{node} {outcome}", lines_of(action), _RULES[kind])
     if test is None:
         lines = lines_of(last_test(evidence.ran(action)), action)
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines, _RULES[kind])
-    for other in acceptor_names(evidence.acceptors):
-        if other not in senders and (point := _counts(evidence, action, test, other)):
-            text = f"{node} counts {other}, which has sent no such {noun}, so it {outcome}"
-            lines = lines_of(point, test, action)
-            return Cause(point.step, "other answer", text, lines, _RULES[kind])
+    if cause := _other_answer(evidence, action, test, senders, outcome):
+        return cause
     limits = [] if test.statement.calculates else trail.thresholds(test)
     low = [line for _, line, value in limits if value < evidence.majority]
     text = f"{node} {outcome}, but a majority of {evidence.acceptors} is {evidence.majority}"
     return Cause(action.step, "small quorum", text, lines_of(*low, test, action), _RULES[kind])
 
 
+def _other_answer(
+    evidence: Evidence, action: Sent, test: Point, senders: list[str], outcome: str
+) -> Cause | None:
+    """Blame another kind of answer, if the proposer counts an acceptor that is no sender."""
+    node, kind = action.node, action.message[0]
+    for other in acceptor_names(evidence.acceptors):
+        if other in senders or (point := _counts(evidence, action, test, other)) is None:
+            continue
+        text = f"{node} counts {other}, which has sent no such {_ANSWERS[kind][1]}, so it {outcome}"
+        # A promise that is left over should have been cleared when the accept was sent.
+        accepts = [
+            s for s in evidence.sent("accept", node=node) if point.step <= s.step < action.step
+        ]
+        first = accepts[-1] if accepts else point
+        return Cause(first.step, "other answer", text, lines_of(first, point, test), _RULES[kind])
+    return None
+
+
 def _counts(evidence: Evidence, action: Sent, test: Point, acceptor: str) -> Point | None:
     """Return the statement that has put an acceptor into what the test for a quorum counts."""
-    trail = evidence.trail(action.node)
     names = [n for n in test.statement.reads if n[0] == "." and repr(acceptor) in test.text(n)]
-    steps = evidence.steps(action.node, 1, action.step)
-    for step in (step for step in steps[::-1] if evidence.move(step).sender == acceptor):
-        point = trail.recorder(step, names)
-        if point and names and names[0] in point.changed:
+    for point in evidence.trail(action.node).points[: test.index][::-1]:
+        if any(name in point.changed and repr(acceptor) not in point.text(name) for name in names):
             return point
     return None
 
@@ -100,7 +112,12 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
     before = [
         point for point in trail.of(step) if recorder is None or point.index <= recorder.index
     ]
-    lines = lines_of(number_test(before, message[1]), recorder, action)
+    # Some code keeps every answer, and selects those for its number when it counts them.
+    selection = number_test(evidence.ran(action), number)
+    is_loose = selection is not None and selection.statement.orders and selection is not test
+    check = number_test(before, message[1]) or (selection if is_loose else None)
+    check = check or next((point for point in before if point.statement.is_condition), None)
+    lines = lines_of(check, recorder, action)
     return Cause(step, f"stale {noun}", f"{node} counts {answer}, so it {outcome}", lines, rule)
 
 

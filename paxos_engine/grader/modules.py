@@ -16,7 +16,7 @@ from paxos_engine.grader.steps import CodeError
 
 MODULE_NAME: Final = "graded_paxos"
 
-_STANDARD_LIBRARY: Final = os.path.dirname(os.__file__)
+_NOT_USERS: Final = (f"{Path(os.__file__).parent}/", f"{Path(__file__).parents[1]}/")
 
 
 class UserModules:
@@ -94,10 +94,8 @@ class UserModules:
     ) -> ModuleSpec | None:
         """Find a module as Python does, and give a file of the user our loader."""
         spec = PathFinder.find_spec(name, path, target)
-        if spec and spec.origin and isinstance(spec.loader, SourceFileLoader):
-            is_library = _is_installed(spec.origin) or spec.origin.startswith(_STANDARD_LIBRARY)
-            if not is_library and not name.startswith("paxos_engine"):
-                spec.loader = _Loader(name, spec.origin, self)
+        if spec and isinstance(spec.loader, SourceFileLoader) and is_users_file(spec.origin):
+            spec.loader = _Loader(name, str(spec.origin), self)
         return spec
 
     def first_line(self, code: CodeType) -> int:
@@ -107,7 +105,9 @@ class UserModules:
 
     def defines(self, kind: type) -> bool:
         """Return whether a class is the user's; so is one that no library has under its name."""
-        return kind.__module__ in self.loaded or not (is_importable(kind) or _is_built_in(kind))
+        if kind.__module__ in self.loaded or not (is_importable(kind) or is_built_in(kind)):
+            return True
+        return is_users_file(getattr(sys.modules.get(kind.__module__), "__file__", None))
 
 
 class _Loader(SourceFileLoader):
@@ -127,7 +127,13 @@ def is_importable(obj: object) -> bool:
     return found is obj
 
 
-def _is_built_in(kind: type) -> bool:
+def is_users_file(path: str | None) -> bool:
+    """Return whether code comes from a file that is neither a library's nor ours."""
+    return bool(path and not path.startswith(("<", *_NOT_USERS)) and not _is_installed(path))
+
+
+def is_built_in(kind: type) -> bool:
+    """Return whether a class is written in C."""
     immutable_type = 1 << 8
     return bool(kind.__flags__ & immutable_type)
 

@@ -25,7 +25,7 @@ from types import (
 )
 from typing import Any, Final, TypeAlias
 
-from paxos_engine.grader.modules import is_importable
+from paxos_engine.grader.modules import is_built_in, is_importable
 
 ATOMS: Final = frozenset({NoneType, bool, int, float, str, bytes})
 
@@ -158,8 +158,9 @@ class ObjectCodec:
         if not self._is_users(kind) or issubclass(kind, Enum):
             return _REDUCERS.get(kind)
         base = next((b for b in kind.__mro__ if b in (*_MUTABLE_BASES, *_FIXED_BASES)), object)
-        has_hooks = any(_PICKLE_HOOKS & vars(each).keys() for each in kind.__mro__[:-1])
-        if issubclass(kind, BaseException) or (base is object and not has_hooks):
+        parents = kind.__mro__[:-1]
+        has_hooks = any(self._is_users(p) and _PICKLE_HOOKS & vars(p).keys() for p in parents)
+        if base is object and (not has_hooks or any(map(is_built_in, parents))):
             return None
         return lambda obj: _reduce_instance(obj, base)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import sys
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from itertools import zip_longest
 from pathlib import Path
@@ -42,6 +42,10 @@ MAX_SENT: Final = 100
 
 MAX_RERUNS: Final = 30
 """The runs in which to find the line of a call that is not deterministic."""
+
+ALWAYS_REPEATED: Final = 200
+REPEAT_EVERY: Final = 8
+"""The first calls that run the same lines are all made twice, and after that one in so many."""
 
 MAX_MOMENTS: Final = 500
 """The lines of one call whose values are kept for a diagnosis."""
@@ -104,6 +108,7 @@ class Runner:
         self._ambient = Ambient()
         self._shared: SharedState | None = None
         self._tracers = {path: self._tracer(0)}
+        self._calls_by_lines: Counter[tuple[int, ...]] = Counter()
         self._shared_lines: dict[Hashable, int] = {}
         self._output = sys.stdout = sys.stderr = _Output()
         self._nodes: dict[tuple[int, int], object] = {}
@@ -183,7 +188,7 @@ class Runner:
         return self._intern(blank, (None,))
 
     def step(self, state: int, given: Input) -> Step:
-        """Make one call twice, and return what it did."""
+        """Make one call, check that it is pure, and return what it did."""
         before = self._states[state]
         error, line, after = "", 0, state
         try:
@@ -307,7 +312,10 @@ class Runner:
 
     def _vote(self, message: Message) -> Message:
         if self._given[0] != "accept":
-            raise Misuse("node.accepted answers an accept, so only on_accept may call it")
+            raise Misuse(
+                "node.accepted answers an accept, so only on_accept may call it:"
+                " answer a prepare with node.promise or node.nack"
+            )
         _, number, value = self._given
         if message[1] != number:
             asked, answered = number_text(number), number_text(message[1])
@@ -436,6 +444,9 @@ class Runner:
         return self._shared.changed()
 
     def _repeats(self, before: _State, given: Input, step: Step, result: _State) -> bool:
+        self._calls_by_lines[step.lines] = count = self._calls_by_lines[step.lines] + 1
+        if count > ALWAYS_REPEATED and count % REPEAT_EVERY:
+            return True
         self._ambient.shift = CLOCK_SHIFT
         try:
             memory, again = self._call(before, given, traced=False)

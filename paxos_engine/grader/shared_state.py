@@ -32,7 +32,7 @@ from types import (
 )
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.grader.modules import MODULE_NAME, UserModules, is_importable
+from paxos_engine.grader.modules import MODULE_NAME, UserModules, is_importable, is_users_file
 from paxos_engine.grader.objects import ATOMS, ObjectCodec, slots
 
 _PYTHONS_NAMES: Final = frozenset(
@@ -53,6 +53,11 @@ _DISPATCH_CACHE: Final = ("dispatch_cache", "cache_token")  # of `functools.sing
 _OPAQUE: Final = (
     *(CodeType, FrameType, PurePath, logging.Handler, logging.Formatter),
     random.Random,  # if it matters, a repeated call differs
+)
+_MACHINERY: Final = (
+    *("typing.", "typing_extensions.", "annotationlib."),
+    *("rich.console.", "loguru.", "structlog."),
+    "paxos_engine.",
 )
 _FIXED: Final = (tuple, frozenset, MethodType, BuiltinFunctionType, property)
 _CONTAINERS: Final = (list, set, deque)
@@ -134,16 +139,23 @@ class SharedState:
 
     def undo(self) -> None:
         """Restore the attributes and items that loading the modules anew may not reach."""
-        for scope in (*self._scopes, *self._foreign):
-            for name in self._changed_names(scope):
-                value = scope.first.get(name, _MISSING)
-                if isinstance(scope.live, dict):
-                    scope.live.pop(name) if value is _MISSING else scope.live.update({name: value})
-                elif value is _MISSING:
-                    type.__delattr__(scope.owner, name)
+        changes = [(s, name) for s in self._scopes for name in self._changed_names(s)]
+        changes += (
+            (s, n) for s in self._foreign for n in self._changed_names(s) if n not in s.first
+        )
+        for scope, name in changes:
+            value = scope.first.get(name, _MISSING)
+            if isinstance(scope.live, dict):
+                scope.live.pop(name) if value is _MISSING else scope.live.update({name: value})
+            elif value is _MISSING:
+                type.__delattr__(scope.owner, name)
 
     def _find_change(self) -> Origin | None:
-        for scope in (*self._scopes, *self._foreign):
+        for scope in self._foreign:  # a library may well change its own attributes
+            for name in self._changed_names(scope):
+                if name not in scope.first:
+                    return _named(scope.origin, name)
+        for scope in self._scopes:
             for name in self._changed_names(scope):
                 return _named(scope.origin, name)
             if scope.owner is scope.live and [*scope.live] != [*scope.first]:
@@ -223,7 +235,9 @@ class SharedState:
             prefix = "" if name == MODULE_NAME else name.removeprefix(f"{MODULE_NAME}.") + "."
             self._watch_scope(module, Origin(prefix + "{}"))
             self._follow_assigned(module)
-        elif module is not builtins:
+        elif is_users_file(vars(module).get("__file__")):
+            self._watch_scope(module, Origin(name + ".{}"))
+        elif module is not builtins and "__getattr__" not in vars(module):  # it may add names
             self.add_foreign(module, name)
             if module is os:
                 self._queue.append((os.environ, Origin("os.environ")))
@@ -247,7 +261,9 @@ class SharedState:
     def _visit_function(self, function: FunctionType, origin: Origin) -> None:
         code, name = function.__code__, function.__qualname__.replace(".<locals>", "")
         line = self._modules.first_line(code)
-        if not line and function.__module__ not in self._modules.loaded and is_importable(function):
+        if is_users_file(code.co_filename):  # its module may have been loaded by path, not imported
+            self._follow([function.__globals__], Origin(f"a global of {function.__module__}"))
+        elif function.__module__ not in self._modules.loaded and is_importable(function):
             return
         if function.__name__ == "<lambda>":
             name = "a lambda"
@@ -274,6 +290,9 @@ class SharedState:
         self._follow([kind], origin)
         if issubclass(kind, dict):
             items = dict(dict.items(obj))
+            if "__builtins__" in items:
+                self._watch_mapping(_Scope(origin, obj, items, _PYTHONS_NAMES, None))
+                return
             self._watch_mapping(_Scope(origin, obj, items, frozenset(), obj))
             self._views.append(
                 kind.keys(obj) if kind.__module__ == "collections" else dict.keys(obj)
@@ -359,8 +378,5 @@ def _has_attributes(obj: Any) -> bool:
 
 
 def _is_machinery(kind: type) -> bool:
-    """Return whether objects of this class describe types or belong to the grader."""
-    module = str(kind.__module__)
-    return module in ("typing", "typing_extensions", "annotationlib") or module.startswith(
-        "paxos_engine."
-    )
+    """Return whether objects of this class describe types, print, or belong to the grader."""
+    return f"{kind.__module__}.".startswith(_MACHINERY)

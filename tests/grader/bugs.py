@@ -63,7 +63,7 @@ _COUNTERS: Final = {
         "accepted_by.append",
     ),
     "an old promise counts": ("stale promise", "n != self.n or", "n > self.n or"),
-    "an old vote counts": ("stale vote", " and n == self.n", "", "accepted_by.append"),
+    "an old vote counts": ("stale vote", " and n == self.n", ""),
     "promises are kept": ("kept promise", "self.promised_by.clear()", "pass", ".prepare("),
     "votes are kept": ("kept vote", "self.accepted_by.clear()", "pass", ".prepare("),
     "the last report wins": ("wrong report", "prior_id > self.best_id", "prior_value"),
@@ -118,6 +118,18 @@ _COUNTERS: Final = {
         "prior_id >= self.best_id",
     ),
     "it waits for one more": ("no learn", "accepted_by) >= self", "accepted_by) > self"),
+    "a retry skips phase 1": (
+        "no quorum",
+        'self.phase = "prepare"',
+        'if self.phase == "accept": return self.node.accept(self.n, self.value)\n'
+        '        self.phase = "prepare"',
+    ),
+    "promises count as votes": (
+        "other answer",
+        'self.phase = "accept"',
+        'self.phase, self.accepted_by = "accept", self.promised_by[:1]',
+        "self.node.accept(",
+    ),
     "it keeps its first value": (
         "vote not noted",
         "self.accepted_value = value",
@@ -179,7 +191,7 @@ _TYPED: Final = {
         "attempt.ballot != number",
         "attempt.ballot < number",
     ),
-    "an old vote counts": ("stale vote", " and attempt.ballot == number", "", "voters.add"),
+    "an old vote counts": ("stale vote", " and attempt.ballot == number", ""),
     "the lowest report wins": ("wrong report", "max(votes)", "min(votes)"),
     "it proposes its own value": ("report ignored", "self.pick(attempt)", "self.node.value"),
     "it drops the highest": ("report ignored", "return highest.value", "return self.node.value"),

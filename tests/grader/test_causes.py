@@ -33,6 +33,8 @@ SCRIPTS = [
     f"{L1_ASKS}, accept L1 A1, accepted A1 L1, accepted A1 L1",
     f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}, accepted A2 L2, accepted A3 L2",
     f"{X_CHOSEN}, {_asks('L2', 'A3')}, promise A3 L2, {L2_WINS}",
+    f"{L1_ASKS}, accept L1 A2, accepted A2 L1",
+    f"{L1_ASKS}, {L2_ASKS}, {L2_WINS}, L1, {L1_WINS}",
     f"{X_CHOSEN}, crash A2, {L2_ASKS}, {L2_WINS}",
     f"{X_CHOSEN}, L1, prepare L1 A2, crash A2, L2, {L2_ASKS}, {L2_WINS}",
     f"{L1_ASKS}, {L2_ASKS}, {L1_WINS}, {L2_WINS}",

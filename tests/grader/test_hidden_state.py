@@ -15,7 +15,7 @@ from paxos_engine.grader.steps import ACCEPTOR, CRASH, Step
 DEFINITIONS = """\
 import builtins, collections, contextvars, dataclasses, datetime, enum, functools, itertools
 import logging, os, pathlib, random, sys, threading, time, types, typing
-import helper
+import helper, importlib.util, rich.console, tempfile
 
 def positional(heard={}): return heard
 def keyword(*, heard=[]): return heard
@@ -70,6 +70,10 @@ LOCAL, CONTEXT, SLOTTED = threading.local(), contextvars.ContextVar("c"), Slotte
 PARTIAL, push = functools.partial(lambda heard: heard, []), [].append
 LOG, LOCK, FILE = logging.getLogger("x"), threading.Lock(), pathlib.Path(__file__ + ".disk")
 LIMIT, __seen__, sys.heard = 10**9, [], []
+spec = importlib.util.spec_from_file_location("by_path", helper.__file__)
+spec.loader.exec_module(by_path := importlib.util.module_from_spec(spec))
+remember, CONSOLE = by_path.remember, rich.console.Console()
+del by_path, spec
 logging.basicConfig(level=logging.DEBUG)
 
 class Proposer:
@@ -141,12 +145,13 @@ HARMLESS = [
     "self.best = name_of(number), Bits.A | Bits.B, Report(), Fields(), Slotted(), str(FILE)",
     "LOG.info('%s at %s', number, time.time()); print(datetime.datetime.now(), random.random())",
     "LOG.addHandler(logging.StreamHandler()); LOG.setLevel(10); assert len(LOG.handlers) == 1",
+    "tempfile.gettempdir(); self.best = time.time; import xml.sax; CONSOLE.print(number)",
     "with LOCK: LIMIT = LIMIT + 1 - 1",
     "import fractions, xml.dom; self.best = fractions.Fraction(1, 2)",
     "self.best = Box(), dataclasses.asdict(Fields(1)), typing.get_type_hints(Fields)",
 ]
 
-STATEMENTS = [*SHARED, *OUTSIDE, *HARMLESS, "bump()", "helper.remember(1)"]
+STATEMENTS = [*SHARED, *OUTSIDE, *HARMLESS, "bump()", "remember(1)", "helper.remember(1)"]
 
 
 @pytest.fixture(scope="module")
@@ -181,6 +186,7 @@ def test_a_change_of_shared_state_names_the_place_and_line(
 
 def test_the_line_may_be_in_another_function_or_file(program: Program) -> None:
     assert _run(program, "bump()")[1] == "total += 1"
+    assert "changed a global of by_path" in _run(program, "remember(1)")[0].error
     assert _run(program, "helper.remember(1)")[0].error_text.startswith(
         "helper.py:3: on_prepare changed helper.HEARD"
     )

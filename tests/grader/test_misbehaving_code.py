@@ -83,6 +83,10 @@ def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
             "got too many arguments. The call is node.accepted(number)",
         ),
         (lambda acceptor, _: acceptor.save(), "'data'. The call is node.save(data)"),
+        (lambda _, proposer: proposer.prepare((time.time(), 1)), "count rounds, and use no clock"),
+        (lambda _, proposer: proposer.prepare(-2), "must be from -1 up"),
+        (lambda *_: (0, 0) < 11, "integers with 0 or -1 for none, or pairs with (0, 0)"),
+        (lambda *_: (1, 1) > [0, 0], "A list is not a proposal number"),
         (lambda _, proposer: proposer.learn(None), "only the one that a majority has accepted"),
         (lambda *_: (1, 2).round, "Numbers arrive as plain tuples"),  # type: ignore[attr-defined]
     ],

@@ -22,7 +22,7 @@ from tests.tui.command import call
 
 DEFINITIONS = """\
 import abc, collections, dataclasses, enum, functools, itertools, logging, queue, random, sys
-import threading, types, typing, weakref
+import msgspec, threading, types, typing, weakref
 sys.stdout.reconfigure(encoding="utf-8")
 T = typing.TypeVar("T")
 @typing.runtime_checkable
@@ -55,6 +55,10 @@ class Private:
     __slots__ = ("__items",)
     def __init__(self): self.__items = []
     def items(self): return self.__items
+class Struct(msgspec.Struct):
+    items: list
+class Namespace(types.SimpleNamespace):
+    def __getattr__(self, name): raise AttributeError(name)
 class Phase(enum.IntEnum):
     ONE = 1
 def lists(): return collections.defaultdict(lambda: [0])
@@ -81,6 +85,8 @@ CASES = [
     ("Tally(2)", "self.x.add(1)", "(self.x, self.x.needed) == ({1}, 2)"),
     ("Table()", "self.x[1].append(2); self.x.note += [3]", "self.x[1] + self.x.note == [2, 3]"),
     ("Ballot(1, 2)", "pass", "type(self.x) is Ballot and self.x == (1, 2)"),
+    ("Struct([])", "self.x.items.append(1)", "self.x == Struct([1])"),
+    ("Namespace()", "self.x.total = 1", "self.x.total == 1"),
     ("Private()", "self.x.items().append(1)", "self.x.items() == [1]"),
     ("[Phase.ONE, Phase]", "pass", "self.x[0] is Phase.ONE is self.x[1](1)"),
     ("closures()", "self.x[0]()", "self.x[1]() == 1"),
