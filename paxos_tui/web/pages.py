@@ -98,7 +98,7 @@ Write it down, to continue in another browser or after clearing your cookies.</p
 <div id="terminal" class="textual-terminal" data-view="{VIEWS[address][0]}"
  data-max-bytes="{MAX_MESSAGE_BYTES}"></div>
 <div id="notice"><div class="card">
-<p role="status">Starting&hellip;</p>
+<p role="status">Starting. If a whole class arrives at once, this can take a minute.</p>
 <noscript><p>This page needs JavaScript.</p></noscript>
 <button hidden>Continue</button>
 </div></div>""",

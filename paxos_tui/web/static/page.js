@@ -70,6 +70,20 @@ window.WebSocket = class extends WebSocket {
   }
 };
 
+// Without TLS, a page has only the old way to the clipboard.
+navigator.clipboard ??= {
+  async writeText(text) {
+    const fill = (event) => {
+      event.clipboardData.setData("text/plain", text);
+      event.preventDefault();
+      event.stopPropagation();
+    };
+    addEventListener("copy", fill, true);
+    document.execCommand("copy");
+    removeEventListener("copy", fill, true);
+  },
+};
+
 // Leave reloading, full screen and pasting to the browser.
 terminal.addEventListener("keydown", (event) => {
   const isPaste = event.ctrlKey && event.key.toLowerCase() === "v";
