@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import resource
 import secrets
 import signal
 import socket
 import sys
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
@@ -35,6 +36,9 @@ COOKIE_SECONDS: Final = 365 * 24 * 3600
 
 HEARTBEAT_SECONDS: Final = 20.0
 """The interval of pings, which keep a proxy from closing the socket and find a lost browser."""
+
+FILES_PER_VISITOR: Final = 12
+"""The pipes of a console, its socket, and the other connections of a browser."""
 
 _OURS: Final = Path(__file__).with_name("static")
 _THEIRS: Final = Path(textual_serve.__file__).with_name("static")
@@ -102,6 +106,7 @@ class Site:
         handler.addFilter(_is_our_fault)
         logging.basicConfig(handlers=[handler])
         logging.getLogger("textual-serve").disabled = True  # it takes a quick reload for a failure
+        _allow_open_files(FILES_PER_VISITOR * self._room.max_visitors)
         asyncio.run(serve())
 
     async def _handle(self, request: web.Request) -> web.StreamResponse:
@@ -198,6 +203,15 @@ class Site:
         await websocket.prepare(request)
         await self._room.attend(visitor, websocket, next(views, "course"), size)
         return websocket
+
+
+def _allow_open_files(count: int) -> None:
+    """Raise the limit of open files by `count`, if possible. On macOS, it starts at 256."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft != resource.RLIM_INFINITY:
+        wanted = soft + count if hard == resource.RLIM_INFINITY else min(soft + count, hard)
+        with suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 def _html(text: str, status: int = 200) -> web.Response:

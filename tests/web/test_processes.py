@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import resource
 import signal
+from functools import partial
 from urllib.parse import urlsplit
 
 import pytest
@@ -49,7 +51,10 @@ async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
 
 
 async def test_quitting_and_ctrl_c_leave_nothing_behind_and_the_log_has_no_secret(tmp_path):
-    with server(tmp_path) as process:
+    few_files = partial(resource.setrlimit, resource.RLIMIT_NOFILE, (256, 1024))
+    with server(tmp_path, preexec_fn=few_files) as process:
+        if hasattr(process, "rlimit"):  # Linux
+            assert process.rlimit(resource.RLIMIT_NOFILE)[0] > 60 * 10
         link = urlsplit(process.link)
         second = call("serve", "--port", str(link.port), "--data-dir", str(tmp_path))
         assert (second.returncode, f"port {link.port} is in use" in second.stderr) == (2, True)
