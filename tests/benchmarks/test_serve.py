@@ -1,0 +1,14 @@
+"""The benchmark of a class in the browser."""
+
+from __future__ import annotations
+
+import pytest
+
+from benchmarks import serve
+
+
+@pytest.mark.soak
+def test_a_visitor_in_each_lesson_is_answered():
+    sample = serve._sample(len(serve.LESSONS), 2)
+    assert 0 < sample["median ms"] <= sample[serve.P95]
+    assert sample[serve.MEMORY] > 20 * len(serve.LESSONS)
