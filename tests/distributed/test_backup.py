@@ -72,6 +72,14 @@ def test_a_backup_is_private_and_adds_nothing_to_the_history(
     assert json.loads(piped.stderr) == {"instance": last, "bytes": len(piped.stdout_bytes)}
 
 
+def test_a_newer_state_takes_the_backup_beyond_its_target(cluster: LocalCluster) -> None:
+    stream = io.BytesIO()
+    with patch(f"{download.__module__}.find_read_index", return_value=2):
+        instance, size = download(cluster.spec, cluster.key, stream, TIMEOUT, may_rewind=True)
+    assert (store_in(stream.getvalue())[0], stream.tell()) == (instance, size)
+    assert instance >= cluster.spec.options.snapshot_every
+
+
 def test_a_target_that_cannot_work_is_refused(cluster: LocalCluster, tmp_path: Path) -> None:
     backup = ("backup", cluster.directory)
     assert "exists" in mistake(*backup, cluster.directory / "cluster.key")

@@ -117,6 +117,9 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
         program = stack.enter_context(closing(Program(connection)))
 
         for number, machine in enumerate(machines):
+            answered = connection.submit("before the backup").result(TIMEOUT).instance
+            backup = run("backup", directory, tmp_path / f"{number}.backup", "--json")
+            assert json.loads(backup.stdout)["instance"] >= answered
             machine.stop()  # 0.3.0 does not drain, so `program` may get an unknown outcome
             machine.wait_until_ready()
             outrun_absent_leaders(connection)
