@@ -6,7 +6,7 @@ from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.steps import Number, acceptor_names, number_text
-from paxos_engine.grader.trail import Point, last_test, number_test, quorum_test
+from paxos_engine.grader.trail import Point, is_number, last_test, number_test, quorum_test
 from paxos_engine.trace.wording import counted
 
 _ANSWERS: Final = {"accept": ("promise", "promise"), "learn": ("accepted", "vote")}
@@ -116,7 +116,9 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
     selection = number_test(evidence.ran(action), number)
     is_loose = selection is not None and selection.statement.orders and selection is not test
     check = number_test(before, message[1]) or (selection if is_loose else None)
-    check = check or next((point for point in before if point.statement.is_condition), None)
+    conditions = [point for point in before if point.statement.is_condition]
+    if not check and not any(point.sees(is_number(message[1])) for point in conditions):
+        check = next(iter(conditions), None)  # where the test of the number is missing
     lines = lines_of(check, recorder, action)
     return Cause(step, f"stale {noun}", f"{node} counts {answer}, so it {outcome}", lines, rule)
 
