@@ -76,3 +76,25 @@ async def test_quitting_and_ctrl_c_leave_nothing_behind_and_the_log_has_no_secre
         assert process.wait(30) == 0
         assert not any(child.is_running() for child in children)
         assert process.stdout.read().splitlines()[3:] == []
+
+
+@pytest.mark.soak
+async def test_only_the_lecturer_sees_the_traceback_of_a_crash(tmp_path):
+    (tmp_path / "start.toml").write_text(
+        'id = "s"\ntitle = "s"\nquestion = "q"\nanswer = "a"\n'
+        '[start]\nfrom = "single"\n[[step]]\nsay = "x"\n[expect]\n'
+    )
+    (tmp_path / "1.toml").write_text(EXAMPLE.replace('"single"', '"start.toml"'))
+    with server(tmp_path / "class", str(tmp_path)) as process:
+        async with student(process.link, "Ann") as ann:
+            console = await ann.connect()
+            await console.expect("page 1 of")
+            (tmp_path / "start.toml").unlink()
+            await console.press("\r")
+            assert await console.ending() == Ending.FAILED
+        process.terminate()
+        log = process.stdout.read()
+    assert "Traceback" in log
+    assert "the console of visitor 1 failed" in log
+    assert "Traceback" not in console.output
+    assert "start.toml" not in console.output
