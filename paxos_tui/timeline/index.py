@@ -53,6 +53,9 @@ RECENT_VIEW_SPACING: Final = 1_024
 A checkpoint costs ten times as much because of its ladder, so under load there are too few.
 """
 
+RECENT_VIEW_SECONDS: Final = 2.0
+"""Older ones are dropped to save memory: a run that slow has enough checkpoints."""
+
 RECORDED_PACKING_TIME_RATIO: Final = 5
 """A run that is read at full speed may spend more of the time on packing than a live one."""
 
@@ -325,6 +328,8 @@ class LiveIndex(TraceIndex):
             self._view_throttle.begin()
             self.recent_views.append((self.place, self.copy_view()))
             self._view_throttle.end()
+            while self.recent_views[0][1].now < self._t - RECENT_VIEW_SECONDS:
+                self.recent_views.popleft()
             self._view_due = self.place.line + RECENT_VIEW_SPACING
         due = self._checkpoint_due + (MAX_POSTPONED if self.postpones_checkpoints else 0)
         if self.place.line >= due and self._throttle.may:

@@ -275,6 +275,20 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
     assert timeline.cursor._ladder.rungs == ladder.rungs
 
 
+def test_a_slow_run_keeps_few_recent_views(
+    monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
+) -> None:
+    monkeypatch.setattr(index, "RECENT_VIEW_SPACING", 1)
+    monkeypatch.setattr(index, "CHECKPOINT_TIME_RATIO", 0)
+    cluster = new_cluster(ClusterConfig(acceptors=1))
+    timeline = LiveTimeline(cluster)
+    with cluster:
+        for _ in range(5):
+            virtual_time.sleep(0.75 * index.RECENT_VIEW_SECONDS)
+            timeline.index.advance(EVERYTHING)
+    assert len(timeline.index.recent_views) == 2
+
+
 async def test_indexing_a_recording_stops_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
     async with open_run("fresh") as console:
         chunks = iter([True] * 10)
