@@ -18,6 +18,9 @@ ESCAPE: Final = "\x1b"
 LETTERS: Final = "абвгд"
 """Cyrillic, because nothing else on the screen is."""
 
+SEEKING: Final = "going to "
+"""The status line's note during a long seek, whose end is the key's effect."""
+
 PAUSE: Final = (0.05, 0.15)
 """The range of the pause between keys, in seconds. It is random to avoid locking to frames."""
 
@@ -55,8 +58,8 @@ def shows(text: str) -> Callable[[ScreenText], bool]:
 
 
 def selected_row(screen: ScreenText) -> tuple[int, str] | None:
-    """Return the line number and the time of the message log's selected row."""
-    rows = ((at, line[:10]) for at, line in enumerate(screen.lines) if line.startswith(">"))
+    """Return the line number and the text of the message log's selected row."""
+    rows = ((at, line) for at, line in enumerate(screen.lines) if line.startswith(">"))
     return next(rows, None)
 
 
@@ -84,7 +87,7 @@ def time_keys(terminal: Terminal, tours: int) -> dict[str, list[float]]:
     seconds: dict[str, list[float]] = defaultdict(list)
     for number in range(1, tours + 1):
         for index, step in enumerate(tour()):
-            seconds[step.name].append(terminal.time_key(step.keys, step.observe))
+            seconds[step.name].append(terminal.time_key(step.keys, step.observe, SEEKING))
             is_reading = index == 0 and number % READING_EVERY == 0
             terminal.drain(READING_SECONDS if is_reading else rng.uniform(*PAUSE))
     return {name: seconds[name] for name in KEYS}

@@ -57,15 +57,17 @@ class Terminal:
         """Send keys to the program."""
         os.write(self._master, keys.encode())
 
-    def time_key(self, keys: str, observe: Callable[[ScreenText], object]) -> float:
+    def time_key(self, keys: str, observe: Callable[[ScreenText], object], busy: str) -> float:
         """Press `keys`, and return the seconds until `observe` finds the screen changed.
+
+        A change does not count while the text `busy` is on the screen.
 
         Raises:
             RuntimeError: it did not change in time, or the program exited.
         """
         before, start = observe(self._screen), time.perf_counter()
         self.press(keys)
-        while observe(self._screen) == before:
+        while observe(self._screen) == before or busy in self._screen:
             if time.perf_counter() - start > TIMEOUT or self._program.poll() is not None:
                 status = "".join(self._screen.lines[-2:-1]).strip()
                 raise RuntimeError(f"the key {keys!r} had no effect; status line: {status!r}")
