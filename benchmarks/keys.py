@@ -29,7 +29,7 @@ READING_EVERY: Final = 5
 """Every fifth tour stays in the past for so long that a busy run leaves the caches behind."""
 
 TOURS: Final = 25
-"""A tour has 13 measured keys."""
+"""A tour has 14 measured keys."""
 
 ALL: Final = "all keys"
 KEYS: Final = ("↑ from the present", "↑ again", "Enter", "End", "Tab", "1", "T", "typing")
