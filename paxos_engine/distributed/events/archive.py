@@ -44,7 +44,9 @@ class EntryArchive:
             if len(self._newest) < BLOCK_ENTRIES:
                 return
             full, self._newest = self._newest, []
-            data = zlib.compress(encode_events([(e.t, e.node, e.event) for e in full]), level=1)
+            data = zlib.compress(
+                encode_events([(e.t, e.node, e.event) for e in full], portable=False), level=1
+            )
             if len(data) > self._max_bytes:
                 return
             self._firsts.append(full[0].seq)
