@@ -436,7 +436,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Index the live cluster's new events, even while a scenario is displayed."""
         if isinstance(home := self.viewer.home, LiveTimeline):
             home.postpone_checkpoints(self._expects_key)
-            is_lagging = home.index.lag > MAX_INDEX_LAG
+            is_lagging = home.lag > MAX_INDEX_LAG
             end = self._clock() + (LAGGING_INDEX_SECONDS if is_lagging else INDEX_SECONDS)
             home.index_until(lambda: self._scheduler.key_waits or self._clock() >= end)
 
@@ -456,7 +456,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         return self.viewer.home.is_live and not self.viewer.home.is_indexed
 
     def _index_lag(self) -> float:
-        return home.index.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0
+        return home.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0
 
     def _notes(self) -> list[str]:
         notes = self.timeline.notes

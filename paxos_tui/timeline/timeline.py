@@ -460,6 +460,11 @@ class LiveTimeline(Timeline):
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
         self.origin = cluster.past if isinstance(cluster.past, Past) else None
 
+    @property
+    def lag(self) -> float:
+        """The seconds by which the index lags the cluster."""
+        return self.index.lag
+
     def postpone_checkpoints(self, postpone: bool) -> None:
         """Put off checkpoints of the index, which would delay a key, or allow them again."""
         self.index.postpones_checkpoints = postpone
