@@ -15,7 +15,7 @@ from paxos_engine.storage import manifest
 
 ROOT: Final = 0
 
-_WRITTEN: Final = (
+CLUSTER_PARTS: Final = (
     *(CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock"),
     *(manifest.NAME, manifest.RETIRED_NAME),
 )
@@ -47,7 +47,7 @@ def service_user(*directories: Path) -> Owner | None:
 
 @contextlib.contextmanager
 def handing_over(
-    directory: Path, owner: Owner | None, names: Iterable[str] = _WRITTEN
+    directory: Path, owner: Owner | None, names: Iterable[str] = CLUSTER_PARTS
 ) -> Iterator[None]:
     """Afterwards, also after an error, give root's files among `names` to `owner`, if any."""
     created = [path for path in (directory, *directory.parents) if not os.path.lexists(path)]

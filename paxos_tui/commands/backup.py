@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import signal
 import sys
 import threading
@@ -45,15 +46,19 @@ def backup(directory: Path, file: str, force: bool, timeout: float, as_json: boo
     from paxos_engine.distributed.backup.read_index import Unavailable
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable
-    from paxos_engine.distributed.spec import load_spec
+    from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
 
     to_stdout = file == "-"
     if to_stdout and sys.stdout.isatty():
         raise click.UsageError("a backup is binary data: give a file name, or redirect the output")
     try:
         with one_line_errors(), _unwinding_on_signals(), contextlib.ExitStack() as stack:
+            if (Path(file) / CLUSTER_FILE).exists() and not (directory / CLUSTER_FILE).exists():
+                raise click.UsageError("the cluster comes first: paxos-tui backup DIR FILE")
             spec = load_spec(directory)
             key = load_key(spec.directory)
+            if not to_stdout:
+                _refuse_cluster_file(Path(file), spec.directory)
             output = output_file(Path(file), overwrite=force)
             stream = sys.stdout.buffer if to_stdout else stack.enter_context(output)
             show = stack.enter_context(_progress_bar())
@@ -66,6 +71,15 @@ def backup(directory: Path, file: str, force: bool, timeout: float, as_json: boo
     if as_json:
         report = json.dumps({"instance": instance, "bytes": size})
     click.echo(report, err=to_stdout)
+
+
+def _refuse_cluster_file(file: Path, directory: Path) -> None:
+    """Keep a backup from replacing, or lying among, the files that the cluster needs."""
+    from paxos_engine.distributed.ownership import CLUSTER_PARTS
+
+    target = Path(os.path.realpath(file))
+    if any(target.is_relative_to(os.path.realpath(directory / part)) for part in CLUSTER_PARTS):
+        raise click.UsageError(f"{str(file)!r} belongs to the cluster: choose another file")
 
 
 @contextlib.contextmanager

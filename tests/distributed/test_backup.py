@@ -82,7 +82,12 @@ def test_a_newer_state_takes_the_backup_beyond_its_target(cluster: LocalCluster)
 
 def test_a_target_that_cannot_work_is_refused(cluster: LocalCluster, tmp_path: Path) -> None:
     backup = ("backup", cluster.directory)
-    assert "exists" in mistake(*backup, cluster.directory / "cluster.key")
+    (tmp_path / "old").touch()
+    assert "exists" in mistake(*backup, tmp_path / "old")
+    (tmp_path / "link").symlink_to(cluster.directory / "cluster.key")
+    for own in (tmp_path / "link", cluster.directory / "data/L1/log-00000009"):
+        assert "belongs to the cluster" in mistake(*backup, own, "--force")
+    assert "the cluster comes first" in mistake("backup", tmp_path / "new", cluster.directory)
     assert "not a regular file" in mistake(*backup, tmp_path, "--force")
     assert "No such file or directory" in mistake(*backup, tmp_path / "missing/file")
     with patch("paxos_tui.commands.backup.sys", Mock(**{"stdout.isatty.return_value": True})):
