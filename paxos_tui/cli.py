@@ -102,6 +102,8 @@ class CommandGroup(click.Group):
         if is_unknown and os.path.isfile(args[0]):
             opens = {".toml": "play", ".py": "grade"}.get(os.path.splitext(args[0])[1], "replay")
             ctx.fail(f"{args[0]!r} is a file. To open it: paxos-tui {opens} {shlex.quote(args[0])}")
+        if is_unknown and args[0] == "restore":
+            ctx.fail("a backup is restored as a new cluster: paxos-tui init NEW --from FILE")
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             check_repeats(click.Context(command, ctx, name), rest)

@@ -91,6 +91,8 @@ def _arguments(verb: str, rest: str) -> list[str]:
         if not argument:
             raise ValueError(f"{name} cannot be empty: write {form}")
         arguments.append(argument)
+    if rest.startswith("#"):
+        raise ValueError(f"# starts no comment: write {form}")
     if rest:
         raise ValueError(f"there are too many words: write {form}")
     return arguments

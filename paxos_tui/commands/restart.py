@@ -29,8 +29,8 @@ if TYPE_CHECKING:
 def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float) -> None:
     """Restart nodes one at a time, while commands go on.
 
-    Run it on any machine with the cluster's two files. Each of NAMES, such as A1 L1, must count
-    again before the next one stops. Nodes that are down go first, and the primary last.
+    Run it on any machine with the cluster's two files. Each of NAMES, such as A1 L1, or all,
+    must count again before the next one stops. Nodes that are down go first, and the primary last.
 
     It also starts a broken node, once you have mended the cause. To load a new version of
     paxos-tui or an edited cluster.toml, restart up instead.
@@ -43,9 +43,10 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
     from paxos_engine.distributed.supervisor.restart import NotBack, Restarter, RestartRefused
 
     if not (nodes := node_names(names)):
-        raise click.UsageError("name the nodes to restart, such as A1 L1")
+        raise click.UsageError("name the nodes to restart, such as A1 L1, or all")
     with one_line_errors(RestartRefused):
         spec = load_spec(directory)
+        nodes = (*spec.nodes,) if nodes == ("ALL",) else nodes
         with Restarter(spec, load_key(spec.directory), timeout, force=force) as restarter:
             try:
                 _restart_each(restarter, restarter.plan(nodes), directory)

@@ -110,6 +110,12 @@ def test_nodes_that_are_down_go_first_even_if_one_is_no_quorum(cluster) -> None:
     assert cluster.orders[1:] == [(name, Restart()) for name in ("A3", "A1", "L2")]
 
 
+def test_all_restarts_every_node_and_the_primary_last(cluster) -> None:
+    assert run("restart", cluster.directory, "all").exit_code == 0
+    names = [name for name, _ in cluster.orders]
+    assert (sorted(names), names[-1]) == (sorted(cluster.spec.nodes), "L2")
+
+
 @pytest.mark.parametrize(
     ("name", "state", "reason"),
     [

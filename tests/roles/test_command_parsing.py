@@ -54,6 +54,7 @@ def test_text_that_needs_no_normalising_is_unchanged(value: str) -> None:
         ("set x 1; incr x", "one command at a time"),
         ("set x 1\r\n incr x", "one command at a time"),
         ("INCR n 5", "too many words: write incr KEY"),
+        ("incr n # bump", "# starts no comment: write incr KEY"),
         pytest.param(f"a{' ' * 100_000}b", "60,000", id="long"),
     ],
 )

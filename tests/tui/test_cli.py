@@ -171,6 +171,11 @@ def test_a_file_in_place_of_a_command_is_answered_with_what_opens_it(
     assert done.stderr == text
 
 
+def test_restore_is_answered_with_init_and_not_with_restart() -> None:
+    done = call("restore", "monday.backup")
+    assert (done.returncode, done.stderr.endswith("init NEW --from FILE\n")) == (2, True)
+
+
 @pytest.mark.real_time
 def test_a_process_of_its_own_leaves_with_the_same_words_and_codes() -> None:
     for arguments, code in ((("run", "--commands", "3"), 0), (("run", "--bogus"), 2)):
