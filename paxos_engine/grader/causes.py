@@ -12,12 +12,19 @@ import re
 from collections import defaultdict
 from typing import Final
 
-from paxos_engine.grader.counting import answers_to, stale_answer, too_few
+from paxos_engine.grader.counting import answers_to, keeps_number, stale_answer, too_few
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.forgetting import forgotten
 from paxos_engine.grader.steps import CRASH, Message, Number, number_text
 from paxos_engine.grader.story import Fault
-from paxos_engine.grader.trail import Point, is_number, last_test, number_test, quorum_test
+from paxos_engine.grader.trail import (
+    Point,
+    is_number,
+    last_test,
+    number_test,
+    occurrences,
+    quorum_test,
+)
 
 ONE_VALUE: Final = "a number has only one value"
 KEEPS_PROMISE: Final = "nothing is accepted below a promise"
@@ -26,6 +33,7 @@ TAKES_HIGHEST: Final = "the reported value with the highest number is proposed"
 LEARNS_CHOSEN: Final = "only the value that a majority has accepted is learned"
 
 _ACCEPT: Final = re.compile(r"\.accept\(|getattr\(")
+_PLAIN: Final = re.compile(r" (not )?[\w.()]+ [<>]=? [\w.()]+")
 
 
 def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
@@ -61,6 +69,11 @@ def error_cause(evidence: Evidence) -> Cause:
         effect = f"uses {name} again, and an old answer makes step {last} fail"
         cause = forgotten(evidence, first, crashes[0], again, effect)
         return cause._replace(lines=lines_of(*cause.lines, step.error_line))
+    if crashes := evidence.steps(node, again.step, last, CRASH[0]):
+        text = (
+            f"{step.error}. This answer is for {name}, from before the crash in step {crashes[0]}"
+        )
+        return failure._replace(text=text)
     return failure
 
 
@@ -113,6 +126,11 @@ def _wrongly_learned(evidence: Evidence) -> Cause:
         text = f"{node} learns {value} before it has asked anybody"
         return Cause(last, "no votes", text, lines_of(learn), LEARNS_CHOSEN)
     number = (own or requests)[-1].message[1]
+    _, _, trigger = evidence.move(last)
+    if trigger[0] == "accepted" and trigger[2] != value and keeps_number(evidence, last):
+        voters = {evidence.move(step).sender for step in answers_to(evidence, learn, trigger[1])}
+        if trigger[1] != number and len(voters) >= evidence.majority:
+            number, own = trigger[1], []  # it counts by number, and has counted right
     votes = [evidence.move(step) for step in answers_to(evidence, learn, number)]
     if own and any(vote.message[2] != value for vote in votes):
         return _one_number(evidence, number)
@@ -175,8 +193,26 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
         f"{node} has already proposed {first.message[2]} under {name} in step {first.step},"
         f" and now proposes {second.message[2]} under it"
     )
-    lines = lines_of(quorum_test(evidence.ran(second)), second)
+    lines = lines_of(*_guards_of_proposal(evidence, first, second), second)
     return Cause(second.step, "proposes again", text, lines, ONE_VALUE)
+
+
+def _guards_of_proposal(evidence: Evidence, first: Sent, second: Sent) -> list[Point]:
+    """Return the conditions that should have stopped a second proposal, the likeliest first."""
+    trail, ran = evidence.trail(second.node), evidence.ran(second)
+    counted, test = quorum_test(evidence.ran(first)), quorum_test(ran)
+    if counted is None or test is None:
+        return [trail.caller(point) for point in (test or last_test(ran),) if point]
+    # What the first proposal has set, such as a phase, should keep the second one out.
+    marks = {name for p in trail.of(first.step) if p.index >= counted.index for name in p.changed}
+    marks -= {name for p in trail.of(first.step) if p.index < counted.index for name in p.changed}
+    guards = [
+        point
+        for point in ran[: ran.index(test)]
+        if (point.statement.is_condition or point.statement.compares)
+        and marks & {*point.statement.reads}
+    ]
+    return [trail.caller(point) for point in (*guards[:1], test)]
 
 
 def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
@@ -221,7 +257,8 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
             return Cause(step, "promise lowered", text, lines, KEEPS_PROMISE)
     test = number_test(evidence.ran(vote), vote.message[1])
     notes = [point for point in trail.of(said.step) if point.changed]
-    is_tested = test is not None and any({*p.changed} & {*test.statement.reads} for p in notes)
+    reader = test and trail.reader(test, {name for point in notes for name in point.changed})
+    is_tested = reader is not None
     if said.message[0] == "accepted" and test is not None and not is_tested:
         text = f"{node} accepts {high} without raising its promise,"
         text += f" so it accepts the lower {low} in step {vote.step}"
@@ -238,7 +275,11 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         return Cause(said.step, "promise not noted", text, lines_of(said, test), KEEPS_PROMISE)
     did = "promised" if said.message[0] == "promise" else "accepted"
     text = f"{node} accepts {low}, although it has {did} {high} in step {said.step}"
-    lines = lines_of(test or last_test(evidence.ran(vote)), vote)
+    # A plain comparison lets a lower number pass only if it is given a wrong promise.
+    is_plain = test is not None and test.statement.orders and _PLAIN.fullmatch(test.statement.code)
+    is_noted = reader is not None and reader.sees(lambda text: occurrences(high, text) > 0)
+    source = reader if is_plain and is_noted else None
+    lines = lines_of(source, test or last_test(evidence.ran(vote)), vote)
     return Cause(vote.step, "accepted below", text, lines, KEEPS_PROMISE)
 
 

@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
-from paxos_engine.grader.steps import Number, acceptor_names, number_text
-from paxos_engine.grader.trail import Point, is_number, last_test, number_test, quorum_test
+from paxos_engine.grader.steps import CRASH, Number, acceptor_names, number_text
+from paxos_engine.grader.trail import (
+    Point,
+    is_number,
+    last_test,
+    number_test,
+    occurrences,
+    quorum_test,
+)
 from paxos_engine.trace.wording import counted
 
 _ANSWERS: Final = {"accept": ("promise", "promise"), "learn": ("accepted", "vote")}
@@ -16,6 +24,10 @@ _RULES: Final = {
     "accept": "a majority promises a number before a value is proposed under it",
     "learn": "a majority accepts a value under one number before it is learned",
 }
+
+_OBJECT: Final = re.compile(r"\w+\(\w+=")
+_ONCE: Final = "each acceptor counts once"
+_OWN_NUMBER: Final = "an answer counts only for its own number"
 
 
 def answers_to(evidence: Evidence, action: Sent, number: Number) -> list[int]:
@@ -30,7 +42,7 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     noun, answers = _ANSWERS[kind][1], answers_to(evidence, action, number)
     senders = [evidence.move(step).sender for step in answers]
     trail, test = evidence.trail(node), quorum_test(evidence.ran(action))
-    counters = test.statement.reads if test else []
+    counters = trail.inputs(test)
     does = f"{'proposes' if kind == 'accept' else 'learns'} {action.message[-1]}"
     has = f"only {counted(len({*senders}), noun)}" if senders else f"no {noun}"
     outcome = f"{does} with {has} for {number_text(number)}"
@@ -42,8 +54,18 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     if repeats and not _acts(action, evidence.without(action, repeats)):
         sender = evidence.move(repeats[0]).sender
         text = f"{node} counts the {noun} of {sender} twice, so it {outcome}"
-        lines = lines_of(trail.recorder(repeats[0], counters), test, action)
-        return Cause(repeats[0], f"repeated {noun}", text, lines, "each acceptor counts once")
+        recorder = trail.recorder(repeats[0], counters)
+        if (
+            test
+            and _is_logged(evidence, repeats[0])
+            and not _tests_for_repeats(evidence, repeats[0])
+        ):
+            # A log may hold a message twice. It is the count that has to go by sender.
+            return Cause(
+                action.step, f"repeated {noun}", text, lines_of(test, recorder, action), _ONCE
+            )
+        lines = lines_of(recorder, test, action)
+        return Cause(repeats[0], f"repeated {noun}", text, lines, _ONCE)
     if test is None:
         lines = lines_of(last_test(evidence.ran(action)), action)
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines, _RULES[kind])
@@ -51,7 +73,8 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
         return cause
     limits = [] if test.statement.calculates else trail.thresholds(test)
     low = [line for _, line, value in limits if value < evidence.majority]
-    text = f"{node} {outcome}, but a majority of {evidence.acceptors} is {evidence.majority}"
+    text = f"{node} {outcome}, but a majority of {evidence.acceptors} acceptors"
+    text += f" is {evidence.majority}"
     return Cause(action.step, "small quorum", text, lines_of(*low, test, action), _RULES[kind])
 
 
@@ -59,33 +82,62 @@ def _other_answer(
     evidence: Evidence, action: Sent, test: Point, senders: list[str], outcome: str
 ) -> Cause | None:
     """Blame another kind of answer, if the proposer counts an acceptor that is no sender."""
-    node, kind = action.node, action.message[0]
+    node, kind, trail = action.node, action.message[0], evidence.trail(action.node)
+    counters = {*trail.inputs(test)}
     for other in acceptor_names(evidence.acceptors):
         if other in senders or (point := _counts(evidence, action, test, other)) is None:
             continue
         text = f"{node} counts {other}, which has sent no such {_ANSWERS[kind][1]}, so it {outcome}"
+        if _counts_elsewhere(evidence, action, test, other):
+            lines = lines_of(trail.caller(test), point, test)
+            return Cause(action.step, "other answer", text, lines, _RULES[kind])
         # A promise that is left over should have been cleared when the accept was sent.
         accepts = [
             s for s in evidence.sent("accept", node=node) if point.step <= s.step < action.step
         ]
         first = accepts[-1] if accepts else point
-        return Cause(first.step, "other answer", text, lines_of(first, point, test), _RULES[kind])
+        resets = [
+            each
+            for each in (evidence.ran(accepts[-1]) if accepts else ())
+            if each.index >= point.index and each.statement.writes & counters
+        ]
+        lines = lines_of(*resets[-1:], first, point, test)
+        return Cause(first.step, "other answer", text, lines, _RULES[kind])
     return None
 
 
 def _counts(evidence: Evidence, action: Sent, test: Point, acceptor: str) -> Point | None:
     """Return the statement that has put an acceptor into what the test for a quorum counts."""
-    names = [n for n in test.statement.reads if n[0] == "." and repr(acceptor) in test.text(n)]
-    for point in evidence.trail(action.node).points[: test.index][::-1]:
+    trail = evidence.trail(action.node)
+    names = [n for n in trail.inputs(test) if n[0] == "." and repr(acceptor) in test.text(n)]
+    # An object may hold several collections, so its fields say more than it does.
+    fields = [name for name in trail.inputs(test) if name[0] == "." and "'A" in test.text(name)]
+    fields = [name for name in fields if not _OBJECT.match(test.text(name))]
+    if fields and not _counts_elsewhere(evidence, action, test, acceptor):
+        names = [name for name in names if name in fields]
+    for point in trail.points[: test.index][::-1]:
+        if not point.step or evidence.move(point.step).message == CRASH:
+            break  # `__init__` may list all acceptors
         if any(name in point.changed and repr(acceptor) not in point.text(name) for name in names):
             return point
     return None
 
 
+def _counts_elsewhere(evidence: Evidence, action: Sent, test: Point, acceptor: str) -> bool:
+    """Return whether the proposer notes an answer in one collection, and counts another."""
+    trail = evidence.trail(action.node)
+    count = trail.caller(test)
+    ran = [point for point in trail.of(action.step) if point.index < count.index]
+    noted = {name for point in ran for name in point.changed}
+    held = [n for n in count.statement.reads if n[0] == "." and repr(acceptor) in count.text(n)]
+    inner = [n for n in held if not _OBJECT.match(count.text(n))] or held
+    counted_too = [n for n in noted & {*count.statement.reads} if not _OBJECT.match(count.text(n))]
+    return bool(noted and inner) and noted.isdisjoint(inner) and not counted_too
+
+
 def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str) -> Cause | None:
     """Blame an answer for another number, if the proposer would not have acted so without it."""
     node, (kind, noun) = action.node, _ANSWERS[action.message[0]]
-    steps = evidence.steps(node, 1, action.step)
     stale = [
         n
         for n in evidence.steps(node, 1, action.step, kind)
@@ -97,30 +149,115 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
     step = (needed or stale)[-1]
     _, sender, message = evidence.move(step)
     trail, test = evidence.trail(node), quorum_test(evidence.ran(action))
-    recorder = trail.recorder(step, test.statement.reads if test else ())
+    recorder = trail.recorder(step, trail.inputs(test))
     answer = f"the {noun} of {sender} for {number_text(message[1])}"
-    rule = "an answer counts only for its own number"
-    begins = [s for s in evidence.sent("prepare", node=node) if step < s.step <= action.step]
-    if begins:
-        # Would it count the answer just as well if that came after the new attempt has begun?
-        begin, early = begins[-1], [n for n in stale if n < begins[-1].step]
-        order = sorted(steps, key=lambda n: (begin.step, 1) if n in early else (n, 0))
-        if action.message not in evidence.replay(evidence.played[steps[0] - 1].before, order):
+    prepares = [s for s in evidence.sent("prepare", node=node) if s.step <= action.step]
+    begin = prepares[-1] if prepares else action
+    counts_before, counts_after = (_counts_if(evidence, action, stale, begin, n) for n in (-1, 1))
+    has_number = keeps_number(evidence, step)
+    if step < begin.step and prepares:
+        copier = _copier(evidence, begin, sender)
+        if has_number and not counts_after and _has_majority(evidence, action, number):
+            return None  # it files its answers by number, and has kept only the value
+        if copier or not counts_after:
             text = f"{node} keeps {answer} when it sends {message_name(begin.message)}"
-            text += f", so it {outcome}"
-            return Cause(begin.step, f"kept {noun}", text, lines_of(begin, recorder, action), rule)
+            lines = lines_of(copier or _reuser(evidence, begin, step), begin, recorder, action)
+            return Cause(begin.step, f"kept {noun}", f"{text}, so it {outcome}", lines, _OWN_NUMBER)
+    text = f"{node} counts {answer}, so it {outcome}"
+    # Some code keeps every answer with its number, and selects among them when it counts.
+    selection = number_test(evidence.ran(action), number)
+    is_loose = has_number and selection and selection.statement.orders and selection is not test
+    if has_number and counts_before and test:
+        names = {name for point in trail.of(step) for name in point.changed}
+        count = trail.caller(test)
+        lines = lines_of(selection if is_loose else None, trail.reader(count, names), count, action)
+        return Cause(action.step, f"stale {noun}", text, lines, _OWN_NUMBER)
     before = [
         point for point in trail.of(step) if recorder is None or point.index <= recorder.index
     ]
-    # Some code keeps every answer, and selects those for its number when it counts them.
-    selection = number_test(evidence.ran(action), number)
-    is_loose = selection is not None and selection.statement.orders and selection is not test
     check = number_test(before, message[1]) or (selection if is_loose else None)
     conditions = [point for point in before if point.statement.is_condition]
     if not check and not any(point.sees(is_number(message[1])) for point in conditions):
-        check = next(iter(conditions), None)  # where the test of the number is missing
-    lines = lines_of(check, recorder, action)
-    return Cause(step, f"stale {noun}", f"{node} counts {answer}, so it {outcome}", lines, rule)
+        # The test of the number is missing, and belongs to the handler or its first guard.
+        guards = [point for point in conditions if trail.caller(point) is point]
+        check = next(iter(guards), None) or (trail.caller(recorder) if recorder else None)
+    return Cause(step, f"stale {noun}", text, lines_of(check, recorder, action), _OWN_NUMBER)
+
+
+def _counts_if(evidence: Evidence, action: Sent, stale: list[int], begin: Sent, side: int) -> bool:
+    """Return whether it acts alike if the stale answers come before (-1) or after (1) `begin`."""
+    steps = evidence.steps(action.node, 1, action.step)
+    moved = [n for n in stale if (n - begin.step) * side < 0]
+    order = sorted(steps, key=lambda n: (begin.step, side) if n in moved else (n, 0))
+    state = evidence.played[steps[0] - 1].before
+    # If the answer that set it off has moved, a second copy of that sets it off again.
+    if action.step in moved:
+        others = [n for n in steps if n > begin.step and n not in moved]
+        if not others:
+            return action.message in evidence.replay(state, [*order, action.step])
+    return action.message in evidence.replay(state, order)
+
+
+def _has_majority(evidence: Evidence, action: Sent, number: Number) -> bool:
+    senders = {evidence.move(step).sender for step in answers_to(evidence, action, number)}
+    return len(senders) >= evidence.majority
+
+
+def _changes(evidence: Evidence, step: int) -> list[tuple[str, str]]:
+    """Return the attributes that a step changes, before and after it, the innermost first."""
+    points = evidence.trail(evidence.move(step).node).of(step)
+    names = sorted({name[1:] for point in points for name in point.changed})
+    texts = [
+        (points[0].before.attributes.get(name, ""), points[-1].after.attributes.get(name, ""))
+        for name in names
+    ]
+    return sorted(texts, key=lambda pair: len(pair[1]))
+
+
+def keeps_number(evidence: Evidence, step: int) -> bool:
+    """Return whether the proposer notes the answer of a step together with its number."""
+    _, sender, message = evidence.move(step)
+    records = [new for _, new in _changes(evidence, step) if repr(sender) in new]
+    return any(occurrences(number_text(message[1]), text) for text in records[:1])
+
+
+def _is_logged(evidence: Evidence, step: int) -> bool:
+    """Return whether the answer of a step becomes a new entry, with its sender and number."""
+    _, sender, message = evidence.move(step)
+    parts = repr(sender), number_text(message[1])
+    return any(
+        all(occurrences(part, new) > occurrences(part, old) for part in parts)
+        for old, new in _changes(evidence, step)
+    )
+
+
+def _tests_for_repeats(evidence: Evidence, step: int) -> bool:
+    """Return whether a condition looks at the answer before the proposer notes it."""
+    trail = evidence.trail(evidence.move(step).node)
+    recorder = trail.recorder(step)
+    return recorder is not None and any(
+        point.statement.is_condition and point.index < recorder.index for point in trail.of(step)
+    )
+
+
+def _copier(evidence: Evidence, begin: Sent, sender: str) -> Point | None:
+    """Return the statement that carries an acceptor's answer over into a new attempt."""
+    for point in evidence.ran(begin):
+        for name in point.changed:
+            if point.after.attributes[name[1:]].count(repr(sender)) > point.text(name).count(
+                repr(sender)
+            ):
+                return point
+    return None
+
+
+def _reuser(evidence: Evidence, begin: Sent, step: int) -> Point | None:
+    """Return the statement that builds a new attempt from what the answer of a step has set."""
+    noted = {name for point in evidence.trail(begin.node).of(step) for name in point.changed}
+    for point in evidence.ran(begin):
+        if point.changed and noted & {*point.statement.reads} - {*point.changed}:
+            return point
+    return None
 
 
 def _acts(action: Sent, sent: list[tuple[object, ...]]) -> bool:

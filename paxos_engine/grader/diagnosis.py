@@ -9,7 +9,7 @@ from typing import Final
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.steps import TIMEOUT, method_name, number_text
 from paxos_engine.grader.story import MAX_DELIVERIES, Story
-from paxos_engine.grader.trail import Point, Trail, last_test, number_test, quorum_test
+from paxos_engine.grader.trail import Point, Trail, last_test, number_test, occurrences, quorum_test
 from paxos_engine.trace.wording import listed
 
 _MESSAGE: Final = re.compile(r"prepare|promise|accept|learn|nack|[(\[{]|^'[XYZ]'$", re.IGNORECASE)
@@ -53,6 +53,12 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
                 text = (
                     f"{move.node} answers {message_name(request)} with {message_name(answers[0])}"
                 )
+            said = [s for s in evidence.sent("promise", "accepted", node=move.node) if s.step < n]
+            is_refusal = kind == "accept" and (
+                answers == [("nack", number)] or _ignores(evidence, n)
+            )
+            if is_refusal and said and max(each.message[1] for each in said) == number:
+                text += f", although it has promised exactly {number_text(number)}"
             return Cause(n, f"{kind} refused", text, ())
     heard = {n: evidence.move(n).sender for n in attempt if evidence.move(n).message[:2] == answer}
     senders = sorted({*heard.values()})
@@ -63,6 +69,11 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
     return Cause(
         max(heard), f"no {'learn' if kind == 'accept' else 'accept'}", f"{text}, but {missing}", ()
     )
+
+
+def _ignores(evidence: Evidence, step: int) -> bool:
+    _, before, done, _ = evidence.played[step - 1]
+    return not done.sent and done.after == before
 
 
 def _sent(evidence: Evidence, steps: range, *kinds: str) -> list[Sent]:
@@ -104,13 +115,34 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
             if value > evidence.majority:
                 text = f"{stall.text}, since it waits for {value:g}"
                 return Cause(number or stall.step, "large quorum", text, lines_of(line, quorum))
-    if (
-        test
-        and stall.kind.startswith("no ")
-        and (cause := _leftover(evidence, stall, attempt, trail, test))
-    ):
+    if test and (cause := _behind_test(evidence, stall, attempt, trail, test)):
         return cause
     return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
+
+
+def _behind_test(
+    evidence: Evidence, stall: Cause, attempt: range, trail: Trail, test: Point
+) -> Cause | None:
+    """Return a better suspect than the test that has stopped a proposer, if there is one."""
+    if stall.kind.startswith("no ") and (cause := _leftover(evidence, stall, attempt, trail, test)):
+        return cause
+    # A helper that has served another line well is a poor suspect.
+    if stall.kind in ("silent", "no learn") and trail.is_shared(test):
+        return stall._replace(lines=lines_of(trail.caller(test), test))
+    return _given_up(evidence, stall, trail, test) if stall.kind == "silent" else None
+
+
+def _given_up(evidence: Evidence, stall: Cause, trail: Trail, test: Point) -> Cause | None:
+    """Blame the handling of a nack, if that has set all that keeps a proposer silent."""
+    if re.search(r" (in|or|and) ", test.statement.code):
+        return None
+    for name in test.statement.reads:
+        writer = trail.writer(test, name) if name[0] == "." else None
+        if writer and writer.step and evidence.move(writer.step).message[0] == "nack":
+            text = f"{stall.text}, since the nack in step {writer.step} has set self{name}"
+            text += f" to {test.text(name):.40}"
+            return Cause(writer.step, "gives up", text, lines_of(writer, test))
+    return None
 
 
 def _leftover(
@@ -123,6 +155,10 @@ def _leftover(
             if writer and 0 < writer.step < prepare.step and evidence.move(writer.step).sender:
                 text = f"{stall.text}, since self{name} is still {test.text(name):.40}"
                 text += f" from step {writer.step}"
+                old = number_text(evidence.move(writer.step).message[1])
+                if test.text(name).startswith(("{", "[")) and occurrences(old, test.text(name)):
+                    # What is filed by number needs no reset, but a test of the number.
+                    return stall._replace(text=text, lines=lines_of(test, prepare, writer))
                 return Cause(prepare.step, "not reset", text, lines_of(prepare, test, writer))
     return None
 

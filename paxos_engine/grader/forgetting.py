@@ -6,7 +6,7 @@ from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.steps import number_text
-from paxos_engine.grader.trail import Point, is_number
+from paxos_engine.grader.trail import Point, Trail, is_number, occurrences
 
 _SUBJECTS: Final = {
     "promise": ("its promise of {}", "a promise survives a crash"),
@@ -50,11 +50,36 @@ def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: s
     if late and not lost.keys() & _changed([p for p in points if p.index < save.index]):
         text = f"saves before it has noted {subject}"
         return cause(step, "saved early", text, trail.caller(save), late[0])
-    for name in _on_disk(lost, save, points, state.durable if state else ""):
-        writers = [point for point in trail.of(crash) if name in point.statement.writes]
-        text = f"has saved {subject}, but __init__ does not restore self{name}"
-        return cause(crash, "not restored", text, *writers[::-1], *trail.of(crash)[-1:], save)
+    disk, earlier = (
+        each.durable if each else ""
+        for each in (state, evidence.program.describe(played[step - 1].before))
+    )
+    names = _on_disk(lost, trail.with_calls(trail.caller(save)), points, disk)
+    fact = number_text(said.message[1])
+    is_new = occurrences(fact, disk) > occurrences(fact, earlier)
+    if names or (is_new and said.message[0] in ("promise", "prepare")):
+        text = f"has saved {subject}, but does not restore it"
+        fields = [n for n in lost if any(f"{n[1:]}={lost[n]}" in lost[whole] for whole in names)]
+        fields.sort(key=lambda name: len(lost[name]))
+        readers = _restorers(trail, crash, [*fields, *names] or [*lost], disk)
+        return cause(crash, "not restored", text, *readers, save)
     return cause(step, "saved in part", f"leaves {subject} out of what it saves", save)
+
+
+def _restorers(trail: Trail, crash: int, names: list[str], disk: str) -> list[Point]:
+    """Return the statements of a restart that should bring these attributes back, best first."""
+    restart = trail.of(crash)[::-1]
+    for name in names:
+        # A field of a dataclass is set through a local variable or a keyword of its name.
+        writers = [p for p in restart if {name, name[1:]} & p.statement.writes]
+        writers = writers or [p for p in restart if f"{name[1:]}=" in p.statement.code]
+        if writers:
+            # Unpacking or a loader may have gone wrong before the attribute is set.
+            inner = trail.with_calls(writers[0])[:0:-1]
+            loaders = [p for p in inner if p.sees(disk.__eq__) and not p.statement.is_condition]
+            local = [p for p in writers if name[1:] in p.statement.writes]
+            return [*local[:1], *loaders[:1], *writers, trail.caller(writers[0])]
+    return [point for point in restart if point.sees(disk.__eq__)][:1] + restart[:1]
 
 
 def _changed(points: list[Point]) -> set[str]:
@@ -81,9 +106,13 @@ def _lost_attributes(evidence: Evidence, said: Sent, crash: int) -> dict[str, st
     return counters or {n: text for n, text in lost.items() if is_number(said.message[1])(text)}
 
 
-def _on_disk(lost: dict[str, str], save: Point, points: list[Point], disk: str) -> list[str]:
+def _on_disk(lost: dict[str, str], save: list[Point], points: list[Point], disk: str) -> list[str]:
     """Return the lost attributes that were saved. Two may be equal, so the names count too."""
-    named = {*save.statement.reads}
+    named = {name for point in save for name in point.statement.reads}
     names_them = bool(named & _changed(points))
-    saved = [n for n, text in lost.items() if text in disk and (n in named or not names_them)]
+    saved = [
+        name
+        for name, text in lost.items()
+        if (text in disk or occurrences(text, disk)) and (name in named or not names_them)
+    ]
     return sorted(saved, key=lambda name: len(lost[name]))

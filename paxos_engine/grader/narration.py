@@ -66,6 +66,11 @@ class Focus:
     kind: str
     related: tuple[int, ...]
 
+    @property
+    def where(self) -> str:
+        """The call in words. In a story, `__init__` runs only after a crash."""
+        return f"in {self.method}" + ", after a restart" * (self.method == "__init__")
+
 
 @dataclass(frozen=True, slots=True)
 class Narration:

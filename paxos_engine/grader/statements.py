@@ -14,7 +14,8 @@ from typing import Final
 from paxos_engine.grader.source import LINES_PER_FILE, Sources
 
 _MUTATORS: Final = frozenset(
-    {"add", "append", "appendleft", "extend", "insert", "setdefault", "update", "clear", "pop"}
+    {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
+    | {"clear", "pop", "sort"}
 )
 _ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
 
@@ -34,6 +35,8 @@ class Statement:
         compares: whether they test for order or equality.
         orders: whether they test for order.
         calculates: whether a comparison contains arithmetic.
+        dispatches: whether they only pass the call on: as all of a function, or through a table.
+        function_size: the number of statements in their function.
     """
 
     line: int
@@ -46,6 +49,8 @@ class Statement:
     compares: bool = False
     orders: bool = False
     calculates: bool = False
+    dispatches: bool = False
+    function_size: int = 0
 
 
 class Statements:
@@ -72,6 +77,14 @@ class Statements:
         for node in ast.iter_child_nodes(parent):
             if isinstance(node, ast.FunctionDef):
                 self._add_children(node, node.name, 0)
+                first, *rest = node.body[ast.get_docstring(node) is not None :] or node.body
+                body = [
+                    s for part in (first, *rest) for s in ast.walk(part) if isinstance(s, ast.stmt)
+                ]
+                for each in body:
+                    self.at(self._offset + each.lineno).function_size = len(body)
+                if not rest and isinstance(first, ast.Expr | ast.Return):
+                    self.at(self._offset + first.lineno).dispatches = True
             elif isinstance(node, ast.stmt | ast.match_case):
                 statement = self._add(node, function, guard)
                 is_branch = isinstance(node, ast.If | ast.While | ast.match_case)
@@ -99,6 +112,8 @@ class Statements:
             for each in ast.walk(part):
                 if isinstance(each, ast.Compare):
                     _note_comparison(statement, each)
+                elif isinstance(each, ast.Call):
+                    statement.dispatches |= isinstance(each.func, ast.Subscript | ast.Call)
         return statement
 
 

@@ -6,7 +6,7 @@ This rests on names and on the text of values, so it is a good guess. It never c
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import Final
@@ -16,8 +16,12 @@ from paxos_engine.grader.statements import Statement, Statements
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Moment, Number, number_text
 from paxos_engine.grader.story import Played
 
+_MAX_HELPER_SIZE: Final = 4
+"""The statements in a function that counts as a small helper."""
+
 _THRESHOLD: Final = re.compile(r"major|quorum|acceptors|half|need|thresh|require", re.IGNORECASE)
 _AMOUNT: Final = re.compile(r"\d+(\.\d+)?")
+_FACT: Final = re.compile(r"(?<!\w)-?\d+|'(?:[XYZ]|A\d)'")
 _COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
 
 
@@ -131,9 +135,41 @@ class Trail:
         return called
 
     def caller(self, point: Point) -> Point:
-        """Return the statement of the handler itself that is running at `point`."""
-        earlier = self.points[: point.index + 1][::-1]
-        return next((p for p in earlier if p.step == point.step and p.before.depth == 1), point)
+        """Return the handler's statement that is running at `point`, outside any small helper."""
+        stack = [point]
+        for earlier in self.points[: point.index][::-1]:
+            if earlier.step == point.step and earlier.before.depth < stack[0].before.depth:
+                stack.insert(0, earlier)
+        while stack[1:] and stack[0].statement.dispatches:
+            del stack[0]
+        # A larger function does a part of the handler's work, whoever calls it.
+        large = [each for each in stack if each.statement.function_size > _MAX_HELPER_SIZE]
+        return large[-1] if large else stack[0]
+
+    def is_shared(self, point: Point) -> bool:
+        """Return whether a statement is in a helper that another line has called before."""
+        line = self.caller(point).line
+        runs = (each for each in self.points[: point.index] if each.statement is point.statement)
+        return any(self.caller(each).line != line for each in runs)
+
+    def inputs(self, point: Point | None) -> list[str]:
+        """Return what a statement reads, and what the handler reads to call it."""
+        return [*point.statement.reads, *self.caller(point).statement.reads] if point else []
+
+    def with_calls(self, point: Point) -> list[Point]:
+        """Return a statement, and those of the functions that it calls."""
+        return [point, *self._called_by(point)]
+
+    def reader(self, point: Point, names: Collection[str]) -> Point | None:
+        """Return the statement through which one of these attributes gets to `point`."""
+        queue = [point]
+        for each in queue:
+            for inner in self.with_calls(each):
+                if any(name in names for name in inner.statement.reads):
+                    return inner
+            writers = (self.writer(each, name) for name in each.statement.reads if name[0] != ".")
+            queue += [w for w in writers if w and w.index < each.index and w not in queue]
+        return None
 
     def _source(self, point: Point, test: Callable[[str], bool]) -> Point | None:
         """Return the writer of a value that passes a test, or the `return` of a call."""
@@ -186,7 +222,7 @@ class Trail:
             point, guard = chain[-1], self._guard_of(chain[-1], quorum)
             source = self._source(point, wrong.__eq__)
             if source is None and point.sees(is_right) and point is not ran[-1]:
-                return point
+                return self._sorter(point) or point
             source = source or self._source(point, is_wrong)
             source = source or (guard and self._source(guard, is_wrong))
             if source is None or source in chain or source.step < known_since:
@@ -204,6 +240,16 @@ class Trail:
             if is_test and not is_quorum and self._is_about_report(point, known_since, is_right):
                 return point
         return chain[-1]
+
+    def _sorter(self, pick: Point) -> Point | None:
+        """Return the statement that sorts a list, if `pick` takes the proper end of it."""
+        for name in pick.statement.reads:
+            writer = self.writer(pick, name)
+            if writer and "sort" in (code := writer.statement.code):
+                end = 0 if "reverse=True" in code else -1
+                if f"{name}[{end}]" in pick.statement.code:
+                    return writer
+        return None
 
     def none_origin(self, step: int, since: int) -> Point | None:
         """Return the statement after a step `since` that gives the last one of `step` a None."""
@@ -231,7 +277,7 @@ class Trail:
         return None
 
     def _lines_of(self, point: Point) -> list[int]:
-        return [each.line for each in (point, *self._called_by(point))]
+        return [each.line for each in self.with_calls(point)]
 
     # --- which statement decides ---------------------------------------------------------
 
@@ -282,6 +328,12 @@ def is_number(number: Number) -> Callable[[str], bool]:
     """Return a test for the text of this number, also as an object of the user's own class."""
     digits = _digits(number_text(number))
     return lambda text: bool(digits) and _digits(text) == digits and "'" not in text
+
+
+def occurrences(part: str, text: str) -> int:
+    """Count how often the numbers and values of `part` are in a text, whatever holds them."""
+    wanted, found = _FACT.findall(part), _FACT.findall(text)
+    return sum(found[n : n + len(wanted)] == wanted for n in range(len(found))) if wanted else 0
 
 
 def _digits(text: str) -> list[str]:

@@ -104,7 +104,8 @@ def _mark_of(program: Program, result: Grade) -> Mark:
     if _is_skeleton(program):
         cause = "this is the skeleton, with all its methods still empty"
     elif narration and narration.focus.detail:
-        cause = narration.focus.detail
+        focus = narration.focus
+        cause = f"{focus.where}: " * (focus.kind == "error") + focus.detail
     elif result.error:
         cause = result.error.error
     missed = missed_level(program, result) if result.story or result.error else None

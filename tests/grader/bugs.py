@@ -128,7 +128,6 @@ _COUNTERS: Final = {
         "other answer",
         'self.phase = "accept"',
         'self.phase, self.accepted_by = "accept", self.promised_by[:1]',
-        "self.node.accept(",
     ),
     "it keeps its first value": (
         "vote not noted",

@@ -16,7 +16,11 @@ from tests.grader.files import loaded
     ("edits", "step", "detail"),
     [
         ({"self.node.accepted(number)": "pass"}, 6, "A1 does not answer accept (1, 1)"),
-        ({ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "<=")}, 6, "A1 refuses accept (1, 1)"),
+        (
+            {ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "<=")},
+            6,
+            "A1 refuses accept (1, 1), although it has promised exactly (1, 1)",
+        ),
         (
             {"saved or (NOTHING,": "saved or ((2, 0),", "self.node.learn(self.proposal)": "pass"},
             14,

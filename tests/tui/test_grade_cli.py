@@ -64,7 +64,9 @@ def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: 
         f"2 A1 gets prepare (1, 1) sends promise (1, 1) line {line_with(path, 'node.promise')}",
         f"> 3 L1 gets promise (1, 1) from A1 sends accept (1, 1) X line {line}",
     ]
-    assert "L1 proposes X with only 1 promise for (1, 1), but a majority of 3 is 2." in done.stdout
+    assert "only 1 promise for (1, 1), but a majority of 3 acceptors is 2." in " ".join(
+        done.stdout.split()
+    )
     assert f"{path}:{line} self.node.accept(number, self.proposal)" in " ".join(done.stdout.split())
     assert "L1 before   majority=1, round=1, number=(1, 1), proposal=None" in done.stdout
 
@@ -108,8 +110,8 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("budgets", "code", "words"),
     [
-        ((1e9, 1e9), 0, "PASSED: no fault within these bounds searched"),
-        ((5e3, 1e9), 0, "PASSED: no fault within these bounds; 1 of the searches did not finish"),
+        ((1e9, 1e9), 0, "PASSED: no fault was found searched"),
+        ((5e3, 1e9), 0, "PASSED: no fault was found; random runs stood in for 1 of the searches"),
         ((1e9, 1), 3, "INCOMPLETE: no fault was found, but the budget lasted for only 0 random"),
     ],
 )
@@ -122,7 +124,7 @@ def test_without_a_fault_it_says_what_was_searched(
     text = " ".join(done.stdout.split())
     assert done.returncode == code
     assert text.startswith(f"verdict {words}")
-    assert ("3 acceptors, 1 number cut at" in text) == (budgets[0] < 1e9)
+    assert ("3 acceptors, 1 number first" in text) == (budgets[0] < 1e9)
     assert ("2 random runs" in text) == (code == 0)
     assert "counter" not in text
     assert max(map(len, done.stdout.splitlines())) <= 80

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
+import re
 import shlex
 import shutil
 import sys
@@ -39,6 +41,9 @@ MIN_EVENT_WIDTH: Final = 20
 
 MAX_STEPS_OF_ATTEMPT: Final = 20
 """The steps that are shown of an attempt on a perfect network."""
+
+_ENUM: Final = re.compile(r"<\w+\.\w+: [^<>]*>")
+"""The `repr` of an enum's member, which is no Python expression."""
 
 
 def grade_with_progress(program: Program) -> GradeReport:
@@ -86,10 +91,9 @@ class GradeReport:
             limit = self.grade.limit
             if limit:
                 return f"no fault was found, but {limit}"
-            cut = len(self.grade.cut)
-            return "no fault within these bounds" + f"; {cut} of the searches did not finish" * (
-                cut > 0
-            )
+            if cut := len(self.grade.cut):
+                return f"no fault was found; random runs stood in for {cut} of the searches"
+            return "no fault was found"
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
             return f"{self.program.sources.label(focus.line)}: " * bool(focus.line) + focus.detail
@@ -139,7 +143,7 @@ class GradeReport:
         for index, (stage, size, is_complete) in enumerate(result.searched):
             amount = counted(size, "state" if stage.bounds else "random run")
             if not is_complete:
-                amount = f"cut at {amount}" if size else "left out"
+                amount = f"first {amount}" if size else "left out"
             width = MAX_WIDTH - len("searched   ") - max(len(amount), len("1,000 random runs"))
             row = f"{'' if index else 'searched':9}{stage.title:{width}}  {amount}"
             yield from [row] if _fits(row) else wrapped(row[:9], f"{stage.title}: {amount}")
@@ -154,7 +158,7 @@ class GradeReport:
             yield from wrapped(
                 "",
                 f"{cause}. That is no fault. More random runs took the place of the searches that"
-                " were cut or left out, and aimed at the same bugs.",
+                " covered only the first states or were left out, and aimed at the same bugs.",
             )
         if any(each.stage.bounds and each.is_complete for each in result.searched):
             yield from wrapped(
@@ -175,9 +179,9 @@ class GradeReport:
             yield f"Step {focus.step} is why it stops short, in {focus.method}."
             yield from wrapped("  ", f"{focus.detail}.")
         elif focus.kind == "error":
-            yield f"Step {focus.step} fails, in {focus.method}."
+            yield f"Step {focus.step} fails, {focus.where}."
         else:
-            yield f"Step {focus.step} is the cause, in {focus.method}."
+            yield f"Step {focus.step} is the cause, {focus.where}."
             yield from wrapped("  ", f"{focus.detail}.")
         yield from self._source_line(focus.line)
         if focus.rule:
@@ -222,7 +226,9 @@ def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
         if step.step > previous + 1:
             yield f"     (steps {previous + 1} to {step.step - 1} learn nothing either)"
         if story.alone and step.step == len(story.moves) + 1:
-            text = f"From here on, only {listed(story.alone)} run, on a perfect network."
+            text = f"Only {listed(story.alone)} run, on a perfect network."
+            if story.moves:
+                text = f"Messages that have not arrived by now are lost. From here on, o{text[1:]}"
             yield from wrapped(" " * 5, text)
         yield from _step_lines(step, step.step == narration.focus.step, widths, sources)
         previous = step.step
@@ -280,16 +286,45 @@ def _node_lines(focus: Focus) -> Iterator[str]:
     before, after = focus.before, focus.after
     if before is not None:
         yield from _attribute_lines(f"  {focus.node} before   ", before.attributes)
-        if after and (changed := [a for a in after.attributes if a not in before.attributes]):
-            yield from _attribute_lines("  changed     ", changed)
         if focus.method == "__init__":
             yield from wrapped("  saved       ", before.durable)
+            if after and focus.kind != "error":
+                yield from _attribute_lines(f"  {focus.node} after    ", after.attributes)
+        elif after and (changed := [*_changes(dict(before.attributes), dict(after.attributes))]):
+            yield from _attribute_lines("  changed     ", changed)
     for step, node in focus.crashes:
         text = f"{focus.node} crashes in step {step}"
         if node is not None:
             text += f", and restarts with saved={node.durable}"
             text += ". Its last save came after a send, and is lost" * (node.disk != node.durable)
         yield from wrapped("  crash       ", f"{text}.")
+
+
+def _changes(before: dict[str, str], after: dict[str, str]) -> Iterator[tuple[str, str]]:
+    """Yield the attributes that have changed; of an object, only the fields that have."""
+    for name, text in after.items():
+        old, new = _fields(before.get(name, "")), _fields(text)
+        fields = [*_changes(old, new)] if old.keys() == new.keys() else []
+        if 0 < len(fields) < len(new) or any("." in field for field, _ in fields):
+            yield from ((f"{name}.{field}", value) for field, value in fields)
+        elif text != before.get(name):
+            yield name, text
+
+
+def _fields(text: str) -> dict[str, str]:
+    """Return the fields in a `repr` such as `Vote(number=1, value='X')`, or none for another."""
+    if not text.isprintable() or "\\" in text:  # the parser may warn about escapes
+        return {}
+    source = _ENUM.sub(lambda found: "x" * len(found[0].encode()), text)
+    try:
+        call = ast.parse(source, mode="eval").body
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return {}
+    if not isinstance(call, ast.Call) or call.args:
+        return {}
+    return {
+        each.arg or "": ast.get_source_segment(text, each.value) or "" for each in call.keywords
+    }
 
 
 def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Iterator[str]:

@@ -97,7 +97,7 @@ class ClassReport:
             if is_long:
                 yield from wrapped("", name)
             level = f"{mark.level}{'+' * (not mark.is_final)}"
-            line = "" if mark.line_file else mark.line or ""
+            line = mark.line or ""
             yield (
                 fit("" if is_long else name, width) + _columns(VERDICTS[mark.verdict], level, line)
             ).rstrip()
@@ -123,7 +123,7 @@ def _cause_lines(mark: Mark) -> Iterator[str]:
 
 
 def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
-    yield "level  files  the file"
+    yield "level  files  reach at least this level, at which a file"
     for level, meaning in LEVELS.items():
         yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""

@@ -1,0 +1,86 @@
+"""Helpers that are right are not blamed for the mistakes of the lines that use them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import variant
+from paxos_engine.grader.narration import narrate
+from paxos_engine.grader.program import Program
+from paxos_tui.commands.reports.grade import _changes
+from tests.grader.files import line_with
+from tests.grader.test_causes import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, _play
+
+FORGETS = f"{L1_ASKS}, {L2_ASKS}, crash A2, {L1_WINS}, {L2_WINS}"
+OLD_PROMISE = (
+    f"L1, prepare L1 A2, promise A2 L1, {L2_ASKS}, {L2_WINS}, L1, prepare L1 A1, promise A1 L1,"
+    f" L1, prepare L1 A1, promise A1 L1, {L1_WINS}"
+)
+LATE_PROMISE = (
+    f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, accept L2 A2, prepare L2 A1, promise A1 L2,"
+    " accept L2 A3, accepted A2 L2, accepted A3 L2"
+)
+ONE_VOTE = f"{L1_ASKS}, accept L1 A1, accepted A1 L1, accepted A1 L1"
+
+CASES = {
+    "a field is loaded from the wrong key": (
+        "state_machine",
+        {
+            "saved or Stable()": "load(saved) if saved else Stable()",
+            "class Acceptor:": "def load(data):\n    promised = data[1]  # here\n"
+            "    return Stable(promised, *data[1:])\n\nclass Acceptor:",
+            "save(self.state)\n            self.node.promise": (
+                "save([[*self.state.promised], self.state.voted, self.state.value])\n"
+                "            self.node.promise"
+            ),
+        },
+        FORGETS,
+        "not restored",
+    ),
+    "a log is counted whole": (
+        "sets",
+        {"self.promises if each[0] == ballot}": "self.promises}  # here"},
+        OLD_PROMISE,
+        "stale promise",
+    ),
+    "a log is counted by message": (
+        "message_log",
+        {'{m["from"] for m in messages}) > len(self.node.acceptors) // 2': "messages) > 1  # here"},
+        ONE_VOTE,
+        "repeated vote",
+    ),
+    "a late promise picks again": (
+        "tables",
+        {" and number not in self.values:": ":  # here"},
+        LATE_PROMISE,
+        "proposes again",
+    ),
+    "the wrong collection is counted": (
+        "tables",
+        {"(self.votes[number]):": "(self.promises[number]):  # here"},
+        ONE_VOTE,
+        "other answer",
+    ),
+}
+
+
+@pytest.mark.parametrize(("style", "edits", "script", "kind"), CASES.values(), ids=CASES)
+def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) -> None:
+    (path := tmp_path / "mine.py").write_text(variant(edits, style))
+    with Program(path) as program:
+        story = _play(program, script)
+        assert story is not None
+        focus = narrate(program, story).focus
+    assert (focus.kind, focus.line) == (kind, line_with(path, "# here")), focus.detail
+
+
+def test_only_the_changed_fields_of_an_object_are_shown() -> None:
+    before = {"a": "Try(phase=<Phase.ONE: 1>, best=Vote(n=0, v='é'), seen={'A1'})", "b": "1"}
+    after = {"a": "Try(phase=<Phase.TWO: 2>, best=Vote(n=3, v='é'), seen={'A1'})", "b": "(2"}
+    assert dict(_changes(before, after)) == {
+        "a.phase": "<Phase.TWO: 2>",
+        "a.best.n": "3",
+        "b": "(2",
+    }
