@@ -258,7 +258,10 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
     test = number_test(evidence.ran(vote), vote.message[1])
     notes = [point for point in trail.of(said.step) if point.changed]
     reader = test and trail.reader(test, {name for point in notes for name in point.changed})
-    is_tested = reader is not None
+    # If a prepare would have stopped the vote, the test is right, unless it picks from a log.
+    is_tested = reader is not None and (
+        " for " in reader.statement.code or not _heeds_prepare(evidence, said.message[1], vote)
+    )
     if said.message[0] == "accepted" and test is not None and not is_tested:
         text = f"{node} accepts {high} without raising its promise,"
         text += f" so it accepts the lower {low} in step {vote.step}"
@@ -281,6 +284,12 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
     source = reader if is_plain and is_noted else None
     lines = lines_of(source, test or last_test(evidence.ran(vote)), vote)
     return Cause(vote.step, "accepted below", text, lines, KEEPS_PROMISE)
+
+
+def _heeds_prepare(evidence: Evidence, number: Number, vote: Sent) -> bool:
+    """Return whether an acceptor would not have voted, had it got a prepare just before."""
+    state = evidence.program.step(evidence.played[vote.step - 1].before, ("prepare", number)).after
+    return vote.message not in evidence.replay(state, [vote.step])
 
 
 def _votes_before(evidence: Evidence, promise: Sent) -> list[Sent]:

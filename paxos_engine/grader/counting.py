@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import re
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.steps import CRASH, Number, acceptor_names, number_text
 from paxos_engine.grader.trail import (
     Point,
+    Trail,
     is_number,
+    is_object,
     last_test,
     number_test,
     occurrences,
@@ -25,7 +26,6 @@ _RULES: Final = {
     "learn": "a majority accepts a value under one number before it is learned",
 }
 
-_OBJECT: Final = re.compile(r"\w+\(\w+=")
 _ONCE: Final = "each acceptor counts once"
 _OWN_NUMBER: Final = "an answer counts only for its own number"
 
@@ -112,7 +112,7 @@ def _counts(evidence: Evidence, action: Sent, test: Point, acceptor: str) -> Poi
     names = [n for n in trail.inputs(test) if n[0] == "." and repr(acceptor) in test.text(n)]
     # An object may hold several collections, so its fields say more than it does.
     fields = [name for name in trail.inputs(test) if name[0] == "." and "'A" in test.text(name)]
-    fields = [name for name in fields if not _OBJECT.match(test.text(name))]
+    fields = [name for name in fields if not is_object(test.text(name))]
     if fields and not _counts_elsewhere(evidence, action, test, acceptor):
         names = [name for name in names if name in fields]
     for point in trail.points[: test.index][::-1]:
@@ -130,8 +130,8 @@ def _counts_elsewhere(evidence: Evidence, action: Sent, test: Point, acceptor: s
     ran = [point for point in trail.of(action.step) if point.index < count.index]
     noted = {name for point in ran for name in point.changed}
     held = [n for n in count.statement.reads if n[0] == "." and repr(acceptor) in count.text(n)]
-    inner = [n for n in held if not _OBJECT.match(count.text(n))] or held
-    counted_too = [n for n in noted & {*count.statement.reads} if not _OBJECT.match(count.text(n))]
+    inner = [n for n in held if not is_object(count.text(n))] or held
+    counted_too = [n for n in noted & {*count.statement.reads} if not is_object(count.text(n))]
     return bool(noted and inner) and noted.isdisjoint(inner) and not counted_too
 
 
@@ -176,12 +176,20 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
         point for point in trail.of(step) if recorder is None or point.index <= recorder.index
     ]
     check = number_test(before, message[1]) or (selection if is_loose else None)
-    conditions = [point for point in before if point.statement.is_condition]
-    if not check and not any(point.sees(is_number(message[1])) for point in conditions):
-        # The test of the number is missing, and belongs to the handler or its first guard.
-        guards = [point for point in conditions if trail.caller(point) is point]
-        check = next(iter(guards), None) or (trail.caller(recorder) if recorder else None)
+    check = check or _missing_check(trail, before if recorder else [], message[1])
     return Cause(step, f"stale {noun}", text, lines_of(check, recorder, action), _OWN_NUMBER)
+
+
+def _missing_check(trail: Trail, ran: list[Point], number: Number) -> Point | None:
+    """Return where a test of an answer's number belongs, among the lines up to its recording."""
+    guards = [p for p in ran if p.statement.is_condition and trail.caller(p) is p]
+    for guard in guards:
+        if guard.sees(is_number(number)):
+            # A helper that is given the number, and never looks at it, is wrong.
+            called = trail.with_calls(guard)[1:]
+            is_used = any(point.sees(is_number(number)) for point in called)
+            return None if is_used else next(iter(called), None)
+    return next(iter(guards), None) or (trail.caller(ran[-1]) if ran else None)
 
 
 def _counts_if(evidence: Evidence, action: Sent, stale: list[int], begin: Sent, side: int) -> bool:

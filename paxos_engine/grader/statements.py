@@ -32,6 +32,7 @@ class Statement:
         guard: the line of the innermost `if`, `while` or `case` around them, or 0.
         is_condition: whether one of them is such a header.
         is_loop: whether one is the header of a `for`.
+        is_case: whether one is a `case`, which binds the names that its guard reads.
         compares: whether they test for order or equality.
         orders: whether they test for order.
         calculates: whether a comparison contains arithmetic.
@@ -46,6 +47,7 @@ class Statement:
     guard: int = 0
     is_condition: bool = False
     is_loop: bool = False
+    is_case: bool = False
     compares: bool = False
     orders: bool = False
     calculates: bool = False
@@ -101,6 +103,7 @@ class Statements:
         statement = self._by_line.setdefault(line, Statement(line, guard=guard))
         self._by_line.update(dict.fromkeys(range(line, self._offset + last + 1), statement))
         statement.is_loop |= isinstance(node, ast.For)
+        statement.is_case |= isinstance(node, ast.match_case)
         if isinstance(node, ast.Return):
             statement.writes |= {function, f".{function}"}
         if isinstance(node, ast.AugAssign):

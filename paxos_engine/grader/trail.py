@@ -21,6 +21,8 @@ _MAX_HELPER_SIZE: Final = 4
 
 _THRESHOLD: Final = re.compile(r"major|quorum|acceptors|half|need|thresh|require", re.IGNORECASE)
 _AMOUNT: Final = re.compile(r"\d+(\.\d+)?")
+_ALIAS: Final = re.compile(r" \w+ self(\.\w+)+")
+_STARRED: Final = re.compile(r"\*\w+\)$")
 _FACT: Final = re.compile(r"(?<!\w)-?\d+|'(?:[XYZ]|A\d)'")
 _COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
 
@@ -52,7 +54,7 @@ class Point:
         """Return the value of a variable or an attribute, or nothing if it is unknown."""
         if name.startswith("."):
             return self.before.attributes.get(name[1:]) or self.before.variables.get(name[1:], "")
-        return self.before.variables.get(name, "")
+        return (self.after if self.statement.is_case else self.before).variables.get(name, "")
 
     def sees(self, test: Callable[[str], bool]) -> bool:
         """Return whether the statement reads a value that passes a test."""
@@ -119,7 +121,9 @@ class Trail:
             elif earlier.step != point.step:
                 break
             elif earlier.before.depth < depth:  # a parameter, so the caller has passed it
-                return earlier if point.text(name) else None
+                is_relay = earlier.statement.dispatches and earlier.before.depth == 1
+                is_relay = is_relay or bool(_STARRED.search(earlier.statement.code))
+                return earlier if point.text(name) and not is_relay else None
             elif earlier.before.depth == depth and name in earlier.statement.writes:
                 return earlier
         return None
@@ -178,6 +182,8 @@ class Trail:
             writer = self.writer(point, name)
             if writer is None or writer.statement.is_loop or writer.statement is point.statement:
                 continue
+            if _ALIAS.fullmatch(writer.statement.code) and is_object(point.text(name)):
+                continue  # only a shorter name, so the object's fields tell more
             if test(point.text(name)) or (writer.index > point.index and not point.text(name)):
                 return writer
         return None
@@ -222,7 +228,10 @@ class Trail:
             point, guard = chain[-1], self._guard_of(chain[-1], quorum)
             source = self._source(point, wrong.__eq__)
             if source is None and point.sees(is_right) and point is not ran[-1]:
-                return self._sorter(point) or point
+                # A higher report is replaced under a condition that compares no numbers.
+                replaces = any(is_right(point.text(name)) for name in point.changed)
+                is_blind = guard and not any(p.statement.orders for p in self.with_calls(guard))
+                return guard if replaces and is_blind else self._sorter(point) or point
             source = source or self._source(point, is_wrong)
             source = source or (guard and self._source(guard, is_wrong))
             if source is None or source in chain or source.step < known_since:
@@ -257,6 +266,8 @@ class Trail:
         chain = [self.caller(point) for point in ran[-1:]]
         while chain and (source := self._source(chain[-1], "None".__eq__)):
             if source in chain or source.step <= since:
+                return None
+            if self._played[source.step - 1].move.message == CRASH:
                 return None
             chain.append(source)
         return (self._guard_of(chain[-1], quorum_test(ran)) or chain[-1]) if chain[1:] else None
@@ -315,6 +326,13 @@ def quorum_test(points: Sequence[Point]) -> Point | None:
 def number_test(points: Sequence[Point], number: Number) -> Point | None:
     """Return the first statement that compares a number with something; at best for order."""
     tests = [p for p in points if p.statement.compares and p.sees(is_number(number))]
+    # A `case` that has not matched may see an equal number in an attribute.
+    tests = [
+        point
+        for point in tests
+        if not point.statement.is_case
+        or any(name[0] != "." and point.text(name) for name in point.statement.reads)
+    ]
     return next(iter([point for point in tests if point.statement.orders] + tests), None)
 
 
@@ -328,6 +346,11 @@ def is_number(number: Number) -> Callable[[str], bool]:
     """Return a test for the text of this number, also as an object of the user's own class."""
     digits = _digits(number_text(number))
     return lambda text: bool(digits) and _digits(text) == digits and "'" not in text
+
+
+def is_object(text: str) -> bool:
+    """Return whether a text is that of an object with fields."""
+    return bool(re.match(r"\w+\(\w+=", text))
 
 
 def occurrences(part: str, text: str) -> int:

@@ -22,6 +22,10 @@ LATE_PROMISE = (
     f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, accept L2 A2, prepare L2 A1, promise A1 L2,"
     " accept L2 A3, accepted A2 L2, accepted A3 L2"
 )
+LOWER_VOTE = (
+    f"{L1_ASKS}, {L2_ASKS}, accept L2 A1, accept L2 A3, accept L1 A1, L1, prepare L1 A1,"
+    f" promise A1 L1, prepare L1 A2, promise A2 L1, {L1_WINS}"
+)
 ONE_VOTE = f"{L1_ASKS}, accept L1 A1, accepted A1 L1, accepted A1 L1"
 
 CASES = {
@@ -56,6 +60,32 @@ CASES = {
         {" and number not in self.values:": ":  # here"},
         LATE_PROMISE,
         "proposes again",
+    ),
+    "a vote leaves the promise in a dict as it is": (
+        "tables",
+        {
+            'self.disk["promised"] = number\n        self.disk["votes"][number] = value': (
+                'self.disk["votes"][number] = value  # here'
+            ),
+            'last = max(self.disk["votes"], default=(0, 0))': (
+                'last = [(0, 0), *self.disk["votes"]][-1]'
+            ),
+        },
+        LOWER_VOTE,
+        "vote is no promise",
+    ),
+    "the last report wins": (
+        "state_machine",
+        {"if voted > attempt.highest:": "if value:  # here"},
+        f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, {L2_WINS}, L1, prepare L1 A2, promise A2 L1,"
+        f" prepare L1 A1, promise A1 L1, {L1_WINS}",
+        "wrong report",
+    ),
+    "a helper ignores the number that it is given": (
+        "state_machine",
+        {" or number != self.attempt.number:": ":  # here"},
+        f"{L1_ASKS}, accept L1 A1, {L1_ASKS}, accepted A1 L1, accept L1 A2, accepted A2 L1",
+        "stale vote",
     ),
     "the wrong collection is counted": (
         "tables",
