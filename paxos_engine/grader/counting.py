@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
@@ -26,6 +27,7 @@ _RULES: Final = {
     "learn": "a majority accepts a value under one number before it is learned",
 }
 
+_EMPTY: Final = re.compile(r"\{\}|\[\]|set\(\)|None")
 _ONCE: Final = "each acceptor counts once"
 _OWN_NUMBER: Final = "an answer counts only for its own number"
 
@@ -75,7 +77,12 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     low = [line for _, line, value in limits if value < evidence.majority]
     text = f"{node} {outcome}, but a majority of {evidence.acceptors} acceptors"
     text += f" is {evidence.majority}"
-    return Cause(action.step, "small quorum", text, lines_of(*low, test, action), _RULES[kind])
+    # A helper that has waited for a majority of promises is right, so it is given the wrong thing.
+    accepts = [s for s in evidence.sent("accept", node=node) if s.message[1] == number]
+    has_waited = kind == "learn" and accepts and _has_majority(evidence, accepts[0], number)
+    use = trail.caller(test) if has_waited and trail.is_shared(test) else None
+    lines = lines_of(*low, use, test, action)
+    return Cause(action.step, "small quorum", text, lines, _RULES[kind])
 
 
 def _other_answer(
@@ -260,12 +267,16 @@ def _copier(evidence: Evidence, begin: Sent, sender: str) -> Point | None:
 
 
 def _reuser(evidence: Evidence, begin: Sent, step: int) -> Point | None:
-    """Return the statement that builds a new attempt from what the answer of a step has set."""
+    """Return the statement that builds a new attempt from what the answer of a step has set.
+
+    Failing that, return one that resets several attributes at once, since it has missed one.
+    """
     noted = {name for point in evidence.trail(begin.node).of(step) for name in point.changed}
     for point in evidence.ran(begin):
         if point.changed and noted & {*point.statement.reads} - {*point.changed}:
             return point
-    return None
+    resets = (p for p in evidence.ran(begin) if _EMPTY.search(p.statement.code))
+    return next((p for p in resets if sum("." in n for n in p.statement.writes) > 1), None)
 
 
 def _acts(action: Sent, sent: list[tuple[object, ...]]) -> bool:

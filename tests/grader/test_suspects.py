@@ -87,6 +87,18 @@ CASES = {
         f"{L1_ASKS}, accept L1 A1, {L1_ASKS}, accepted A1 L1, accept L1 A2, accepted A2 L1",
         "stale vote",
     ),
+    "a helper is given the wrong messages": (
+        "message_log",
+        {'self.current("accepted")):': 'self.current("promise")):  # here'},
+        ONE_VOTE,
+        "small quorum",
+    ),
+    "a reset of several attributes misses one": (
+        "integers",
+        {"self.sent, self.oks, self.acks = None, {}, []": "self.sent, self.oks = None, {}  # here"},
+        f"{L1_ASKS}, accept L1 A1, accepted A1 L1, {L1_ASKS}, accept L1 A2, accepted A2 L1",
+        "kept vote",
+    ),
     "the wrong collection is counted": (
         "tables",
         {"(self.votes[number]):": "(self.promises[number]):  # here"},

@@ -123,7 +123,7 @@ def _cause_lines(mark: Mark) -> Iterator[str]:
 
 
 def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
-    yield "level  files  reach at least this level, at which a file"
+    yield "level  files at this level or higher"
     for level, meaning in LEVELS.items():
         yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""
