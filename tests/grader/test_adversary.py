@@ -16,6 +16,8 @@ from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.grader.story import replay
 from tests.grader.files import line_with, loaded
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 ACCEPTOR_STARTS = "self.promised, self.voted, self.vote = saved"
 PROPOSER_STARTS = "self.round = saved or 0"
 ON_PREPARE = "if number < self.promised"

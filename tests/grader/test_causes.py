@@ -14,6 +14,8 @@ from paxos_engine.grader.story import Fault, Move, Run, Story, confirm, shorten
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 
 def _asks(leader: str, *acceptors: str) -> str:
     rounds = (f"prepare {leader} {name}, promise {name} {leader}" for name in acceptors)

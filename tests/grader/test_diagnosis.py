@@ -11,6 +11,8 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.story import Fault, Story
 from tests.grader.files import loaded
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 
 @pytest.mark.parametrize(
     ("edits", "step", "detail"),

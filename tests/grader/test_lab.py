@@ -25,6 +25,8 @@ from tests.grader.files import (
     loaded,
 )
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 
 @pytest.mark.parametrize("edits", [SKIPS_PHASE_ONE, SHARES_NUMBERS])
 def test_only_outcomes_count_for_another_style(tmp_path: Path, edits: Edits) -> None:

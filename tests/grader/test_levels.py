@@ -13,6 +13,8 @@ from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_tui.marking.worker import marks
 from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, loaded, write
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 QUICK_STAGES = (STAGES[0], Stage(3, runs=6))
 
 REPEATED_VOTE = {"self.voters.add(": "assert acceptor not in self.voters; self.voters.add("}

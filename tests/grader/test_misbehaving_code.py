@@ -60,6 +60,7 @@ def _in_timeout(statement: str) -> Edits:
 
 
 @pytest.mark.parametrize("statement", STATEMENTS)
+@pytest.mark.usefixtures("forked_children")
 def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
     with loaded(tmp_path, _in_timeout(statement)) as program:
         line, text = _failure(program)
@@ -138,6 +139,7 @@ def test_the_first_init_fails_without_a_story(tmp_path: Path) -> None:
         ({"        self.vote = value": "\tself.vote = value"}, "line 27: TabError"),
     ],
 )
+@pytest.mark.usefixtures("forked_children")
 def test_a_file_that_cannot_be_loaded_gets_one_line(
     tmp_path: Path, edits: Edits, reason: str
 ) -> None:

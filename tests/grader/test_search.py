@@ -12,6 +12,8 @@ from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Stage, grade
 from tests.grader.files import line_with, loaded
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 NEEDS_A3 = {"len(self.reports) >= self.majority": 'len(self.reports) > 1 and "A3" in self.reports'}
 READS_NACKS = {"def on_accepted": "def on_nack(self, *_): self.round = 5\n\n    def on_accepted"}
 

@@ -21,6 +21,8 @@ from paxos_engine.grader.steps import TIMEOUT
 from paxos_engine.grader.story import Fault, Move, Run, Story, confirm, shorten
 from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
 
+pytestmark = pytest.mark.usefixtures("forked_children")
+
 QUICK_STAGES = (STAGES[0], Stage(3, runs=2), Stage(3, runs=2, progress=True))
 
 BUGS = USUAL_BUGS | RARE_BUGS
