@@ -58,15 +58,17 @@ class Vocabulary:
 
     def __init__(self, session: LessonSession) -> None:
         self._session = session
-        self._read = text_before(session.lesson)
         self._unknown = dict(TERMS)
+        self._read(text_before(session.lesson))
+
+    def _read(self, text: str) -> None:
+        self._unknown = {s: i for s, i in self._unknown.items() if not re.search(i, text)}
 
     def check(self, screen: str) -> None:
         """Read the present page, and assert that `screen` shows nothing too early."""
         session = self._session
         if session.stage in (Stage.INTRODUCTION, Stage.CONCLUSION):
-            self._read += " ".join(["", *(each.text for each in session.paragraphs())])
-        self._unknown = {s: i for s, i in self._unknown.items() if not re.search(i, self._read)}
+            self._read(" ".join(each.text for each in session.paragraphs()))
         early = [shown for shown in self._unknown if re.search(shown, screen)]
         assert not early, f"not introduced yet: {early}\n{screen}"
         assert "Press Enter for more" not in screen, screen
