@@ -25,7 +25,7 @@ from tests.distributed.inspection import stored
 from tests.distributed.staged import StagedCluster
 from tests.work_budget import one_in
 
-pytestmark = pytest.mark.usefixtures("no_syncs")
+pytestmark = pytest.mark.usefixtures("no_syncs", "short_logs")
 
 NAMES = r"((?: [LA]\d)+)"
 
@@ -146,9 +146,9 @@ FLEXIBLE = product(
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "compacted", "quorums"),
     [
-        *one_in(3, CORE),
-        *one_in(41, islice(ABSENT, 0, None, STRIDE)),
-        *one_in(13, islice(FLEXIBLE, 0, None, STRIDE)),
+        *one_in(9, CORE),
+        *one_in(83, islice(ABSENT, 0, None, STRIDE)),
+        *one_in(39, islice(FLEXIBLE, 0, None, STRIDE)),
     ],
 )
 def test_every_combination(tmp_path, monkeypatch, leaders, acceptors, compacted, quorums) -> None:

@@ -22,6 +22,8 @@ from paxos_engine.distributed.supervisor.preflight import prepare_disks
 from paxos_engine.roles.effects import CompactedRecord
 from tests.distributed.commands import mistake, run
 
+pytestmark = pytest.mark.usefixtures("no_syncs", "short_logs")
+
 
 @pytest.fixture
 def spec(tmp_path: Path) -> ClusterSpec:

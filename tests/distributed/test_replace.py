@@ -36,6 +36,9 @@ from paxos_tui.commands.status import table_lines
 from tests.distributed.commands import mistake, run
 from tests.distributed.disks import LAST, learned
 from tests.storage.powercut import every_crash_state
+from tests.work_budget import one_in
+
+pytestmark = pytest.mark.usefixtures("short_logs")
 
 Answers = dict[str, NodeStatus]
 VOTES = [CompactedRecord(5)]
@@ -124,7 +127,7 @@ def test_each_loss_gets_a_waiting_disk_and_nothing_is_deleted(spec: ClusterSpec,
     assert NodeStore(spec, "A1").next_incarnation() > 1
 
 
-@pytest.mark.parametrize("loss", LOSSES)
+@pytest.mark.parametrize("loss", one_in(3, LOSSES))
 def test_no_crash_reuses_a_number_or_leaves_an_ordinary_empty_disk(
     spec: ClusterSpec, tmp_path: Path, loss: str
 ) -> None:

@@ -28,6 +28,8 @@ from tests.distributed.inspection import stored
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
 
+pytestmark = pytest.mark.usefixtures("short_logs")
+
 RELEASES = sorted(Path(__file__).parents[1].glob("released/*/data.tar.xz"))
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
 
