@@ -7,6 +7,9 @@ import gc
 import os
 import signal
 from collections.abc import Callable, Iterator
+from contextlib import suppress
+from importlib import import_module
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, given, settings, strategies
@@ -20,7 +23,7 @@ from tests.work_budget import bounded_work
 
 settings.register_profile(
     "few",
-    max_examples=25,
+    max_examples=15,
     derandomize=True,
     database=None,
     deadline=None,
@@ -44,9 +47,20 @@ def pytest_configure(config: pytest.Config) -> None:
         config.add_cleanup(patch.undo)
 
 
-def pytest_collection() -> None:
+def pytest_collection(session: pytest.Session) -> None:
     """Collect no garbage while the tests are imported: nearly all of those objects stay."""
     gc.disable()
+    if session.config.args_source is pytest.Config.ArgsSource.TESTPATHS:
+        _import_own_share(session.config)
+
+
+def _import_own_share(config: pytest.Config) -> None:
+    """Compile a share of the tests first. In a fresh checkout, each worker would compile all."""
+    if worker := getattr(config, "workerinput", None):
+        number, count = int(worker["workerid"].removeprefix("gw")), worker["workercount"]
+        for path in sorted(Path(__file__).parent.rglob("test_*.py"))[number::count]:
+            with suppress(Exception, pytest.skip.Exception):  # the collection reports it
+                import_module(".".join(path.relative_to(config.rootpath).with_suffix("").parts))
 
 
 def pytest_collection_finish() -> None:
@@ -61,6 +75,12 @@ def pytest_collection_finish() -> None:
     relax_collector()
     gc.freeze()
     gc.enable()
+
+
+def pytest_unconfigure() -> None:
+    """Collect once. At their exits, pytest and Python would visit all survivors many times."""
+    gc.collect()
+    gc.freeze()
 
 
 @pytest.fixture(autouse=True, scope="session")

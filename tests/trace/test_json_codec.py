@@ -31,6 +31,7 @@ from paxos_engine.trace.recording.json_codec import (
     to_json,
 )
 from tests.trace.entries import entries_of, instances_of
+from tests.work_budget import one_in
 
 N = ProposalNumber(3, 2)
 
@@ -42,8 +43,9 @@ def form(event: Event) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("event", ALL_EVENTS, ids=lambda event: event.name)
-def test_every_event_comes_back_from_a_file_as_it_was(event: type[Event]) -> None:
-    @settings(max_examples=15, suppress_health_check=[HealthCheck.too_slow], deadline=None)
+@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+def test_every_event_comes_back_from_a_file_as_it_was(event: type[Event], count: int) -> None:
+    @settings(max_examples=count, suppress_health_check=[HealthCheck.too_slow], deadline=None)
     @given(entries_of(event))
     def comes_back(entry: Entry) -> None:
         assert from_json(json.loads(json.dumps(to_json(entry)))) == entry
@@ -52,8 +54,9 @@ def test_every_event_comes_back_from_a_file_as_it_was(event: type[Event]) -> Non
 
 
 @pytest.mark.parametrize("message", KINDS, ids=KINDS.get)
-def test_every_message_comes_back_from_a_file_as_it_was(message: type[Any]) -> None:
-    @settings(max_examples=15, deadline=None)
+@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+def test_every_message_comes_back_from_a_file_as_it_was(message: type[Any], count: int) -> None:
+    @settings(max_examples=count, deadline=None)
     @given(instances_of(message))
     def comes_back(body: Any) -> None:
         entry = Entry(1, 0.0, "L1", Sent("L1.1", "A1", body, 0))

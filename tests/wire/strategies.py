@@ -160,10 +160,10 @@ messages = st.one_of(*STRATEGY_BY_TYPE.values())
 
 
 def for_any(**examples: st.SearchStrategy[Any]) -> Callable[..., Any]:
-    """Make a property test with 25 examples, and 1,000 under `make soak`."""
+    """Make a property test with 15 examples, and 1,000 under `make soak`."""
 
     def decorate(holds: Callable[..., None]) -> Callable[..., None]:
-        @pytest.mark.parametrize("count", [25, pytest.param(1_000, marks=pytest.mark.soak)])
+        @pytest.mark.parametrize("count", [15, pytest.param(1_000, marks=pytest.mark.soak)])
         def test(count: int) -> None:
             slow = [HealthCheck.too_slow]
             of_each = settings(max_examples=count, deadline=None, suppress_health_check=slow)

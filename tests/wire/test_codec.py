@@ -43,6 +43,7 @@ from tests.wire.strategies import (
     STRATEGY_BY_TYPE,
     heartbeat,
 )
+from tests.work_budget import one_in
 
 
 def test_every_kind_of_message_has_a_form_on_the_wire_and_a_property_here() -> None:
@@ -50,13 +51,14 @@ def test_every_kind_of_message_has_a_form_on_the_wire_and_a_property_here() -> N
 
 
 @pytest.mark.parametrize("kind", list(STRATEGY_BY_TYPE), ids=lambda kind: str(KINDS[kind]))
-def test_a_message_arrives_as_it_was_sent(kind: type[Message]) -> None:
-    @settings(max_examples=15, deadline=None, database=None)
+@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+def test_a_message_arrives_as_it_was_sent(kind: type[Message], count: int) -> None:
+    @settings(max_examples=count, deadline=None, database=None)
     @given(message=STRATEGY_BY_TYPE[kind])
     def arrives(message: Message) -> None:
-        [(data, count)] = CODEC.encode("L1", 41, ["A2"], [message])
+        [(data, packed)] = CODEC.encode("L1", 41, ["A2"], [message])
         [envelope] = CODEC.decode(data, "A2")
-        assert count == 1
+        assert packed == 1
         assert envelope == Envelope("L1.41", "L1", "A2", message)
         assert type(envelope.message) is kind
 
