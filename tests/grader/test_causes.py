@@ -9,32 +9,21 @@ import pytest
 from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
-from paxos_engine.grader.steps import CRASH, TIMEOUT
-from paxos_engine.grader.story import Fault, Move, Run, Story, confirm, shorten
+from paxos_engine.grader.story import Fault, Story, confirm, shorten
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
+from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play, votes
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
 
-def _asks(leader: str, *acceptors: str) -> str:
-    rounds = (f"prepare {leader} {name}, promise {name} {leader}" for name in acceptors)
-    return ", ".join((leader, *rounds))
-
-
-def _votes(leader: str, *acceptors: str) -> str:
-    return ", ".join(f"accept {leader} {name}" for name in acceptors)
-
-
-L1_ASKS, L1_WINS = _asks("L1", "A1", "A2"), _votes("L1", "A1", "A2")
-L2_ASKS, L2_WINS = _asks("L2", "A2", "A3"), _votes("L2", "A2", "A3")
 X_CHOSEN = f"{L1_ASKS}, {L1_WINS}"
 Y_ABOVE_X = f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, {L2_WINS}"
 
 SCRIPTS = [
     f"{L1_ASKS}, accept L1 A1, accepted A1 L1, accepted A1 L1",
     f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}, accepted A2 L2, accepted A3 L2",
-    f"{X_CHOSEN}, {_asks('L2', 'A3')}, promise A3 L2, {L2_WINS}",
+    f"{X_CHOSEN}, {asks('L2', 'A3')}, promise A3 L2, {L2_WINS}",
     f"{L1_ASKS}, accept L1 A2, accepted A2 L1",
     f"{L1_ASKS}, {L2_ASKS}, {L2_WINS}, L1, {L1_WINS}",
     f"{X_CHOSEN}, crash A2, {L2_ASKS}, {L2_WINS}",
@@ -42,15 +31,15 @@ SCRIPTS = [
     f"{L1_ASKS}, {L2_ASKS}, {L1_WINS}, {L2_WINS}",
     f"{L1_ASKS}, {L2_ASKS}, crash A2, {L1_WINS}, {L2_WINS}",
     f"{L1_ASKS}, {L2_ASKS}, prepare L1 A2, {L1_WINS}, {L2_WINS}",
-    f"{L1_ASKS}, {L2_ASKS}, accept L2 A1, accept L2 A3, accept L1 A1, {_asks('L1', 'A1')},"
+    f"{L1_ASKS}, {L2_ASKS}, accept L2 A1, accept L2 A3, accept L1 A1, {asks('L1', 'A1')},"
     f" prepare L1 A2, promise A2 L1, {L1_WINS}",
-    f"{_asks('L1', 'A1', 'A3')}, {L2_ASKS}, {_votes('L2', 'A1', 'A3')}, {L1_WINS}",
+    f"{asks('L1', 'A1', 'A3')}, {L2_ASKS}, {votes('L2', 'A1', 'A3')}, {L1_WINS}",
     f"{L1_ASKS}, accept L1 A1, accepted A1 L1, {L1_ASKS}, accepted A1 L1, accept L1 A2,"
     " accepted A2 L1",
-    f"{_asks('L1', 'A2')}, {L2_ASKS}, {L2_WINS}, {_asks('L1', 'A1')}, promise A2 L1, {L1_WINS}",
-    *(f"{Y_ABOVE_X}, {_asks('L1', *order)}, {L1_WINS}" for order in (("A1", "A2"), ("A2", "A1"))),
+    f"{asks('L1', 'A2')}, {L2_ASKS}, {L2_WINS}, {asks('L1', 'A1')}, promise A2 L1, {L1_WINS}",
+    *(f"{Y_ABOVE_X}, {asks('L1', *order)}, {L1_WINS}" for order in (("A1", "A2"), ("A2", "A1"))),
     *(
-        f"{L1_ASKS}, accept L1 A1, {_asks('L2', 'A2', 'A3')}, accept L2 A2, {again}"
+        f"{L1_ASKS}, accept L1 A1, {asks('L2', 'A2', 'A3')}, accept L2 A2, {again}"
         " prepare L2 A1, promise A1 L2, promise A3 L2, accept L2 A3, accepted A2 L2, accepted A3 L2"
         for again in ("", "L2,", "crash L2, L2,")
     ),
@@ -58,23 +47,10 @@ SCRIPTS = [
 """Runs that show the usual bugs in any style, in far less time than a search."""
 
 
-def _play(program: Program, script: str) -> Story | None:
-    """Play "L1" as a timeout, "crash A1", and "accept L1 A1" as the latest such message."""
-    run = Run(program, 3, 2)
-    for words in map(str.split, script.split(",")):
-        if len(words) < 3:
-            run.play([Move(words[-1], "", CRASH if words[1:] else TIMEOUT)])
-        else:
-            run.play([m for m in run.network if [m.message[0], m.sender, m.node] == words][-1:])
-    return run.story()
-
-
 def _focus(program: Program) -> Focus:
     """Return the focus of the first script that shows a fault, or else of the search's story."""
     stuck = Story(Fault.STUCK, 3, 2, (), ("L1", "A1", "A2"))
-    story = confirm(program, stuck) or next(
-        filter(None, (_play(program, s) for s in SCRIPTS)), None
-    )
+    story = confirm(program, stuck) or next(filter(None, (play(program, s) for s in SCRIPTS)), None)
     story = shorten(program, story) if story else grade(program).story
     assert story is not None
     return narrate(program, story).focus
@@ -97,7 +73,7 @@ def test_the_line_is_that_of_the_bug(tmp_path: Path, name: str) -> None:
 def test_the_styles_themselves_pass(tmp_path: Path, name: str) -> None:
     (path := tmp_path / "mine.py").write_text(style(name))
     with Program(path) as program:
-        assert not any(_play(program, script) for script in SCRIPTS)
+        assert not any(play(program, script) for script in SCRIPTS)
         assert grade(program, stages=STAGES[:1]).verdict == "passed"
 
 
@@ -114,7 +90,7 @@ def test_a_harmless_departure_from_our_rules_is_not_marked(tmp_path: Path, edits
     with loaded(
         tmp_path, {**edits, "value or self.node.value": "self.node.value  # here"}
     ) as program:
-        story = _play(program, f"{X_CHOSEN}, L2, {L2_ASKS}, {L2_WINS}")
+        story = play(program, f"{X_CHOSEN}, L2, {L2_ASKS}, {L2_WINS}")
         assert story is not None
         focus = narrate(program, story).focus
     assert (focus.kind, focus.line) == ("report ignored", line_with(program.path, "# here"))
@@ -122,7 +98,7 @@ def test_a_harmless_departure_from_our_rules_is_not_marked(tmp_path: Path, edits
 
 def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_path: Path) -> None:
     with loaded(tmp_path, {"self.node.save(self.round)": "pass"}) as program:
-        story = _play(program, f"{X_CHOSEN}, crash L1, L1, accepted A1 L1, accepted A2 L1")
+        story = play(program, f"{X_CHOSEN}, crash L1, L1, accepted A1 L1, accepted A2 L1")
         assert story is not None
         focus = narrate(program, story).focus
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))

@@ -11,7 +11,9 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_tui.commands.reports.grade import _changes
 from tests.grader.files import line_with
-from tests.grader.test_causes import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, _play
+from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
+
+pytestmark = pytest.mark.usefixtures("forked_children")
 
 FORGETS = f"{L1_ASKS}, {L2_ASKS}, crash A2, {L1_WINS}, {L2_WINS}"
 OLD_PROMISE = (
@@ -112,7 +114,7 @@ CASES = {
 def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) -> None:
     (path := tmp_path / "mine.py").write_text(variant(edits, style))
     with Program(path) as program:
-        story = _play(program, script)
+        story = play(program, script)
         assert story is not None
         focus = narrate(program, story).focus
     assert (focus.kind, focus.line) == (kind, line_with(path, "# here")), focus.detail

@@ -1,0 +1,31 @@
+"""Runs of the user's code, written as short scripts."""
+
+from __future__ import annotations
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import CRASH, TIMEOUT
+from paxos_engine.grader.story import Move, Run, Story
+
+
+def asks(leader: str, *acceptors: str) -> str:
+    rounds = (f"prepare {leader} {name}, promise {name} {leader}" for name in acceptors)
+    return ", ".join((leader, *rounds))
+
+
+def votes(leader: str, *acceptors: str) -> str:
+    return ", ".join(f"accept {leader} {name}" for name in acceptors)
+
+
+L1_ASKS, L1_WINS = asks("L1", "A1", "A2"), votes("L1", "A1", "A2")
+L2_ASKS, L2_WINS = asks("L2", "A2", "A3"), votes("L2", "A2", "A3")
+
+
+def play(program: Program, script: str) -> Story | None:
+    """Play "L1" as a timeout, "crash A1", and "accept L1 A1" as the latest such message."""
+    run = Run(program, 3, 2)
+    for words in map(str.split, script.split(",")):
+        if len(words) < 3:
+            run.play([Move(words[-1], "", CRASH if words[1:] else TIMEOUT)])
+        else:
+            run.play([m for m in run.network if [m.message[0], m.sender, m.node] == words][-1:])
+    return run.story()
