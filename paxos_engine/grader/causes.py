@@ -149,6 +149,11 @@ def _wrongly_learned(evidence: Evidence) -> Cause:
         return _one_number(evidence, number)
     right = votes[0].message[2]
     proposal = next(each for each in requests if each.message == ("accept", number, right))
+    prepares = [each for each in requests if each.message == ("prepare", number)]
+    for again in (each for each in prepares[1:] if each.step > proposal.step):
+        if crashes := evidence.crashes_that_matter(first := prepares[0], again):
+            effect = f"uses {number_text(number)} again, and takes votes for {right} as its own"
+            return forgotten(evidence, first, crashes[0], again, effect)
     promises = {step: evidence.origin(step) for step in answers_to(evidence, proposal, number)}
     if (best := _best_report(evidence, promises)) and promises[best].message[3] == value:
         return _ignored_report(evidence, proposal, promises)  # it should have proposed `value`
@@ -175,7 +180,9 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
         return forgotten(evidence, prepares[0], crashes[0], again[0], effect)
     for step in evidence.steps(node, prepares[0].step, again[0].step, "nack") if again else ():
         if step < again[0].step and again[0].message not in evidence.without(again[0], [step]):
-            text = f"{node} goes back after a nack, so it uses {name} again and proposes {both}"
+            text = (
+                f"a nack lowers the number of {node}, so it uses {name} again and proposes {both}"
+            )
             lines = lines_of(evidence.trail(node).recorder(step), again[0])
             return Cause(step, "number repeated", text, lines, ONE_VALUE)
     if again:

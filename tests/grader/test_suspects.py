@@ -101,6 +101,18 @@ CASES = {
         f"{L1_ASKS}, accept L1 A1, accepted A1 L1, {L1_ASKS}, accept L1 A2, accepted A2 L1",
         "kept vote",
     ),
+    "old votes count for a number that was saved too early": (
+        "integers",
+        {
+            "        self.node.save(self.seen)\n": "",
+            "        self.n = self.seen =": "        self.node.save(self.seen)  # here\n"
+            "        self.n = self.seen =",
+            "self.node.learn(self.sent)": "self.node.learn(self.sent or self.node.value)",
+        },
+        f"{L1_ASKS}, accept L1 A2, {L2_ASKS}, accept L2 A2, accept L2 A3, crash L2, L2,"
+        " accepted A2 L2, accepted A3 L2",
+        "saved early",
+    ),
     "the wrong collection is counted": (
         "tables",
         {"(self.votes[number]):": "(self.promises[number]):  # here"},
