@@ -15,7 +15,7 @@ from typing import Final
 from paxos_engine.grader.counting import answers_to, keeps_number, stale_answer, too_few
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.forgetting import forgotten
-from paxos_engine.grader.steps import CRASH, Message, Number, number_text
+from paxos_engine.grader.steps import CRASH, NO_NUMBER, Message, Number, number_text
 from paxos_engine.grader.story import Fault
 from paxos_engine.grader.trail import (
     Point,
@@ -110,7 +110,10 @@ def _two_values(evidence: Evidence) -> Cause:
         if vote and (promise.message[3] is None or evidence.is_below(promise.message[2], number)):
             return _hidden_vote(evidence, vote, promise)
     for promise in promises.values():
-        if promise.message[3] is not None and not _is_true(evidence, promise):
+        # A number without a value does harm only if it can outrank the chosen value's report.
+        reported, has_value = promise.message[2], promise.message[3] is not None
+        outranks = reported > NO_NUMBER and not evidence.is_below(reported, number)
+        if (has_value or outranks) and not _is_true(evidence, promise):
             return _false_report(evidence, promise)
     return _ignored_report(evidence, proposal, promises)
 
@@ -309,7 +312,8 @@ def _is_true(evidence: Evidence, promise: Sent) -> bool:
 
 def _report_text(promise: Sent) -> str:
     _, _, number, value = promise.message
-    return "no vote" if value is None else f"{value} under {number_text(number)}"
+    is_empty = value is None and number <= NO_NUMBER
+    return "no vote" if is_empty else f"{value} under {number_text(number)}"
 
 
 def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
@@ -357,6 +361,8 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
     node, report = promise.node, _report_text(promise)
     votes = _votes_before(evidence, promise)
     if not votes:
+        if cause := _invented_by_restart(evidence, promise):
+            return cause
         text = f"{node} reports {report}, but it has accepted nothing"
         return Cause(promise.step, "false report", text, lines_of(promise), TRUE_REPORT)
     vote, trail = votes[-1], evidence.trail(node)
@@ -370,7 +376,8 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
     reads = {name for point in sends for name in point.statement.reads}
     noted = ran[-1].after.attributes if ran else {}
     outdated = {name for name in reads if name[0] == "." and is_reported(noted.get(name[1:], ""))}
-    if not has_value or (outdated and promise.message[2] != number):
+    is_stale = bool(outdated) or _keeps_older_vote(ran, vote, promise)
+    if not has_value or (is_stale and promise.message[2] != number):
         text = f"{node} accepts {truth} but does not note that,"
         text += f" so it reports {report} in step {promise.step}"
         writers = [point for point in ran if outdated & point.statement.writes]
@@ -386,6 +393,32 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
     ]
     lines = lines_of(_overwriter(evidence, promise, promise.step), *picks[:1], promise)
     return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
+
+
+def _keeps_older_vote(ran: list[Point], vote: Sent, promise: Sent) -> bool:
+    """Return whether a vote has neither replaced the reported one, nor been added to it."""
+    if not ran or promise.message[3] != vote.message[2]:
+        return False
+    old, new = (" ".join(each.attributes.values()) for each in (ran[0].before, ran[-1].after))
+    value, number = repr(vote.message[2]), number_text(promise.message[2])
+    return new.count(value) <= old.count(value) and occurrences(number, new) > 0
+
+
+def _invented_by_restart(evidence: Evidence, promise: Sent) -> Cause | None:
+    """Blame the line of a restart that makes up the number which a promise reports."""
+    node, is_reported = promise.node, is_number(promise.message[2])
+    crashes = evidence.steps(node, 1, promise.step, CRASH[0])
+    if not crashes or promise.message in evidence.without(promise, crashes):
+        return None
+    for send in evidence.ran(promise)[-1:]:
+        for name in sorted(name for name in send.statement.reads if is_reported(send.text(name))):
+            writer = evidence.trail(node).writer(send, name)
+            if writer is not None and writer.step in crashes:
+                text = f"{node} restores a vote that it never gave,"
+                text += f" so it reports {_report_text(promise)} in step {promise.step}"
+                lines = lines_of(writer, promise)
+                return Cause(writer.step, "false report", text, lines, TRUE_REPORT)
+    return None
 
 
 # --- the choice of a value ---------------------------------------------------------------

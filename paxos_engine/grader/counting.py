@@ -17,7 +17,7 @@ from paxos_engine.grader.trail import (
     occurrences,
     quorum_test,
 )
-from paxos_engine.trace.wording import counted
+from paxos_engine.trace.wording import counted, listed
 
 _ANSWERS: Final = {"accept": ("promise", "promise"), "learn": ("accepted", "vote")}
 """The kind of answer that each action needs, and its name."""
@@ -167,7 +167,10 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
         if has_number and not counts_after and _has_majority(evidence, action, number):
             return None  # it files its answers by number, and has kept only the value
         if copier or not counts_after:
-            text = f"{node} keeps {answer} when it sends {message_name(begin.message)}"
+            kept = {name for point in trail.of(step) for name in point.changed}
+            kept -= {name for point in trail.of(begin.step) for name in point.changed}
+            where = f" in {listed(sorted(name[1:] for name in kept))}" if kept else ""
+            text = f"{node} keeps {answer}{where} when it sends {message_name(begin.message)}"
             lines = lines_of(copier or _reuser(evidence, begin, step), begin, recorder, action)
             return Cause(begin.step, f"kept {noun}", f"{text}, so it {outcome}", lines, _OWN_NUMBER)
     text = f"{node} counts {answer}, so it {outcome}"

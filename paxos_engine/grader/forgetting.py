@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
-from paxos_engine.grader.steps import number_text
-from paxos_engine.grader.trail import Point, Trail, is_number, occurrences
+from paxos_engine.grader.steps import Number, number_text
+from paxos_engine.grader.trail import Point, Trail, is_number, is_object, occurrences
 
 _SUBJECTS: Final = {
     "promise": ("its promise of {}", "a promise survives a crash"),
@@ -45,7 +45,7 @@ def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: s
     if state is not None and state.disk != state.durable:
         text = f"saves {subject} only after it has sent it"
         return cause(step, "saved late", text, trail.caller(save))
-    lost = _lost_attributes(evidence, said, crash)
+    lost = _lost_attributes(evidence, said, crash, wrong)
     late = [point for point in points if point.index > save.index and lost.keys() & point.changed]
     if late and not lost.keys() & _changed([p for p in points if p.index < save.index]):
         text = f"saves before it has noted {subject}"
@@ -86,7 +86,7 @@ def _changed(points: list[Point]) -> set[str]:
     return {name for point in points for name in point.changed}
 
 
-def _lost_attributes(evidence: Evidence, said: Sent, crash: int) -> dict[str, str]:
+def _lost_attributes(evidence: Evidence, said: Sent, crash: int, wrong: Sent) -> dict[str, str]:
     """Return what the step of a message has set, and what the restart does not bring back."""
     trail = evidence.trail(said.node)
     points, restart = trail.of(said.step), trail.of(crash)
@@ -102,8 +102,27 @@ def _lost_attributes(evidence: Evidence, said: Sent, crash: int) -> dict[str, st
     if said.message[0] != "prepare":
         return lost
     # A proposer may forget all of an attempt, but not the counter behind its number.
+    inputs = _read_before_written(trail.of(wrong.step))
+    lost = {name: text for name, text in lost.items() if name in inputs} or lost
     counters = {name: text for name, text in lost.items() if text.isdecimal() and text != "0"}
-    return counters or {n: text for n, text in lost.items() if is_number(said.message[1])(text)}
+    return counters or {n: text for n, text in lost.items() if _holds(text, said.message[1])}
+
+
+def _read_before_written(points: list[Point]) -> set[str]:
+    """Return the names whose earlier values these statements use."""
+    read: set[str] = set()
+    written: set[str] = set()
+    for point in points:
+        read |= {*point.statement.reads} - written
+        written |= point.statement.writes
+    return read
+
+
+def _holds(text: str, number: Number) -> bool:
+    """Return whether a value is this number, or an object that has it."""
+    return is_number(number)(text) or (
+        is_object(text) and occurrences(number_text(number), text) > 0
+    )
 
 
 def _on_disk(lost: dict[str, str], save: list[Point], points: list[Point], disk: str) -> list[str]:

@@ -9,7 +9,15 @@ from paxos_engine.grader.causes import error_cause, unsafe_cause
 from paxos_engine.grader.diagnosis import stuck_cause
 from paxos_engine.grader.evidence import Cause, Evidence, lines_of, message_name
 from paxos_engine.grader.program import NodeText, Program
-from paxos_engine.grader.steps import CRASH, TIMEOUT, Message, Step, method_name, number_text
+from paxos_engine.grader.steps import (
+    CRASH,
+    NO_NUMBER,
+    TIMEOUT,
+    Message,
+    Step,
+    method_name,
+    number_text,
+)
 from paxos_engine.grader.story import Fault, Move, Played, Story, replay
 
 
@@ -131,7 +139,7 @@ def message_text(message: Message) -> str:
     """Format a message, with its numbers as the code wrote them."""
     if message[0] == "accept":
         return f"{message_name(message)} {message[2]}"
-    if message[0] == "promise" and message[3] is not None:
+    if message[0] == "promise" and (message[3] is not None or message[2] > NO_NUMBER):
         return f"{message_name(message)} [{number_text(message[2])} {message[3]}]"
     return message_name(message)
 

@@ -113,6 +113,47 @@ CASES = {
         " accepted A2 L2, accepted A3 L2",
         "saved early",
     ),
+    "a restart makes up a number without a value": (
+        "integers",
+        {
+            "[-1, -1, None]": "[-1, -1, None]\n        self.n_a = self.n_p  # here",
+            "= number, value": "= number, value or self.node.value",
+        },
+        f"{L2_ASKS}, accept L2 A1, accept L2 A2, crash A3, L1, L1, prepare L1 A3, promise A3 L1,"
+        f" prepare L1 A1, promise A1 L1, {L1_WINS}",
+        "false report",
+    ),
+    "a vote for the same value is not noted": (
+        "integers",
+        {
+            "self.n_p, self.n_a, self.v_a = saved or [-1, -1, None]": (
+                'self.n_p, self.disk = -1, {"vote": (-1, None)}'
+            ),
+            "            self.node.save([self.n_p, self.n_a, self.v_a])\n": "",
+            "promise(n, self.n_a, self.v_a)": 'promise(n, *self.disk["vote"])',
+            "self.n_p, self.n_a, self.v_a = n, n, v\n            self.node.save([n, n, v])": (
+                'self.n_p = n\n            if v != self.disk["vote"][1]:  # here\n'
+                '                self.disk["vote"] = n, v'
+            ),
+        },
+        f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, accept L2 A3, {L1_ASKS}, {L1_WINS}, L1,"
+        f" prepare L1 A1, promise A1 L1, prepare L1 A3, promise A3 L1, {L1_WINS}",
+        "vote not noted",
+    ),
+    "defaults replace the saved counter": (
+        "integers",
+        {
+            "class Proposer:": "class Store:\n    def __init__(self, saved, **defaults):\n"
+            "        self.data = {**(saved or {}), **defaults}  # here\n\nclass Proposer:",
+            "self.seen = saved or 0": "self.db, self.seen = Store(saved, last=0), 0",
+            "self.n = self.seen = (self.seen //": 'self.n = (self.db.data["last"] //',
+            "self.node.save(self.seen)": (
+                'self.db.data["last"] = self.n\n        self.node.save(self.db.data)'
+            ),
+        },
+        f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1",
+        "not restored",
+    ),
     "the wrong collection is counted": (
         "tables",
         {"(self.votes[number]):": "(self.promises[number]):  # here"},
