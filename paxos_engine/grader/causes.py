@@ -186,7 +186,9 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
             text = (
                 f"a nack lowers the number of {node}, so it uses {name} again and proposes {both}"
             )
-            lines = lines_of(evidence.trail(node).recorder(step), again[0])
+            trail = evidence.trail(node)
+            recorder = trail.recorder(step)
+            lines = lines_of(recorder and trail.caller(recorder), recorder, again[0])
             return Cause(step, "number repeated", text, lines, ONE_VALUE)
     if again:
         text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"

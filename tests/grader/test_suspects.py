@@ -154,6 +154,16 @@ CASES = {
         f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1",
         "not restored",
     ),
+    "a nack lowers the counter through a helper": (
+        "integers",
+        {
+            "self.seen = max(self.seen, n_p)": "self.note(n)  # here\n\n"
+            "    def note(self, seen):\n        self.seen = seen",
+        },
+        f"L1, {L2_ASKS}, prepare L1 A3, accept L2 A3, {L1_ASKS}, {L1_WINS}, nack A3 L1, L1,"
+        f" prepare L1 A3, promise A3 L1, promise A1 L1, {L1_WINS}",
+        "number repeated",
+    ),
     "the wrong collection is counted": (
         "tables",
         {"(self.votes[number]):": "(self.promises[number]):  # here"},
