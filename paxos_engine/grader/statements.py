@@ -85,7 +85,7 @@ class Statements:
                 ]
                 for each in body:
                     self.at(self._offset + each.lineno).function_size = len(body)
-                if not rest and isinstance(first, ast.Expr | ast.Return):
+                if not rest and isinstance(first, ast.Expr | ast.Return) and not _computes(first):
                     self.at(self._offset + first.lineno).dispatches = True
             elif isinstance(node, ast.stmt | ast.match_case):
                 statement = self._add(node, function, guard)
@@ -155,3 +155,11 @@ def _writes(node: ast.AST) -> Iterator[str]:
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.comprehension):
             yield from _writes(child)
+
+
+def _computes(statement: ast.stmt) -> bool:
+    """Return whether a statement is a call with an argument that it works out itself."""
+    if not (isinstance(statement, ast.Expr) and isinstance(call := statement.value, ast.Call)):
+        return False
+    arguments = (*call.args, *(keyword.value for keyword in call.keywords))
+    return any(isinstance(each, ast.BinOp | ast.Call) for each in arguments)

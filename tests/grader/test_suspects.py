@@ -157,7 +157,7 @@ CASES = {
     "a nack lowers the counter through a helper": (
         "integers",
         {
-            "self.seen = max(self.seen, n_p)": "self.note(n)  # here\n\n"
+            "self.seen = max(self.seen, n_p)": "self.note(min(n, n_p))  # here\n\n"
             "    def note(self, seen):\n        self.seen = seen",
         },
         f"L1, {L2_ASKS}, prepare L1 A3, accept L2 A3, {L1_ASKS}, {L1_WINS}, nack A3 L1, L1,"
