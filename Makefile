@@ -7,7 +7,7 @@ ARGS ?=
 # One more worker than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-.PHONY: run test pytest lint format soak mutants bench model picture clean
+.PHONY: run test pytest lint format soak mutants bench model picture reference clean
 .DEFAULT_GOAL := run
 
 $(STAMP): pyproject.toml constraints.txt
@@ -51,7 +51,10 @@ model:
 	@$(PYTHON) docs/model/run.py $(ARGS)
 
 picture: $(STAMP)
-	$(BIN)/python docs/take_picture.py
+	$(BIN)/python -m docs.tools.pictures
+
+reference: $(STAMP)
+	$(BIN)/python -m docs.tools.reference
 
 clean:
 	rm -rf $(VENV) build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis snapshot_report.html

@@ -18,7 +18,7 @@ DOCS = Path(__file__).parent.parent / "docs"
 RUNNER = DOCS / "model" / "run.py"
 MODEL = (DOCS / "model" / "paxos.pml").read_text(encoding="utf-8")
 WRONG_RULES = (DOCS / "model" / "wrong_rules.h").read_text(encoding="utf-8")
-DOCUMENT = (DOCS / "rules.md").read_text(encoding="utf-8")
+DOCUMENT = (DOCS / "reference/rules.md").read_text(encoding="utf-8")
 
 
 def _load() -> ModuleType:

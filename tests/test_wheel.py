@@ -80,12 +80,12 @@ def test_the_installed_program_brings_its_scenarios(installed: Path, tmp_path: P
 def test_the_installed_program_brings_its_manual_and_nothing_else_of_docs(
     installed: Path, tmp_path: Path
 ) -> None:
-    page = ROOT / "docs" / "console.md"
+    page = ROOT / "docs/reference/console.md"
     output = _run(*program(installed), "help", "console", cwd=tmp_path)
     assert output == page.read_text(encoding="utf-8")
     (folder,) = installed.parent.glob("lib/python*/site-packages/paxos_tui/docs")
-    assert {file.name for file in folder.iterdir()} == {
-        file.name for file in page.parent.glob("*.md")
+    assert {file.relative_to(folder) for file in folder.rglob("*") if file.is_file()} == {
+        file.relative_to(ROOT / "docs") for file in (ROOT / "docs").rglob("*.md")
     }
 
 

@@ -93,7 +93,7 @@ def judge_trace(
     """Check a recorded trace against every rule.
 
     Args:
-        path: the trace, in the format that `docs/trace-format.md` defines.
+        path: the trace, in the format that `docs/reference/trace-format.md` defines.
         progress: called now and then with the number of entries that have been checked.
 
     Raises:

@@ -4,7 +4,8 @@
     L2 delivered promise from A1            one about a message: its kind may follow the word
     accept L1->A2,A3 instance 3             messages: kind, link, then fields and their values
 
-Words, kinds and fields are those of `docs/trace-format.md`; `*` stands for any node or kind.
+Words, kinds and fields are those of `docs/reference/trace-format.md`; `*` stands for any node or
+kind.
 """
 
 from __future__ import annotations

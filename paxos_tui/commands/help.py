@@ -14,6 +14,12 @@ import click
 MAX_WIDTH: Final = 100
 """Columns beyond which lines of prose are hard to follow."""
 
+SECTIONS: Final = {"guide": "Guide", "reference": "Reference", "": "Figures, and for contributors"}
+"""The headings of the list of pages, by folder."""
+
+TOUR: Final = "tour"
+"""The first page of the guide, although it is not in its folder."""
+
 
 @click.command()
 @click.argument("page", default="")
@@ -22,13 +28,15 @@ def help(page: str) -> None:  # noqa: A001 - a command is named after its module
 
     On a terminal, the page opens in a pager. Otherwise it is printed as Markdown.
     """
-    known = pages()
+    by_section = sections()
     if not page:
-        for name, file in known.items():
-            click.echo(f"{name:14}{title_of(file)}")
-        click.echo("\npaxos-tui help PAGE shows one, paxos-tui COMMAND --help lists options.")
+        for heading, files in by_section.items():
+            rows = (f"  {name:14}{title_of(file)}\n" for name, file in files.items())
+            click.echo(f"{heading}\n{''.join(rows)}")
+        click.echo("paxos-tui help PAGE shows one, paxos-tui COMMAND --help lists options.")
         return
-    name = PurePath(page).stem  # the pages refer to each other as console.md
+    known = {name: file for files in by_section.values() for name, file in files.items()}
+    name = PurePath(page).stem  # the pages refer to each other as ../reference/console.md
     if name not in known:
         raise click.ClickException(
             f"there is no page {page!r}: choose from {', '.join(known)};"
@@ -41,10 +49,16 @@ def help(page: str) -> None:  # noqa: A001 - a command is named after its module
         click.echo(text, nl=False)
 
 
-def pages() -> Mapping[str, Traversable]:
-    """Return the files of the manual by name, in the package if installed, else in the checkout."""
+def sections() -> Mapping[str, Mapping[str, Traversable]]:
+    """Return the files of the manual by section and name, from the package or the checkout."""
     packaged = resources.files("paxos_tui") / "docs"
-    folder = packaged if packaged.is_dir() else Path(__file__).parents[2] / "docs"
+    root = packaged if packaged.is_dir() else Path(__file__).parents[2] / "docs"
+    by_folder = {folder: _pages_in(root / folder) for folder in SECTIONS}
+    by_folder["guide"] = {TOUR: by_folder[""].pop(TOUR), **by_folder["guide"]}
+    return {SECTIONS[folder]: files for folder, files in by_folder.items()}
+
+
+def _pages_in(folder: Traversable) -> dict[str, Traversable]:
     files = sorted(folder.iterdir(), key=lambda file: file.name)
     return {PurePath(file.name).stem: file for file in files if file.name.endswith(".md")}
 

@@ -17,7 +17,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from tests.checks.histories import QUORUMS
 
 DOCUMENT_FOLDER = Path(__file__).parents[2] / "docs"
-DOCUMENT = (DOCUMENT_FOLDER / "invariants.md").read_text(encoding="utf-8")
+DOCUMENT = (DOCUMENT_FOLDER / "reference/invariants.md").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize("rule", INVARIANTS, ids=lambda rule: rule.name)
@@ -54,7 +54,10 @@ def test_the_documentation_has_the_same_table(rule: Invariant) -> None:
 def test_the_readme_counts_them_right() -> None:
     readme = (DOCUMENT_FOLDER.parent / "README.md").read_text(encoding="utf-8")
     every = len(INVARIANTS) + 1  # with linearizability, which needs a whole recording
-    assert f"{every} [invariants](docs/invariants.md), and {len(INVARIANTS)} of them" in readme
+    assert (
+        f"{every} [invariants](docs/reference/invariants.md), and {len(INVARIANTS)} of them"
+        in readme
+    )
 
 
 def test_the_documentation_has_no_rule_beyond_those() -> None:

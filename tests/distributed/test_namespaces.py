@@ -232,7 +232,7 @@ def test_up_runs_only_its_own_nodes_where_any_address_can_be_bound(tmp_path: Pat
 
 
 def test_a_successor_replaces_a_lost_machine(site: Site, tmp_path: Path) -> None:
-    """Follow the steps of docs/cluster.md."""
+    """Follow the steps of docs/guide/cluster.md."""
     site.run("submit", "incr n")
     old = site.directory.rename(tmp_path / "old")
     init = site.operator.command(*PROGRAM, "init", site.directory, "--from", old)

@@ -155,7 +155,7 @@ def test_every_rule_can_be_switched_on_and_off():
 
 
 def test_the_examples_in_the_manual_print_what_it_says(tmp_path, monkeypatch, capsys):
-    page = (Path(__file__).parents[2] / "docs" / "lab.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/reference/lab.md").read_text()
     examples = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", page)
     assert examples
     monkeypatch.chdir(tmp_path)

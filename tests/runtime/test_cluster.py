@@ -289,7 +289,7 @@ def test_a_recording_breaks_no_safety_rule(recording: list[Entry]) -> None:
 def test_a_recording_respects_the_happens_before_order(
     recording: list[Entry],
 ) -> None:
-    """The order contract of docs/trace-format.md, line by line."""
+    """The order contract of docs/reference/trace-format.md, line by line."""
     assert order_violations(recording) == []
 
 

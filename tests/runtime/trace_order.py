@@ -1,4 +1,4 @@
-"""Checks the event ordering that docs/trace-format.md guarantees."""
+"""Checks the event ordering that docs/reference/trace-format.md guarantees."""
 
 from __future__ import annotations
 

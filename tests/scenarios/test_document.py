@@ -1,4 +1,4 @@
-"""`docs/scenarios.md` matches the scenario parser."""
+"""`docs/reference/scenarios.md` matches the scenario parser."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from paxos_engine.scenarios.model import (
 from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import perform
 
-DOCUMENT = (Path(__file__).parents[2] / "docs" / "scenarios.md").read_text(encoding="utf-8")
+DOCUMENT = (Path(__file__).parents[2] / "docs/reference/scenarios.md").read_text(encoding="utf-8")
 
 
 def section(title: str) -> str:

@@ -1,7 +1,7 @@
 """Random simulation exposes every wrong rule, and the failing run can be shrunk.
 
-The tables in `docs/rules.md` give each run and its shrunk size. `python -m benchmarks.wrong_rules`
-repeats the search and prints new tables after the program has changed.
+The tables in `docs/reference/rules.md` give each run and its shrunk size. `python -m
+benchmarks.wrong_rules` repeats the search and prints new tables after the program has changed.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ def cells(row: str) -> list[str]:
 
 def blind_runs() -> dict[str, list[str]]:
     """Return the rows of the tables of blind runs, by the name of the rule."""
-    text = (Path(__file__).parents[2] / "docs/rules.md").read_text(encoding="utf-8")
+    text = (Path(__file__).parents[2] / "docs/reference/rules.md").read_text(encoding="utf-8")
     section = text.split("## What random runs find")[1].split("\n## ")[0]
     rows = [cells(row) for row in section.splitlines() if row.startswith("| `")]
     return {row[0].strip("`"): row for row in rows}

@@ -1,4 +1,4 @@
-"""An independent, naive trace checker, written from `docs/trace-format.md` alone."""
+"""An independent, naive trace checker, written from `docs/reference/trace-format.md` alone."""
 
 import json
 from collections import defaultdict

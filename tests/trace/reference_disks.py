@@ -1,4 +1,4 @@
-"""The independent checker's rules for replaced disks, from `docs/trace-format.md` alone."""
+"""The independent checker's rules for replaced disks, from the manual's `trace-format` alone."""
 
 from collections.abc import Iterator
 from typing import Any

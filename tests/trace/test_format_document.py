@@ -1,4 +1,4 @@
-"""`docs/trace-format.md` matches the code."""
+"""`docs/reference/trace-format.md` matches the code."""
 
 from __future__ import annotations
 
@@ -20,7 +20,9 @@ from paxos_engine.roles.messages import KINDS, AcceptedReport, Reply
 from paxos_engine.roles.values import Command, ProposalNumber, Value
 from paxos_engine.trace.recording.json_codec import from_line, to_json
 
-DOCUMENT = (Path(__file__).parents[2] / "docs" / "trace-format.md").read_text(encoding="utf-8")
+DOCUMENT = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text(
+    encoding="utf-8"
+)
 EVENTS = DOCUMENT[DOCUMENT.index("## Events") : DOCUMENT.index("## Messages")]
 MESSAGES = DOCUMENT[DOCUMENT.index("## Messages") : DOCUMENT.index("## Checking a trace")]
 PARTS = [

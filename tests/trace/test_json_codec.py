@@ -1,4 +1,4 @@
-"""The JSON encoding of trace entries, as docs/trace-format.md defines it."""
+"""The JSON encoding of trace entries, as docs/reference/trace-format.md defines it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Differential tests of the engine's checker against the independent one in `reference_checker.py`.
 
-Where they differ, `docs/trace-format.md` decides.
+Where they differ, `docs/reference/trace-format.md` decides.
 """
 
 from __future__ import annotations
@@ -53,7 +53,9 @@ def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:
 
 
 def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> None:
-    document = (Path(__file__).parents[2] / "docs" / "trace-format.md").read_text(encoding="utf-8")
+    document = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text(
+        encoding="utf-8"
+    )
     table = document[document.index("## Checking a trace") :]
     named = {
         line.split(" | ")[0].removeprefix("| ") for line in table.splitlines()[4:] if "|" in line

@@ -9,7 +9,7 @@ from paxos_engine.lessons.catalog import Course, read_course
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
 
-PAGE = (Path(__file__).parents[2] / "docs" / "lessons.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/reference/lessons.md").read_text(encoding="utf-8")
 EXAMPLE = PAGE.split("```toml\n")[1].split("```")[0]
 COURSE = read_course()
 

@@ -1,4 +1,4 @@
-"""Tab completion, which docs/command-line.md describes."""
+"""Tab completion, which docs/reference/command-line.md describes."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The JSON codec of trace files: one object per entry.
 
-`docs/trace-format.md` defines it. A proposal number is [round, leader], the no-op is null, a
-command an object, and text that is not UTF-8 is {"base64": ...}. The coders of each field follow
-from its declared type, so an event or message that is added needs no line here.
+`docs/reference/trace-format.md` defines it. A proposal number is [round, leader], the no-op is
+null, a command an object, and text that is not UTF-8 is {"base64": ...}. The coders of each field
+follow from its declared type, so an event or message that is added needs no line here.
 """
 
 from __future__ import annotations

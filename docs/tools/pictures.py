@@ -13,7 +13,7 @@ from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screenshot import screenshot
 
 SIZE = (120, 36)
-SCREENSHOT = Path(__file__).parent / "console.svg"
+SCREENSHOT = Path(__file__).parents[1] / "pictures" / "console.svg"
 
 
 async def until(holds: Callable[[], object]) -> None:

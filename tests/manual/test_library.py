@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-PAGE = Path(__file__).parent.parent / "docs" / "library.md"
+PAGE = Path(__file__).parents[2] / "docs/guide/library.md"
 EXAMPLES = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
 
 
@@ -28,5 +28,5 @@ def test_the_examples_pass_mypy(tmp_path: Path) -> None:
         (tmp_path / f"example_{number}.py").write_text(example, encoding="utf-8")
     # From the project's root, mypy finds the strict settings and the cache of `make lint`.
     command = [sys.executable, "-m", "mypy", str(tmp_path)]
-    done = subprocess.run(command, cwd=PAGE.parents[1], capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=PAGE.parents[2], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -16,7 +16,10 @@ from tests.tui.terminals import Terminal
 from tests.work_budget import one_in
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGES = sorted(file.stem for file in DOCS.glob("*.md"))
+FILES = {file.stem: file for file in DOCS.rglob("*.md")}
+PAGES = sorted(FILES)
+RELEASED = """architecture bench cluster command-line console exhaustive explore figures grade
+invariants lab lessons library rules scenarios trace-format"""
 
 
 def shown(*arguments: str) -> str:
@@ -26,16 +29,24 @@ def shown(*arguments: str) -> str:
 
 
 def test_help_without_a_page_lists_all_pages_with_their_titles() -> None:
-    lines = shown().splitlines()
-    assert [line.split()[0] for line in lines[: len(PAGES)]] == PAGES
-    for name, line in zip(PAGES, lines, strict=False):
-        title = (DOCS / f"{name}.md").read_text(encoding="utf-8").splitlines()[0]
-        assert title == f"# {line.removeprefix(name).strip()}"
+    listed = [line.split(maxsplit=1) for line in shown().splitlines() if line.startswith(" ")]
+    assert len(listed) == len(list(DOCS.rglob("*.md"))), "two pages have one name"
+    assert dict(listed) == {
+        name: file.read_text(encoding="utf-8").splitlines()[0].removeprefix("# ")
+        for name, file in FILES.items()
+    }
 
 
-@pytest.mark.parametrize("name", ["console", "console.md", "docs/console.md"])
+def test_the_released_names_of_pages_stay() -> None:
+    for name in RELEASED.split():
+        assert shown(name).startswith("# ")
+
+
+@pytest.mark.parametrize(
+    "name", ["console", "console.md", "docs/console.md", "../reference/console.md#x"]
+)
 def test_a_pipe_gets_the_markdown_of_a_page(name: str) -> None:
-    assert shown(name) == (DOCS / "console.md").read_text(encoding="utf-8")
+    assert shown(name) == (DOCS / "reference/console.md").read_text(encoding="utf-8")
 
 
 def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> None:
@@ -43,7 +54,7 @@ def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> Non
     assert done.exit_code != 0
     (line,) = done.output.splitlines()
     assert "there is no page 'run'" in line
-    assert ", ".join(PAGES) in line
+    assert set(PAGES) <= set(re.findall(r"[a-z-]+", line))
 
 
 @pytest.mark.real_time
@@ -62,7 +73,7 @@ def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
     page: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    source = (DOCS / f"{page}.md").read_text(encoding="utf-8")
+    source = FILES[page].read_text(encoding="utf-8")
     text = render_markdown(source)
     assert text.count("…") == source.count("…")
     assert max(map(len, text.splitlines())) <= 80
@@ -75,15 +86,3 @@ def test_every_page_that_a_help_text_names_is_there() -> None:
     named = {name for text in texts for name in re.findall(r"paxos-tui\s+help\s+([a-z-]+)", text)}
     assert {"console", "scenarios", "trace-format"} <= named <= set(PAGES)
     assert not [text for text in texts if "docs/" in text]
-
-
-@pytest.mark.parametrize("page", [DOCS.parent / "README.md", *sorted(DOCS.glob("*.md"))])
-def test_every_link_leads_to_a_file_and_a_heading(page: Path) -> None:
-    text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
-    for name, heading in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", text):
-        target = page.parent / name if name else page
-        assert target.is_file(), name
-        if heading:
-            titles = re.findall(r"^#+ (.*)$", target.read_text(encoding="utf-8"), re.MULTILINE)
-            anchors = {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
-            assert heading in anchors, f"{name}#{heading}"

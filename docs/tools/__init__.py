@@ -1,0 +1,1 @@
+"""Programs that make the pictures and the generated parts of the manual."""

@@ -1,0 +1,1 @@
+"""Functions that return Markdown for the generated blocks of the manual."""

@@ -1,0 +1,1 @@
+"""Tests of the manual: its links, its generated parts and its examples."""
