@@ -1,0 +1,39 @@
+"""The test of a page notices a wrong example."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.manual.shell_examples import Command, Part, commands_in, exits, keeps_running
+
+
+def test_commands_and_their_output_are_found():
+    page = (
+        "# One\n```sh\n# a comment\necho '#1 #2'  # why\nls \\\n  -l\n```\n\n```text\nfile\n```\n"
+        "## Two\n```python\n# no heading\n```\n1. Then:\n   ```console\n   $ pwd\n   /\n   ```\n"
+        "```sh\ntrue\n```\nA file:\n```text\nno output\n```\n"
+    )
+    assert commands_in(page) == [
+        Command("echo '#1 #2'", "One"),
+        Command("ls -l", "One", "file\n"),
+        Command("pwd", "Two", "/\n"),
+        Command("true", "Two"),
+    ]
+
+
+def test_right_examples_pass(tmp_path):
+    page = (
+        "```console\n$ mkdir a\n$ cd a\n$ seq 11 15 | tee out\n11 12\n...\n1...\n$ false\n"
+        "$ tail -f out\n...\n15\n$ paxos-tui --version\npaxos-tui...\n```"
+    )
+    Part({"false": exits(1), "tail -f out": keeps_running("15")}, commands_in(page)).run(tmp_path)
+    assert (tmp_path / "a/out").exists()
+
+
+@pytest.mark.parametrize(
+    "example",
+    ["false | cat", "paxos-tui nonsense", "echo a\nb", "seq 2\n1", "seq 2\n2", "seq 4\n1...4"],
+)
+def test_a_wrong_example_fails(example, tmp_path):
+    with pytest.raises(AssertionError, match=r"exits with|prints"):
+        Part({}, commands_in(f"```console\n$ {example}\n```")).run(tmp_path)
