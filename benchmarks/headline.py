@@ -24,7 +24,7 @@ from benchmarks.scale import Scale
 from benchmarks.systems import Case
 
 BENCHMARKS: Final = ("latency", "throughput", "simulator", "recordings", "console")
-"""The default benchmarks. They cover every aim but those of `cluster` and `uptime`."""
+"""The benchmarks that run by default."""
 
 
 @dataclass(frozen=True, slots=True)
