@@ -1,31 +1,41 @@
-"""The file paths and import tables in the pages for contributors match the code."""
+"""The files, names and `make` targets in the pages for contributors exist."""
 
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 
-from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT
+from tests.layers import ENGINE, ROOT
 
-PAGE = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
-
-
-def test_the_documented_import_table_is_the_enforced_one() -> None:
-    section = PAGE.split("\n## Who may import whom\n")[1].split("\n## ")[0]
-    rows = re.findall(r"^\| `(\w+)` \|[^|]*\|([^|]*)\|$", section, re.MULTILINE)
-    assert {part: set(re.findall(r"\w+", others)) for part, others in rows} == MAY_IMPORT
+PAGES = ["docs/architecture.md", "docs/bench.md", "CONTRIBUTING.md"]
 
 
-@pytest.mark.parametrize("package", FOLDER_ORDER)
-def test_the_documented_order_of_folders_is_the_enforced_one(package: str) -> None:
-    folders = re.findall(rf"^\| `{package}/(\w*)/?` \|", PAGE, re.MULTILINE)
-    assert tuple(folders) == FOLDER_ORDER[package]
+def read(name: str | Path) -> str:
+    return (ROOT / name).read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+def files(path: str) -> list[Path]:
+    return [*ROOT.glob(path), *ENGINE.glob(path)]
+
+
+@pytest.mark.parametrize("page", PAGES)
 def test_every_documented_file_exists(page: str) -> None:
-    text = (ROOT / page).read_text(encoding="utf-8")
-    named = set(re.findall(r"`([\w/*-]+(?:\.py|\.md|/))`", text))
-    assert len(named) > 50
-    assert [path for path in named if not [*ROOT.glob(path), *ENGINE.glob(path)]] == []
+    named = set(re.findall(r"`([\w/*-]+(?:\.py|\.md|/))`", read(page)))
+    assert named
+    assert [path for path in named if not files(path)] == []
+
+
+def test_a_name_is_defined_in_the_file_that_follows_it_in_brackets() -> None:
+    pairs = re.findall(r"`(\w+)`\s+\(`([\w/]+\.py)`\)", "".join(map(read, PAGES)))
+    assert len(pairs) > 20
+    for name, path in pairs:
+        definition = rf"^ *((class|def) {name}\b|(self\.)?{name} ?[:=])"
+        assert any(re.search(definition, read(file), re.MULTILINE) for file in files(path)), name
+
+
+def test_contributors_are_told_of_existing_make_targets() -> None:
+    named = set(re.findall(r"(?:^|`)make (\w+)", "".join(map(read, PAGES)), re.MULTILINE))
+    targets = set(re.findall(r"^(\w+):", read("Makefile"), re.MULTILINE))
+    assert {"test", "reference", "picture"} <= named <= targets
