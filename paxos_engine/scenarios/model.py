@@ -198,17 +198,17 @@ class Puzzle:
     """The task that makes a scenario a lesson: the `[puzzle]` table.
 
     Args:
-        after: the number of steps that are played before the student takes over.
+        after: the number of steps that are played before the task; by default, all.
         wrong: whether the lesson runs under the scenario's wrong rule.
-        task: the goal, in words.
-        goal: the goal, as it is checked.
+        task: the goal in words, which stays on the screen.
+        goal: the goal as an `[expect]` table, which is checked after each move.
         hints: the hints, from the gentlest to the plainest.
-        solution: lab moves that meet the goal, each with its line number.
-        rule: the lines of pseudocode for a task under the right rules.
+        solution: lab moves that meet the goal.
+        rule: up to three lines of pseudocode, for a task under the right rules.
         hide_rule: whether the wrong rule is a secret until the task is solved.
         success: what meeting the goal means in the lesson's story, such as the harm done.
-        outlook: what to do after the lesson.
-        select: the node that is selected when the lesson opens; empty for the first leader.
+        outlook: a last paragraph, which says what to do after the lesson.
+        select: the node that is selected when the lesson opens; by default, the first leader.
     """
 
     after: int
@@ -216,7 +216,7 @@ class Puzzle:
     task: str
     goal: Expectations
     hints: tuple[str, ...]
-    solution: tuple[tuple[int, str], ...]
+    solution: tuple[tuple[int, str], ...]  # each move with its line number
     rule: tuple[str, ...] = ()
     hide_rule: bool = False
     success: str = ""

@@ -1,0 +1,99 @@
+"""The tables of the pages about the course, the grader and the browser."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Iterable
+
+from docs.tools.markdown import table
+from paxos_engine.grader.interface import METHODS, AcceptorNode, ProposerNode
+from paxos_engine.grader.stages import STAGES
+from paxos_engine.lessons.catalog import read_course
+from paxos_engine.scenarios.model import Feature, Puzzle
+from paxos_tui.commands.reports.grade_class import LEVELS
+from paxos_tui.course.guide import SIGNS, TASK_KEYS, Entry
+from paxos_tui.web import limits
+from paxos_tui.web.report import csv_rows
+
+
+def lessons() -> str:
+    """Return the lessons of the built-in course."""
+    rows = (
+        (str(each.number), f"`{each.scenario.id}`", each.scenario.question)
+        for each in read_course().lessons
+    )
+    return table(("lesson", "id", "question"), rows)
+
+
+def puzzle_keys() -> str:
+    """Return the keys of `[puzzle]`. The field `wrong` is none: it follows from `under`."""
+    fields = re.findall(r"^    (\w+): (.*(?:\n {8}.*)*)", inspect.getdoc(Puzzle) or "", re.M)
+    rows = ((f"`{name}`", text.removesuffix(".")) for name, text in fields if name != "wrong")
+    return table(("key", "meaning"), rows)
+
+
+def features() -> str:
+    """Return what each name in `introduces` adds to the help of a lesson."""
+    rows = ((f"`{each}`", _names(TASK_KEYS, each), _names(SIGNS, each)) for each in Feature)
+    return table(("name", "keys", "signs and words"), rows)
+
+
+def _names(entries: Iterable[Entry], feature: Feature) -> str:
+    return " ".join(f"`{each.name}`" for each in entries if each.feature is feature)
+
+
+def interface() -> str:
+    """Return the methods of both classes, each with the calls that its `node` offers."""
+    parts = []
+    for role, node in (("Acceptor", AcceptorNode), ("Proposer", ProposerNode)):
+        methods = "".join(
+            f"    def {name}({', '.join(('self', *parameters))})\n"
+            for name, parameters in METHODS[role].items()
+        )
+        calls = "\n".join(
+            f"- `node.{name}({', '.join([*inspect.signature(call).parameters][1:])})`:"
+            f" {inspect.getdoc(call)}"
+            for name, call in {**vars(node), "save": node.save}.items()
+            if not name.startswith("_")
+        )
+        parts += [f"```text\nclass {role}:\n{methods}```", inspect.getdoc(node) or "", calls]
+    return "\n\n".join(parts)
+
+
+def stages() -> str:
+    """Return the grader's searches, in their order."""
+    rows = []
+    for stage in STAGES:
+        extent = "every state" if stage.bounds else f"up to {stage.runs:,} random runs"
+        rows.append((str(stage.number), stage.title, extent))
+    return table(("stage", "search", "it tries"), rows)
+
+
+def levels() -> str:
+    """Return the levels of partial credit."""
+    rows = ((str(level.value), f"`{level.name.lower()}`", text) for level, text in LEVELS.items())
+    return table(("level", "column", "the file"), rows)
+
+
+def report_columns() -> str:
+    """Return the columns of `serve --report --csv`."""
+    rows = []
+    for options, subject in (("--csv", "student and lesson"), ("--csv --questions", "question")):
+        (columns,) = csv_rows({"visitors": [], "questions": []}, questions=subject == "question")
+        rows.append((f"`{options}`", subject, ", ".join(f"`{each}`" for each in columns)))
+    return table(("options", "a row for each", "columns"), rows)
+
+
+def class_limits() -> str:
+    """Return what a class and each of its visitors may use."""
+    rows = (
+        ("visitors at once", f"{limits.DEFAULT_VISITORS}, or `--max-visitors`"),
+        ("idle time", f"{limits.DEFAULT_IDLE_MINUTES} minutes, or `--idle-minutes`"),
+        ("names in a class", f"{limits.MAX_NAMES:,}, of {limits.MAX_NAME_LENGTH} characters each"),
+        ("a message from the browser, such as a paste", f"{limits.MAX_MESSAGE_BYTES >> 10} KiB"),
+        ("the screen", f"{limits.MAX_COLUMNS} columns and {limits.MAX_ROWS} rows"),
+        ("a search with `B`", f"{limits.MAX_SEARCH_SECONDS} seconds"),
+        ("a visitor's memory", f"{limits.MAX_MEMORY_BYTES // 10**6} MB"),
+    )
+    return table(("what", "limit"), rows)

@@ -1,0 +1,161 @@
+"""The examples of the guide to learning and teaching work, and its reference matches the code."""
+
+from __future__ import annotations
+
+import re
+import socket
+from pathlib import Path
+from unittest.mock import patch
+
+from benchmarks.paxos_variants import USUAL_BUGS, variant
+from docs.tools.reference import DOCS
+from paxos_engine.lessons.catalog import read_course
+from paxos_tui.commands.reports.grade import EXIT_CODES
+from paxos_tui.commands.reports.grade_class import VERDICTS, ClassReport
+from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.submissions import Submission, Submissions
+from paxos_tui.web.protocol import Answered, Finished
+from paxos_tui.web.server import Site
+from tests.manual.shell_examples import each_part, exits
+from tests.tui.lessons import COURSE, EXAMPLE, PAGE
+
+GRADE = (DOCS / "reference/grade.md").read_text(encoding="utf-8")
+
+PROMISES_IN_A_LIST = {
+    "self.reports = {}": "self.promises = []",
+    "self.reports[acceptor] = (accepted_number, accepted_value)": (
+        "self.promises.append((accepted_number, accepted_value))"
+    ),
+    "len(self.reports)": "len(self.promises)",
+    "self.reports.values()": "self.promises",
+}
+
+
+def opens_timeline(is_expected):
+    """Run a command up to the point where it would draw, and check what it opens."""
+
+    def run(shell, line):
+        module = f"paxos_tui.commands.{line.split()[1]}"
+
+        def open_console(setup, timeline):
+            assert is_expected(timeline), line
+            return 0
+
+        with (
+            patch(f"{module}.require_terminal"),
+            patch(f"{module}.open_console", side_effect=open_console) as opened,
+        ):
+            shell.run(line, code=1 if "--lab" in line else 0)
+        opened.assert_called_once()
+
+    return run
+
+
+def opens_lesson(name):
+    return opens_timeline(lambda timeline: timeline.session.lesson.scenario.id == name)
+
+
+def grade_the_filled_skeleton(shell, line):
+    assert shell.run(line, 1).startswith("verdict  STUCK")
+    Path("mine.py").write_text(variant(PROMISES_IN_A_LIST))
+    return shell.run(line, 1)
+
+
+def grade_a_class(shell, line):
+    for name, text in {
+        "ada/paxos.py": variant({}),
+        "ben.py": variant(PROMISES_IN_A_LIST),
+        "cleo.py": variant(USUAL_BUGS["it proposes its own value"]),
+        "dan/paxos.pdf": "",
+    }.items():
+        Path("class", name).parent.mkdir(parents=True, exist_ok=True)
+        Path("class", name).write_text(text)
+    output = exits(1)(shell, line)
+    assert "\nben.py,unsafe,3,54," in Path("marks.csv").read_text(encoding="utf-8")
+    return output
+
+
+def serve_two_students(shell, line):
+    """Start the server on a socket that takes no connections, and play its students' part."""
+
+    def bind_only(host, port):
+        listener = socket.socket()
+        listener.bind((host, 0))
+        return listener
+
+    def run(site, listener, on_ready):
+        on_ready()
+        room, steps = site._room, COURSE.lessons[0].scenario.steps
+        question = next(step.prediction for step in steps if step.prediction)
+        for name, choice, status in (("Ada", 0, "solved"), ("Ben", 2, "watched")):
+            visitor = room.roster.add(name)
+            answer = Answered("two-phases", question.ask, question.choices[choice], choice == 0)
+            room.record(visitor, answer)
+            room.record(visitor, Finished("two-phases", status))
+
+    with patch("paxos_tui.web.address.listen", bind_only), patch.object(Site, "run", run):
+        return shell.run(line)
+
+
+def check_the_example_lesson(shell, line):
+    Path("week3").mkdir()
+    Path("week3/1.toml").write_text(EXAMPLE)
+    return shell.run(line)
+
+
+SPECIAL = {
+    "paxos-tui learn": opens_lesson("two-phases"),
+    "paxos-tui learn highest": opens_lesson("highest"),
+    "paxos-tui grade mine.py": grade_the_filled_skeleton,
+    "paxos-tui grade mine.py --lab": opens_timeline(
+        lambda timeline: timeline.lab.chosen() == {1: "X"}
+    ),
+    "paxos-tui lab --single --code mine.py": opens_timeline(
+        lambda timeline: timeline.lab.wrong_rule == "your-code"
+    ),
+    "paxos-tui grade class/ --csv marks.csv": grade_a_class,
+    "paxos-tui serve --host 0.0.0.0 --data-dir autumn": serve_two_students,
+    "paxos-tui learn ./week3 --check": check_the_example_lesson,
+    "paxos-tui learn ./week3": opens_lesson("count"),
+}
+
+
+@each_part(
+    "guide/teach.md",
+    cut_at=["Write your own Paxos", "Mark a class", "A class in the browser"],
+    soak=["Mark a class"],  # a correct file goes through every search
+    special=SPECIAL,
+)
+def test_the_commands(part, tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    part.run(tmp_path)
+
+
+def test_the_first_eleven_lessons_are_those_about_one_value():
+    assert "[The first eleven lessons]" in (DOCS / "guide/teach.md").read_text(encoding="utf-8")
+    starts = [lesson.scenario.start.source for lesson in COURSE.lessons]
+    assert starts[:11] == ["single"] * 11
+    assert starts[11] != "single"
+
+
+def test_the_aside_and_the_goals_of_the_reference_are_valid(tmp_path):
+    aside = PAGE.split("```toml\n")[2].split("```")[0]
+    goals = re.findall(r"`(\{ .*? \})`", PAGE)
+    assert len(goals) == 2
+    for goal in goals:
+        text = re.sub(r"(?m)^goal = .*", f"goal = {goal}", EXAMPLE) + aside
+        (tmp_path / "1.toml").write_text(text)
+        assert read_course(tmp_path).mistakes == ()
+
+
+def test_the_reference_has_every_verdict_with_its_exit_code():
+    codes = {**EXIT_CODES, "invalid": 2, "error": 70}
+    rows = re.findall(r"(?m)^\| `([A-Z ]+)` \| `(\w+)` \| (\d+) \|", GRADE)
+    assert {*rows} == {(title, name, str(codes[name])) for name, title in VERDICTS.items()}
+
+
+def test_the_reference_names_every_column_of_the_marks():
+    report = ClassReport(Submissions([Submission(Path("a.py"), "a.py")]), {0: Mark()})
+    columns = report.as_csv().decode("utf-8-sig").splitlines()[0].split(",")
+    section = GRADE.partition("## Marking a class")[2]
+    assert [column for column in columns if f"`{column}`" not in section] == []
