@@ -42,6 +42,7 @@ LINEARIZABLE: Final = Invariant(
     "Each command on a key takes effect at one moment between its submission and its answer, and"
     " every answer is what one single copy of the key would have given.",
 )
+"""The invariant that `check_linearizable` checks."""
 
 MAX_STEPS: Final = 1_000_000
 """The default search budget, in commands tried over all keys; it lasts a few seconds."""

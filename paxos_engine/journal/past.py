@@ -65,11 +65,22 @@ class _ReplayStart(Packable[Sequence[NodeStart]]):
 class Past:
     """The growing journal of one run. One thread writes, and any thread may read.
 
+    It holds the inputs of the nodes, ten to twenty bytes for an event, and restores any earlier
+    moment from them. It lies in a temporary file, which is deleted when the cluster stops. When
+    `past_bytes` are used up, the oldest part is dropped. A cluster with a state machine of your
+    own has no past, because the machine would have to run a second time.
+
+    The nodes never wait for the journal. If it falls behind, or cannot be written, it has a hole.
+
     Args:
         setting: the run configuration.
         most: the size limit in bytes; beyond it the oldest blocks are dropped.
         prove: verify that replay reproduces the recorded events, which another version of the
             program may have written.
+
+    Attributes:
+        newest: the number of the newest entry.
+        error: names a failed write, or the damage in a recording; otherwise it is empty.
     """
 
     def __init__(self, setting: RunConfig, most: int, *, prove: bool = False) -> None:
@@ -152,7 +163,10 @@ class Past:
             self._states.thin_to(MAX_RUN_STATES, keep=self._states.keep)
 
     def remember(self, view: ClusterView, seq: int) -> None:
-        """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due."""
+        """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due.
+
+        Without such checkpoints, `Past.view` replays from the first entry.
+        """
         if seq < (self._views.last or 0) + CHECKPOINT_SPACING or not self._throttle.may:
             return
         self._throttle.begin()

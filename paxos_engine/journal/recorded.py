@@ -86,10 +86,12 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
 
     Args:
         path: the recording.
-        rules: the rules that the run used.
+        rules: the rules that the run used. For a wrong rule, pass `WRONG_RULES[name].rules` from
+            `paxos_engine.scenarios`.
 
     Raises:
-        JournalError: the recording does not have the inputs of its nodes; the text says why.
+        JournalError: the recording does not have the inputs of its nodes, or this version cannot
+            replay them. Its events can still be read with `read_trace`.
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """

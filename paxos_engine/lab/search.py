@@ -94,7 +94,9 @@ def break_it(
 ) -> Iterator[SearchProgress]:
     """Search from the present moment of `lab`, which is copied at once and never changed.
 
-    The iterator yields after each branch that it plays. To cancel, stop iterating.
+    The iterator yields after each branch that it plays. To cancel, stop iterating. Each report has
+    `tried`, a `summary`, and the findings `first`, `two_values` and `best`. A finding has `moves`
+    and a `violation`, and is None until it is found.
 
     Args:
         lab: the moment to search from.

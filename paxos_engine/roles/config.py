@@ -46,6 +46,7 @@ class Rules:
 
 
 RIGHT = Rules()
+"""The right rules: Paxos without a deliberate bug."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,9 +1,4 @@
-"""The replicated state machine interface, and the default key-value store.
-
-Any class with the three methods of `StateMachine` will do. Every leader runs its own copy over
-the same history, so `apply` must depend on nothing but the values before it: no clock, no random
-number, no order of a set.
-"""
+"""The replicated state machine interface, and the default key-value store."""
 
 from __future__ import annotations
 
@@ -20,7 +15,8 @@ class Outcome(NamedTuple):
 
     Args:
         result: the reply to the client.
-        changed: (key, new content) for each changed key, with None if deleted; for display.
+        changed: (key, new content) for each changed key, with None if deleted. Both are
+            converted with `str`, and are only for display.
     """
 
     result: str
@@ -28,16 +24,35 @@ class Outcome(NamedTuple):
 
 
 class StateMachine(Protocol):
-    """A deterministic state machine to which the chosen commands are applied."""
+    """A deterministic state machine to which the chosen commands are applied.
+
+    Any class with these three methods will do. Every leader runs its own copy over the same
+    history, so a result must depend on nothing but the values before it: no clock, no random
+    number, no order of a set. After a restart, a leader applies the commands since its last
+    snapshot again, so side effects happen once for each leader and restart.
+
+    If `apply` or `snapshot` raises or returns the wrong type, the leader is broken and stays down.
+    """
 
     def apply(self, value: str | bytes) -> Outcome | str:
-        """Apply one command and return its result. An exception stops the leader for good."""
+        """Apply one command and return its result.
+
+        It must not raise: answer a bad command with a result such as "error: not a number". A
+        result of more than 60,000 bytes is cut to fit a datagram, and ends in "... (clipped)". The
+        command still has its full effect.
+        """
 
     def snapshot(self) -> bytes:
-        """Return the whole state; equal states give equal bytes."""
+        """Return the whole state; equal states give equal bytes.
+
+        The limit is 768 MiB. With a larger state the cluster continues, but compacts nothing.
+        """
 
     def restore(self, snapshot: bytes) -> None:
         """Replace the current state with one that `snapshot()` returned.
+
+        If it refuses a stored snapshot, `Cluster.start` raises `StateMachineError`, and a leader
+        that you recover is broken. If it refuses a peer's, the leader stays behind and asks again.
 
         Raises:
             ValueError: the snapshot is malformed.

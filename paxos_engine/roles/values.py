@@ -56,6 +56,7 @@ class NoOp(Struct, frozen=True, gc=False):
 
 
 NOOP: Final = NoOp()
+"""The no-op, with which a primary fills a gap."""
 
 
 class Command(Struct, frozen=True, gc=False):

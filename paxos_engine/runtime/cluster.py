@@ -52,10 +52,19 @@ from paxos_engine.trace.view.cluster import ClusterView
 class Cluster:
     """A cluster of leaders and acceptors; use it as a context manager, or call `start` and `stop`.
 
+    It can be started only once, and only in the process that made it. After `stop`, or in a forked
+    process, make a new one. Unless a method says otherwise, an unknown node raises KeyError.
+
     Args:
         config: its size and options; by default two leaders and five acceptors.
         clock: a monotonic clock in seconds; by default the system's.
         runner: for this package's own tests, which replace the threads and the clock.
+
+    Attributes:
+        nodes: the names of all `leaders` and `acceptors`.
+        faults: the `FaultPlan` of the network and the disks.
+        trace: the events. `trace.reader()` returns a reader, whose `drain()` returns the entries
+            since its last call.
 
     Raises:
         PortInUse: a fixed port is taken; the text names it.
@@ -150,9 +159,13 @@ class Cluster:
     def stop(self) -> None:
         """Stop all threads, close all sockets and complete the recording; idempotent.
 
-        Unanswered commands end with `OutcomeUnknown`, and subscribers get their remaining commands.
-        In a callback this returns at once, and the cluster stops after the callback; elsewhere it
-        returns once everything has stopped. After Ctrl-C, stopping continues in the background.
+        Unanswered commands end with `OutcomeUnknown`. Then this waits until every subscriber's
+        callback has received the remaining commands; to drop them, close the subscription first.
+        A subscription without a callback can be read to its end afterwards.
+
+        In a callback this returns at once, and the cluster stops after the callback. Ctrl-C
+        interrupts only the waiting: the cluster keeps stopping in the background, and the next
+        `stop`, or the exit of the program, waits for it.
         """
         self._lifecycle.stop()
 
@@ -172,13 +185,20 @@ class Cluster:
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Submit a value, and return a future of the reply, which comes once it is applied.
 
-        If too many commands are in progress, this one waits in memory (see `unanswered`).
-        `cancel` succeeds only until the client takes it. Commands that are in flight together
-        may be reordered.
+        The value is submitted unchanged, and may have up to 60,000 bytes (text counts as UTF-8).
+        If too many commands are in progress, this one waits in memory (see `unanswered`). The
+        future raises `OutcomeUnknown` if the cluster stops, fails or gives up before the reply.
+
+        Commands that are in flight together may be reordered, even those of one thread. To keep
+        the order, wait for each reply before you submit a command that depends on it.
+
+        The future's `cancel` returns True only if the command has not been sent, and then it never
+        takes effect. Otherwise the future gets its outcome as usual. A timeout in `result` cancels
+        nothing.
 
         Callbacks of the future run on a thread that serves nodes, and the nodes wait meanwhile. A
         callback may submit values, break nodes and stop the cluster. It must not wait for another
-        answer or for a subscription, or the cluster hangs.
+        answer or for a subscription, or the cluster hangs. What it raises is logged.
 
         Raises:
             ValueError: the value is too large for a datagram.
@@ -218,7 +238,12 @@ class Cluster:
     ) -> Subscription:
         """Return the chosen commands in order, from `from_instance` on; see `Subscription`.
 
-        With "now", it leaves out the commands that have been applied so far.
+        Args:
+            callback: called with each command. It runs on a thread of its own, so it may block.
+                What it raises is logged, and the next command follows.
+            from_instance: the first instance, or "now" to leave out the history. With "now", the
+                subscription gets every command that is submitted after this returns. It may also
+                get some that were under way, or that the leaders are recovering after a crash.
 
         Raises:
             RuntimeError: the cluster runs in another process, which this one was forked from.
@@ -227,42 +252,35 @@ class Cluster:
         return self._histories.subscribe(from_instance, callback)
 
     def history(self, leader: str) -> list[tuple[int, str | bytes | None]]:
-        """Return the history that `leader` knows as (instance, value); None is the no-op.
-
-        Raises:
-            KeyError: there is no such leader.
-        """
+        """Return the history that `leader` knows as (instance, value); None is the no-op."""
         return self._histories.values(leader)
 
     def applied(self, leader: str) -> tuple[int, str]:
-        """Return the last instance that `leader` has applied, and the hash of its state there.
-
-        Raises:
-            KeyError: there is no such leader.
-        """
+        """Return the last instance that `leader` has applied, and the hash of its state there."""
         log = self._log(leader)
         return log.applied_up_to, log.state
 
     def kept(self, leader: str) -> int:
-        """Return the number of uncompacted instances on `leader`. KeyError if it is unknown."""
+        """Return the number of uncompacted instances on `leader`."""
         return self._log(leader).kept
 
     # --- failures ------------------------------------------------------------------------
 
     def fail(self, node: str) -> None:
-        """Stop a node's sending and receiving; it keeps its memory. KeyError if it is unknown."""
+        """Stop a node's sending and receiving; it keeps its memory."""
         self._node(node).fail()
 
     def pause(self, node: str) -> None:
-        """Pause a node until `recover`. KeyError if there is no such node."""
+        """Pause a node until `recover`."""
         self._node(node).pause()
 
     def crash(self, node: str, kind: str = "crash") -> None:
         """Crash a node. One that has already crashed or broken stays as it is.
 
         Args:
-            node: which one; KeyError if there is none of that name.
+            node: which one.
             kind: "crash" loses its memory, "power cut" also what is not synced, "wipe" the disk.
+                Any disk can be wiped, so ask `may_wipe` first if a leader may be behind.
 
         Raises:
             ValueError: there is no such kind.
@@ -287,7 +305,12 @@ class Cluster:
 
         The node must be wiped, or broken because of its disk; a damaged log is moved aside. Its
         `status` is "joining" until the primary has admitted it, and only then does it vote or lead.
-        A leader first fetches the history, so once it is "up" the next disk may be replaced.
+        Commands and subscriptions continue meanwhile. If a node that the admission needs is down
+        or cut off, the admission waits for it. With `data_dir`, it also continues after a restart.
+
+        Replace one disk at a time. A leader first fetches the history, so once it is "up" the next
+        disk may be replaced. It is then no longer written off. An acceptor's admission compacts
+        the history, so a subscriber that is behind gets a `StateReached`.
 
         Returns:
             A future that is done once the node is admitted. It raises `ClusterFailed` if the
@@ -295,9 +318,8 @@ class Cluster:
             or if the history cannot be loaded. Its callbacks may do the same as those of `submit`.
 
         Raises:
-            KeyError: there is no such node.
-            ValueError: the node needs no new disk, too few nodes are left to admit one, or no
-                other leader has the history.
+            ValueError: the node needs no new disk, too few nodes are left to admit one, no other
+                leader has the history, or an acceptor needs the snapshot of a broken leader.
             RuntimeError: the cluster is not running.
             StorageError: the data directory cannot be written.
         """
@@ -334,7 +356,6 @@ class Cluster:
         """Recover a node: a failed or paused one as it was, a crashed one from its disk.
 
         Raises:
-            KeyError: there is no such node.
             ValueError: its disk was wiped or has failed; see `new_disk`.
         """
         running = self._node(node)
@@ -351,19 +372,20 @@ class Cluster:
         running.recover()
 
     def why_down(self, node: str) -> str:
-        """Return why a node is broken; empty if it is not. KeyError if there is no such node."""
+        """Return why a node is broken; empty if it is not."""
         return self._node(node).node.defect
 
     def status(self, node: str) -> Status | Literal["joining"]:
-        """Return the status of a node. KeyError if there is no such node.
+        """Return "up", "joining", "failed", "paused", "crashed" or "broken".
 
-        A node is "joining" instead of "up" while its new disk waits to be admitted.
+        A node is "joining" instead of "up" while its new disk waits to be admitted. It is
+        "broken", and stays down, after its disk has failed or its code has raised an exception.
         """
         status = self._node(node).status
         return "joining" if status == "up" and self._new_disks.is_joining(node) else status
 
     def is_failed(self, node: str) -> bool:
-        """Return whether `node` is neither up nor joining. KeyError if there is no such node."""
+        """Return whether `node` is neither up nor joining."""
         return self._node(node).status != "up"
 
     def fill_gaps(self) -> None:
@@ -420,7 +442,12 @@ class Cluster:
     def failures(self) -> tuple[str, ...]:
         """The exceptions that stopped a part of the cluster, one line each; normally empty.
 
-        Failed disks count only once too few nodes are left; see `why_down` and `recording_error`.
+        Each is also logged with its traceback, under the logger `paxos_engine`. An exception in a
+        node breaks that node. If the checker, the recorder or the journal fails, the cluster
+        continues without it; see `checked`, `recording_error` and `Past.error`.
+
+        A failed disk is logged as a warning, and counts here only once too few nodes are left;
+        see `why_down`.
         """
         threads = (
             self._observers.watch.error,

@@ -21,15 +21,31 @@ _JOINING: Final = "joining"
 
 
 class OutcomeUnknown(Exception):
-    """A command has no answer. It may or may not be chosen, so it cannot be called failed."""
+    """A command has no answer. It may or may not be chosen, so it cannot be called failed.
+
+    It may still take effect, even after later commands. Repeat it only if the error is a `NotSent`,
+    or if your state machine recognizes a repetition.
+    """
 
 
 class ClusterFailed(OutcomeUnknown):
-    """Too many nodes are lost for the cluster to answer again. `__cause__` is what broke one."""
+    """Too many nodes are lost for the cluster to answer again. `__cause__` is what broke one.
+
+    That means every leader, too many acceptors for phase 2, or too many for phase 1 once no primary
+    can go on without one. A node is lost if it is broken, wiped (unless `allow_empty_disk` is set)
+    or joining. So is a leader that needs compacted history which no peer is left to send. Nodes
+    that you fail, pause or crash are not lost: commands keep waiting for them.
+
+    All unanswered and later commands end with this error, and subscriptions raise it after their
+    last command. For a command that was never sent, it is a `NotSent` too.
+    """
 
 
 class NotSent(OutcomeUnknown):
-    """No leader has seen the command, so it is safe to submit it again."""
+    """No leader has seen the command, so it is safe to submit it again.
+
+    The command was still queued, or came after `Cluster.stop` or `Connection.close`.
+    """
 
 
 class NotSentToFailedCluster(NotSent, ClusterFailed):

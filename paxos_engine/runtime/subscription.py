@@ -147,8 +147,11 @@ class Subscription(BaseSubscription):
     """The chosen commands, in order: it neither blocks the cluster nor skips a command.
 
     Read it with `for`, `async for` or `get`. No-ops and duplicates of retried commands are left
-    out. Where the history has been dropped, it returns a `StateReached`, and continues from there.
-    When the cluster stops, the remaining commands are still delivered.
+    out. If a slow reader's next commands have been compacted, it gets a `StateReached`, and
+    continues from there. `async for` needs no thread, and a cancelled task loses no command.
+
+    It ends with `close`, or with the cluster, whose remaining commands are still delivered. One
+    without a callback also ends when the program drops it.
 
     Args:
         logs: returns the leaders' histories; the longest one is read.

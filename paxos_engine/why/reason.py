@@ -63,7 +63,8 @@ class Explanation(NamedTuple):
     Args:
         title: the statement, in one sentence.
         reasons: the supporting sentences, in reading order.
-        remedy: the name of a corrective action followed by its nodes; empty if there is none.
+        remedy: the name of a corrective action followed by its nodes, such as `("recover", "A1")`
+            or `("heal",)`; empty if there is none.
     """
 
     title: Reason

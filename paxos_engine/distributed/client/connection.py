@@ -37,7 +37,8 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
 
     Raises:
         ConfigError: a file is missing or invalid, or the cluster runs with a different one.
-        ConnectionError: no client node answered in time.
+        ConnectionError: no client node answered in time, the key is wrong, or the nodes have too
+            many clients.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.spec import load_spec
@@ -81,16 +82,19 @@ class Connection:
     def submit(self, value: str | bytes) -> Future[Reply]:
         """Submit a value, and return a future of the reply, which comes once it is applied.
 
-        The command takes effect once, or the future raises `OutcomeUnknown`. That happens if the
-        client node which took it is lost, or is cut off for `timeout` seconds; later
-        commands go to another. Without a quorum of acceptors, the command waits. If every leader
-        is broken or lacks the history, or too many acceptors are broken or have lost their disks,
-        the error is a `ClusterFailed` that names the cause. Only a `NotSent` is safe to repeat.
+        The command takes effect once. A takeover, or the planned restart of a client node, only
+        delays it. Without a quorum of acceptors it waits; a new command is then not sent yet, so
+        it can be cancelled. Order and cancelling are as for `Cluster.submit`. Callbacks of the
+        future run on the connection's thread, and must not wait for an answer.
 
-        `cancel` succeeds only until the command is sent. Commands that are in flight together may
-        be reordered.
+        The future raises `OutcomeUnknown` if the client node that took the command dies, is silent
+        for 5 seconds, or is cut off for `timeout` seconds. The command is not sent again, and later
+        ones go to another client node. It raises `NotSent` if, for `timeout` seconds, no client
+        node is up and reaches a leader.
 
-        Callbacks of the future run on the connection's thread, and must not wait for an answer.
+        If every leader is broken or lacks the history, or too many acceptors are broken or have
+        lost their disks, the error is a `ClusterFailed` that names the cause. After a repair the
+        connection works again.
 
         Raises:
             ValueError: the value is too large.
@@ -122,6 +126,8 @@ class Connection:
         """Return the chosen commands of all programs in order, as `Cluster.subscribe` does.
 
         When a leader is lost, the subscription continues at another, without a gap or a repeat.
+        Reading it raises `ClusterFailed` if the cluster has failed, or the nodes have too many
+        clients. After a repair, subscribe again to get the remaining commands.
 
         Raises:
             ConnectionError: `from_instance` is "now", and no primary answered in time.

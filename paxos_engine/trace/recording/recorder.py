@@ -67,7 +67,7 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
     """Write a complete trace to a file.
 
     Args:
-        path: see `TraceWriter`.
+        path: the file; a name that ends in `.gz` or `.zst` compresses it.
         entries: all entries, starting with the header.
 
     Raises:
