@@ -33,6 +33,8 @@ def attach(
 
     DIR holds cluster.toml and cluster.key. The keys act on the real nodes: C kills a process with
     SIGKILL, and what you submit stays in the history. Quitting leaves the cluster running.
+
+    The exit code is 1 if the recording failed, and 2 if no node answers.
     """
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     refuse_recording_to_screen(record)

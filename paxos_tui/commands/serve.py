@@ -70,6 +70,8 @@ def serve(
 
     It prints a link for the students. Each gives a name, and has their own progress. COURSE_DIR is
     a folder of your own lessons. See "paxos-tui help serve".
+
+    With --report, the exit code is 1 if a student's file is damaged.
     """
     for option in context.command.params:
         name = option.name or ""
