@@ -1,4 +1,4 @@
-"""The examples of the page on the Python API run as they are shown."""
+"""The library's examples print what the guide shows, and its reference is complete."""
 
 from __future__ import annotations
 
@@ -9,24 +9,42 @@ from pathlib import Path
 
 import pytest
 
+import paxos_engine
+import paxos_engine.lab
+from docs.tools.generators.api import BUILDING_BLOCKS, GROUPS
+from tests.distributed.harness import LocalCluster
+
 PAGE = Path(__file__).parents[2] / "docs/guide/library.md"
-EXAMPLES = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
+TEXT = PAGE.read_text(encoding="utf-8")
+EXAMPLES = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", TEXT)
+VARYING = re.compile(r"from #\d+, after [\d.]+ s")  # a command's instance and latency
 
 
 @pytest.mark.real_time
-def test_the_examples_run_one_after_the_other_in_one_folder(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatch, capsys) -> None:
     monkeypatch.chdir(tmp_path)
-    assert len(EXAMPLES) == 7
-    for example in EXAMPLES:
-        exec(example, {"__name__": "example"})  # each has its own imports
+    assert len(EXAMPLES) == TEXT.count("```python") > 0
+    *in_process, connecting = EXAMPLES
+
+    def run(program: str, output: str) -> None:
+        exec(program, {"__name__": "example"})  # each has its own imports
+        assert VARYING.sub("", capsys.readouterr().out) == VARYING.sub("", output)
+
+    for example in in_process:
+        run(*example)
+    with LocalCluster(tmp_path / "demo", on_thread=True, leaders=1, acceptors=1, clients=1):
+        run(*connecting)
 
 
 def test_the_examples_pass_mypy(tmp_path: Path) -> None:
-    for number, example in enumerate(EXAMPLES):
-        (tmp_path / f"example_{number}.py").write_text(example, encoding="utf-8")
+    for number, (program, _) in enumerate(EXAMPLES):
+        (tmp_path / f"example_{number}.py").write_text(program, encoding="utf-8")
     # From the project's root, mypy finds the strict settings and the cache of `make lint`.
     command = [sys.executable, "-m", "mypy", str(tmp_path)]
     done = subprocess.run(command, cwd=PAGE.parents[2], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_reference_has_every_export_once() -> None:
+    listed = " ".join([*GROUPS.values(), *BUILDING_BLOCKS.values()]).split()
+    assert sorted(listed) == sorted({*paxos_engine.__all__, *paxos_engine.lab.__all__})

@@ -1,0 +1,167 @@
+"""The exports of `paxos_engine` and `paxos_engine.lab`, with their signatures and docstrings."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import textwrap
+from enum import Enum
+from typing import Any, Final
+
+import paxos_engine
+import paxos_engine.lab
+from docs.tools import docstrings
+from docs.tools.docstrings import code, definition, docstring, markdown, parameters, signature, wrap
+
+GROUPS: Final = {
+    "Running a cluster": "Cluster ClusterConfig TraceLevel FaultPlan PROFILES relax_collector",
+    "Connecting to processes": "connect Connection",
+    "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached check_value",
+    "State machines": "StateMachine Outcome",
+    "Errors of a cluster": """OutcomeUnknown NotSent ClusterFailed StateMachineError ConfigError
+        StorageError PortInUse RecorderError""",
+    "Recordings": """read_trace Recording EntryReader Damage write_trace Entry Event Header Skipped
+        TraceFormatError""",
+    "Checks": """judge_trace Judgement check_linearizable NotDecided Violation Invariant
+        LINEARIZABLE SafetyChecker""",
+    "Explanations": """ClusterView Evidence explain_instance explain_node explain_cell
+        explain_command explain_event explain_wait Explanation Reason""",
+    "The past": "read_past Past Hole JournalError",
+    "The lab": "Lab LabError Choice Pending AcceptorState Branch Difference break_it",
+}
+"""The names that are described in full, by heading."""
+
+BUILDING_BLOCKS: Final = {
+    "Values and rules": "Value Command Batch NoOp NOOP ProposalNumber Rules RIGHT",
+    "Views": "NodeView Cell CellState GapLine MessageLog LogLine",
+    "The ladder": "Ladder Rung Letter Piece tell_rung tell_letter",
+    "Text": """tell words explain warn_of why_pending why_waiting why_kept GLOSSARY meaning
+        words_in""",
+    "Moving through a trace": "TraceFile Place instance_of is_turn Waypoints Seldom",
+}
+"""The names that get one line each, by heading."""
+
+MEMBERS: Final = {
+    "ClusterConfig": "explain",
+    "ClusterView": "apply apply_all advance copy acceptors primaries gaps open_gaps log",
+    "Evidence": "",
+    "FaultPlan": "set_profile partition cut heal set_disk_delay clear describe to_dict from_dict",
+    "Lab": """single from_cluster from_past from_recording from_scenario note do choices pending
+        submit take_over history primary status unanswered now chosen focus acceptors
+        acceptor_changes violations linearizability undo redo rewind go_to branch branches switch
+        replay switch_rules fork save""",
+    "Past": "oldest entries view roles remember",
+    "Subscription": "get close",
+}
+"""The members to show, of the classes whose other public members serve the program itself."""
+
+RETURNED_ONLY: Final = {"Connection", "EntryReader", "Past", "Recording", "Subscription"}
+"""The classes that a program gets from the library, so that their constructors are left out."""
+
+
+def contents() -> str:
+    """Return the names that are described in full, after a link to their section."""
+    items = []
+    for heading, names in GROUPS.items():
+        link = f"[{heading}](#{heading.lower().replace(' ', '-')})"
+        items.append(wrap(f"- {link}: `{'`, `'.join(names.split())}`", indent="  "))
+    return "\n".join(items)
+
+
+def exports() -> str:
+    """Return a section for each group."""
+    blocks = []
+    for heading, names in GROUPS.items():
+        blocks.append(f"## {heading}")
+        for name in names.split():
+            blocks += [f"### {name}", *_describe(name)]
+    return "\n\n".join(blocks)
+
+
+def building_blocks() -> str:
+    """Return the first sentence about each of the other names."""
+    blocks = []
+    for heading, names in BUILDING_BLOCKS.items():
+        summaries = ((name, _docstring_of(name).partition("\n\n")[0]) for name in names.split())
+        items = (wrap(f"- `{name}`: {summary}", indent="  ") for name, summary in summaries)
+        blocks += [f"### {heading}", "\n".join(items)]
+    return "\n\n".join(blocks)
+
+
+def _export(name: str) -> Any:
+    return getattr(paxos_engine if name in paxos_engine.__all__ else paxos_engine.lab, name)
+
+
+def _docstring_of(name: str) -> str:
+    export = _export(name)
+    if inspect.isclass(export) or inspect.isfunction(export):
+        return docstring(definition(export.__module__, export.__name__))
+    # A constant does not know its module, but the package's import for type checkers does.
+    [module] = (
+        node.module or ""
+        for node in ast.walk(docstrings.module_source("paxos_engine"))
+        if isinstance(node, ast.ImportFrom) and name in (alias.name for alias in node.names)
+    )
+    return docstrings.constant_docstring(module, name)
+
+
+def _describe(name: str) -> list[str]:
+    export = _export(name)
+    shown = name if name in paxos_engine.__all__ else f"lab.{name}"
+    text = markdown(_docstring_of(name), skip=("Args", "Raises") if name in RETURNED_ONLY else ())
+    if inspect.isclass(export):
+        return [_code_block(_class_signature(shown, export)), text, *_members(export)]
+    if inspect.isfunction(export):
+        function = definition(export.__module__, name)
+        assert isinstance(function, ast.FunctionDef)
+        return [_code_block(signature(shown, parameters(function), function.returns)), text]
+    return [text]
+
+
+def _class_signature(name: str, cls: type) -> str:
+    """Return the call of the constructor, or else the class with its bases and fields."""
+    node = definition(cls.__module__, cls.__name__)
+    assert isinstance(node, ast.ClassDef)
+    methods = _methods(cls)
+    if "__init__" in methods and name not in RETURNED_ONLY:
+        return signature(name, parameters(methods["__init__"]))
+    bases = ", ".join(
+        base for base in map(code, node.bases) if base not in ("Struct", "BaseSubscription")
+    )
+    kind = ast.Assign if issubclass(cls, Enum) else ast.AnnAssign
+    fields = [code(each) for each in node.body if isinstance(each, kind)]
+    fields = [field for field in fields if not field.startswith("_") and "ClassVar" not in field]
+    heading = f"class {name}({bases})" if bases else f"class {name}"
+    return "\n    ".join([f"{heading}:", *fields]) if fields else heading
+
+
+def _methods(cls: type) -> dict[str, ast.FunctionDef]:
+    body = definition(cls.__module__, cls.__name__).body
+    return {node.name: node for node in body if isinstance(node, ast.FunctionDef)}
+
+
+def _members(cls: type) -> list[str]:
+    if cls.__name__ in MEMBERS:
+        names = MEMBERS[cls.__name__].split()
+    else:
+        names = [name for name in _methods(cls) if not name.startswith("_")]
+    items = []
+    for name in names:
+        method = _methods(next(base for base in cls.__mro__ if name in vars(base)))[name]
+        text = textwrap.indent(markdown(docstring(method)), "  ")
+        items.append(f"- **`{_member_signature(cls, method)}`**\\\n{text}")
+    return ["Members:", *items] if items else []
+
+
+def _member_signature(cls: type, method: ast.FunctionDef) -> str:
+    decorators = {code(decorator) for decorator in method.decorator_list}
+    returns = code(method.returns) if method.returns else "None"
+    if decorators & {"property", "cached_property"}:
+        return f"{method.name}: {returns}"
+    result = "" if returns == "None" else f" -> {returns}"
+    name = f"{cls.__name__}.{method.name}" if "classmethod" in decorators else method.name
+    return f"{name}({', '.join(parameters(method))}){result}"
+
+
+def _code_block(text: str) -> str:
+    return f"```python\n{text}\n```"
