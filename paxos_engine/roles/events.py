@@ -4,6 +4,8 @@ Roles, pumps, clients and drivers emit these events; the trace stamps each with 
 `node` (see `Entry`). Panes, recorder, checkers and replay are folds over them. A field whose name
 Python reserves has a trailing underscore here, but not in JSON. Sentences in events are only for
 people: what code needs to know has a field of its own.
+
+`make reference` copies the docstrings and the comments on fields to the manual's trace format.
 """
 
 from __future__ import annotations
@@ -28,143 +30,146 @@ class Event(Struct, frozen=True, gc=False):
 class Header(Event, frozen=True):
     """The first entry of every trace: the configuration of the run.
 
-    `ports` maps node names to UDP ports. `retain` is how many instances a leader keeps at the most
-    while snapshots are missing. `level` is how much is recorded, see `trace/level.py`. The run
-    `is_scripted` if it is a scenario or a lab, and `has_wrong_rule` if a scenario is played so.
+    `has_wrong_rule` is only about scenarios; other runs name their rules in `turns`.
     """
 
     name: ClassVar[str] = "header"
-    acceptors: tuple[str, ...]
-    leaders: tuple[str, ...]
+    acceptors: tuple[str, ...]  # their names; only their votes and promises count
+    leaders: tuple[str, ...]  # their names, in ascending rank
     quorum: tuple[int, int]
-    mode: str
-    seed: int
-    faults: dict[str, Any]
-    command: str = ""
-    ports: dict[str, int] | None = None
-    retain: int = 1_000_000
-    format: str = "paxos-tui-trace"
-    version: int = 1
-    level: str = "everything"
-    is_scripted: bool = False
-    has_wrong_rule: bool = False
+    mode: str  # `multi` (phase 1 once per primacy) or `classic` (for each command)
+    seed: int  # the seed for everything random
+    faults: dict[str, Any]  # the fault plan at the start
+    command: str = ""  # the program's name and its arguments as typed
+    ports: dict[str, int] | None = None  # the UDP port of each node, by name
+    retain: int = 1_000_000  # the most instances that a leader keeps while snapshots are missing
+    format: str = "paxos-tui-trace"  # always this
+    version: int = 1  # the version of the format
+    level: str = "everything"  # how much is recorded: `everything` or `protocol`
+    is_scripted: bool = False  # whether it is a scenario or a lab, whose ladder merges no rows
+    has_wrong_rule: bool = False  # whether a scenario is played under its wrong rule
 
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------
 
 
 class Sent(Event, frozen=True):
-    """A message is about to be sent; `after` is the durable mark it depends on.
+    """A message is about to leave.
 
-    `cause` is the id of the message that triggered it, or `timer`. It is empty if the trigger was
-    the user, an API call or the start of the node.
+    In a file, the line also has the `kind` of the message and its fields. `cause` is empty if a
+    person or a program asked for the message, or if the node is starting.
     """
 
     name: ClassVar[str] = "sent"
-    message: str
-    to: str
+    message: str  # the unique id of the message
+    to: str  # the receiver
     body: Message
-    after: int
-    cause: str = ""
+    after: int  # the mark of the last record that must be durable first; 0 for none
+    cause: str = ""  # the id of the message that triggered it, or `timer`
 
 
 class Delivered(Event, frozen=True):
-    """A message came off the socket and is handed to its node."""
+    """A message has arrived and is handed to its node."""
 
     name: ClassVar[str] = "delivered"
-    message: str
-    from_: str
-    by: str = "network"
+    message: str  # the id of the message
+    from_: str  # the sender
+    by: str = "network"  # what delivered it
 
 
 class Lost(Event, frozen=True):
-    """A message was dropped by the fault named in `reason`."""
+    """A message will not arrive."""
 
     name: ClassVar[str] = "lost"
-    message: str
-    from_: str
-    reason: str
+    message: str  # the id of the message
+    from_: str  # the sender
+    reason: str  # the fault that dropped it
 
 
 class Duplicated(Event, frozen=True):
     """The network sends a message a second time."""
 
     name: ClassVar[str] = "duplicated"
-    message: str
-    from_: str
-    by: str
+    message: str  # the id of the message
+    from_: str  # the sender
+    by: str  # the fault that caused it
 
 
 class Delayed(Event, frozen=True):
-    """The network delays a message by `seconds`."""
+    """The network delays a message."""
 
     name: ClassVar[str] = "delayed"
-    message: str
-    from_: str
-    by: str
-    seconds: float
+    message: str  # the id of the message
+    from_: str  # the sender
+    by: str  # the fault that caused it
+    seconds: float  # the delay; 0 with `hold`, where it is not known yet
 
 
 class Refused(Event, frozen=True):
-    """A datagram, or a message in it, was dropped as invalid; `reason` says why."""
+    """A datagram, or a message in it, was dropped as invalid."""
 
     name: ClassVar[str] = "refused"
-    message: str
-    from_: str
+    message: str  # the id of the message; empty if the datagram holds none
+    from_: str  # the sender, or its address if it is unknown
     reason: str
 
 
 class Overflowed(Event, frozen=True):
-    """The system dropped `count` datagrams to this node: its receive buffer was full."""
+    """The operating system dropped datagrams to this node, because its receive buffer was full.
+
+    No other event says that their messages were lost.
+    """
 
     name: ClassVar[str] = "overflow"
-    count: int
+    count: int  # how many datagrams
 
 
 class TimerRanOut(Event, frozen=True):
-    """A node's timer expired and triggered the node's next events.
+    """Timers of the node expired, and trigger its next events.
 
-    `due` says which: heartbeat, suspicion, promises, retransmission, gap, catch-up or retry.
+    The timers are `heartbeat`, `suspicion`, `pre-vote`, `promises`, `retransmission`, `gap`,
+    `catch-up` and `retry`.
     """
 
     name: ClassVar[str] = "timer"
-    due: tuple[str, ...]
+    due: tuple[str, ...]  # which timers
 
 
 # --- phase 1 ---------------------------------------------------------------------------------
 
 
 class Prepared(Event, frozen=True):
-    """A leader begins phase 1 under a number that it has never used before.
-
-    `mark` identifies the WAL record that prevents reuse of the number.
-    """
+    """A leader begins phase 1 for a range, under a number that it has never used with this disk."""
 
     name: ClassVar[str] = "prepared"
     number: ProposalNumber
     from_instance: int
     to_instance: int | None
     reason: str
-    mark: int = 0
+    mark: int = 0  # the mark of the record that prevents reuse of the number; 0 if not given
 
 
 class Promised(Event, frozen=True):
-    """An acceptor promised `number`; `reported` lists its votes in that range."""
+    """An acceptor promised `number` for a range of instances."""
 
     name: ClassVar[str] = "promised"
     number: ProposalNumber
     from_instance: int
     to_instance: int | None
-    reported: tuple[AcceptedReport, ...]
-    compacted: int
-    mark: int
+    reported: tuple[AcceptedReport, ...]  # its highest-numbered vote in each instance of the range
+    compacted: int  # the last instance that it has dropped; it reports nothing up to there
+    mark: int  # the mark of the record; it may be higher if the promise is repeated
 
 
 # --- phase 2 ---------------------------------------------------------------------------------
 
 
 class Proposed(Event, frozen=True):
-    """A leader proposes `value`; `promises` are the messages that made the phase 1 quorum."""
+    """A leader proposes `value`.
+
+    `promises` has the ids of the promise messages that made the quorum of phase 1: for each
+    acceptor, the page that covers the instance and the final page.
+    """
 
     name: ClassVar[str] = "proposed"
     instance: int
@@ -184,90 +189,92 @@ class AcceptedValue(Event, frozen=True):
 
 
 class ValueChosen(Event, frozen=True):
-    """A value is chosen: the vote that completes the quorum of `voters` is durable.
+    """The vote that completes a quorum is durable, so the value under `number` is chosen.
 
-    The node is the acceptor of that vote. No leader may know of it yet.
+    The node is the acceptor of that vote. Perhaps no leader knows of it yet.
     """
 
     name: ClassVar[str] = "chosen"
     instance: int
     number: ProposalNumber
-    voters: tuple[str, ...]
+    voters: tuple[str, ...]  # the acceptors of the quorum
 
 
 class Rejected(Event, frozen=True):
-    """An acceptor refused `number`, since it has promised `promised`."""
+    """An acceptor refused `number`, because it has promised a higher one."""
 
     name: ClassVar[str] = "rejected"
     instance: int
     number: ProposalNumber
-    promised: ProposalNumber
+    promised: ProposalNumber  # the number that it has promised
 
 
 class Synced(Event, frozen=True):
-    """All records up to `mark` are durable; `disk` names the kind of storage."""
+    """All records of the node up to `mark` are durable."""
 
     name: ClassVar[str] = "synced"
     mark: int
-    records: int
-    bytes: int
-    disk: str = "memory"
+    records: int  # how many records this sync made durable
+    bytes: int  # how many bytes were written
+    disk: str = "memory"  # where the records are: `memory` or `disk`
 
 
 # --- the history -----------------------------------------------------------------------------
 
 
 class Learned(Event, frozen=True):
-    """A leader learned a chosen value; `source` is votes (with `voters`), decision or catch-up.
+    """A leader learned a chosen value.
 
-    `mark` identifies the WAL record of the value.
+    It counted the `votes` itself, got the `decision` of the leader that proposed the value, or
+    asked a peer in a `catch-up`.
     """
 
     name: ClassVar[str] = "learned"
     instance: int
     number: ProposalNumber
     value: Value
-    source: str
-    voters: tuple[str, ...] = ()
-    peer: str | None = None
-    message: str | None = None
-    mark: int = 0
+    source: str  # `votes`, `decision` or `catch-up`
+    voters: tuple[str, ...] = ()  # the acceptors whose votes it counted, if `source` is `votes`
+    peer: str | None = None  # the leader that it learned this from, unless `source` is `votes`
+    message: str | None = None  # the id of that leader's message
+    mark: int = 0  # the mark of its record; 0 if not given
 
 
 class Applied(Event, frozen=True):
-    """A leader applied an instance, in order; a duplicate names the instance that had the effect.
+    """A leader applied an instance, in order.
 
-    Nothing was done if the command's session had `expired`. An instance of several commands has one
-    entry for each, in order; all but the last say that there are `more`.
+    An instance with several commands has one entry for each, in order. In a duplicate,
+    `duplicate_of` is 0 if the earlier instance is no longer known.
     """
 
     name: ClassVar[str] = "applied"
     instance: int
-    command: Command | None
-    result: str | None
-    state: str
-    duplicate_of: int | None = None
-    changed: tuple[tuple[str, str | None], ...] = ()
-    expired: bool = False
-    more: bool = False
+    command: Command | None  # null for the no-op
+    result: str | None  # the result of applying the command; null for the no-op
+    state: str  # a hash of everything applied so far; equal histories have equal hashes
+    duplicate_of: int | None = None  # the instance that applied this command before
+    changed: tuple[tuple[str, str | None], ...] = ()  # keys and new contents; null if deleted
+    expired: bool = False  # whether the command had no effect, because its session had expired
+    more: bool = False  # whether more commands of this instance follow
 
 
 class SnapshotMade(Event, frozen=True):
-    """A leader took or installed a snapshot of the state after `applied` instances.
-
-    `mark` identifies the WAL record of the snapshot.
-    """
+    """A leader has a snapshot of its state."""
 
     name: ClassVar[str] = "snapshot"
-    kind: str
-    applied: int
-    state: str
-    bytes: int
-    mark: int = 0
+    kind: str  # `taken` by itself, or `installed` from a peer
+    applied: int  # the last instance that the snapshot includes
+    state: str  # the hash of the state, as in the `applied` event
+    bytes: int  # the size of the snapshot
+    mark: int = 0  # the mark of its record; 0 if not given
 
 
 class Dropped(Event, frozen=True):
-    """A node compacted its log up to instance `up_to`, which snapshots cover."""
+    """A node dropped its instances up to `up_to`.
+
+    All of them are chosen, and covered by the snapshots of a majority of the leaders that are not
+    `written_off`.
+    """
 
     name: ClassVar[str] = "compacted"
     up_to: int
@@ -282,21 +289,18 @@ class GapFound(Event, frozen=True):
 
 
 class GapFilled(Event, frozen=True):
-    """A gap is closed: `outcome` is no-op, found, own, learned or catch-up.
-
-    If it is found, promises reported it under `found_number`.
-    """
+    """A gap is closed with `value`."""
 
     name: ClassVar[str] = "gap_filled"
     instance: int
     reason: str
-    outcome: str
+    outcome: str  # `no-op`, `found`, `own`, `learned` or `catch-up`
     value: Value
-    found_number: ProposalNumber | None = None
+    found_number: ProposalNumber | None = None  # the number that promises reported, if `found`
 
 
 class CatchUpAsked(Event, frozen=True):
-    """A leader that is behind asks a peer for chosen values."""
+    """A leader that is behind asks `peer` for the chosen values from `first` to `last`."""
 
     name: ClassVar[str] = "catch_up"
     peer: str
@@ -308,52 +312,55 @@ class CatchUpAsked(Event, frozen=True):
 
 
 class Submitted(Event, frozen=True):
-    """A client was given a command; emitted before its first message leaves."""
+    """A client was given a command. This comes before the command's first message."""
 
     name: ClassVar[str] = "submitted"
-    client: str
-    sequence: int
-    command: Command
+    client: str  # the id of the client, as in its commands
+    sequence: int  # the number of the command at this client
+    command: Command  # without `oldest` and `session`
 
 
 class Waiting(Event, frozen=True):
-    """`count` commands are queued at a client, not yet submitted; 0 when the queue is empty."""
+    """Commands are queued at a client, and not `submitted` yet."""
 
     name: ClassVar[str] = "waiting"
     client: str
-    count: int
+    count: int  # how many; 0 when the queue is empty again
     reason: str = ""
 
 
 class SessionOpened(Event, frozen=True):
-    """A client's session is open: `session` is the instance of the command that opened it."""
+    """A client's session is open."""
 
     name: ClassVar[str] = "session"
     client: str
-    session: int
+    session: int  # its id: the instance of the command that opened it
 
 
 class Retried(Event, frozen=True):
-    """A client sends a command again; `to` is the leader it tries now."""
+    """A client sends a command again."""
 
     name: ClassVar[str] = "retried"
     client: str
     sequence: int
-    to: str
+    to: str  # the leader that it asks now
     reason: str
-    redirected: bool = False
+    redirected: bool = False  # whether a leader sent it there; otherwise no answer came
 
 
 class Answered(Event, frozen=True):
-    """A client completed a command; `outcome` is chosen or unknown."""
+    """A client got the one answer to a command.
+
+    If the client was told to stop waiting, `outcome` is `unknown` and `result` is `given up`.
+    """
 
     name: ClassVar[str] = "answered"
     client: str
     sequence: int
-    instance: int
-    result: str
-    outcome: str
-    seconds: float
+    instance: int  # 0 if the answer names none
+    result: str  # the result of applying the command
+    outcome: str  # `chosen` or `unknown`
+    seconds: float  # how long the client waited
 
 
 # --- leading ---------------------------------------------------------------------------------
@@ -363,7 +370,7 @@ class Suspected(Event, frozen=True):
     """A leader has heard no heartbeat for too long and is about to claim the primacy."""
 
     name: ClassVar[str] = "suspected"
-    number: ProposalNumber
+    number: ProposalNumber  # that of the previous primary
     reason: str
 
 
@@ -376,7 +383,7 @@ class BecamePrimary(Event, frozen=True):
 
 
 class Yielded(Event, frozen=True):
-    """A leader stops leading or campaigning, in favour of `number`."""
+    """A leader stops leading, or claiming to lead, in favour of `number`."""
 
     name: ClassVar[str] = "yielded"
     number: ProposalNumber
@@ -385,17 +392,13 @@ class Yielded(Event, frozen=True):
 
 
 class FellSilent(Event, frozen=True):
-    """A primary lost contact with its quorum and stops announcing its leadership.
-
-    `heard` lists the acceptors that still respond, and `needed` is the quorum size. If `over` is
-    set, the primary has regained a quorum.
-    """
+    """A primary hears too few acceptors, and stops announcing that it leads."""
 
     name: ClassVar[str] = "silent"
     number: ProposalNumber
-    heard: tuple[str, ...]
-    needed: int
-    over: bool = False
+    heard: tuple[str, ...]  # the acceptors that it hears
+    needed: int  # how many it needs to hear
+    over: bool = False  # whether it hears enough again
 
 
 class HeartbeatHeard(Event, frozen=True):
@@ -403,7 +406,7 @@ class HeartbeatHeard(Event, frozen=True):
 
     name: ClassVar[str] = "heartbeat"
     number: ProposalNumber
-    from_: str
+    from_: str  # the primary
     reason: str = "heard"
 
 
@@ -415,7 +418,7 @@ class Failed(Event, frozen=True):
 
     name: ClassVar[str] = "failed"
     kind: str = "fail"
-    forgotten: str = "nothing"
+    forgotten: str = "nothing"  # what the node has lost, in words
 
 
 class Recovered(Event, frozen=True):
@@ -423,18 +426,18 @@ class Recovered(Event, frozen=True):
 
     name: ClassVar[str] = "recovered"
     kind: str = "fail"
-    forgotten: str = "nothing"
+    forgotten: str = "nothing"  # what the node has lost, in words
 
 
 class Crashed(Event, frozen=True):
-    """A node stopped by a crash, power cut, wipe or error; `forgotten` describes the lost state."""
+    """A node stopped."""
 
     name: ClassVar[str] = "crashed"
-    kind: str
-    forgotten: str
-    exit_reason: str = ""  # how its process ended, such as "killed by SIGKILL"
+    kind: str  # `crash`, `power cut`, `wipe`, or the error if a defect or its disk stopped it
+    forgotten: str  # what the node has lost, in words
+    exit_reason: str = ""  # how its process ended, if it did, such as "killed by SIGKILL"
     disk_failed: bool = False  # whether the error came from its disk
-    had_unsynced: bool = False  # whether a power cut is known to have taken records
+    had_unsynced: bool = False  # whether a power cut is known to have taken unsynced records
 
     @classmethod
     def by_exit(cls, reason: str) -> Crashed:
@@ -444,24 +447,26 @@ class Crashed(Event, frozen=True):
 
 
 class Restarted(Event, frozen=True):
-    """A node restarted from its disk; `note` describes any anomaly found during recovery.
+    """A node is back with what its disk holds.
 
-    `promised` is the highest number promised, `accepted` the number of an acceptor's votes,
-    `applied` a leader's last applied instance and `state` its state hash. `mark` counts the records
-    ever written. At the start of a trace, `newest` is the tail of the node's log: an acceptor's
-    votes, or a leader's chosen values. Also only there, `disk` is the number of a new disk that
-    still waits to be admitted.
+    `promised` and `accepted` are for acceptors, `applied` and `state` for leaders; other nodes have
+    null, 0 or an empty text there.
+
+    `note` begins with `UNSAFE` if an option allowed something that may break agreement. `newest`
+    and `disk` are used only at the start of a trace. `newest` has the node's latest instances in
+    order, as many as the writer chooses: an acceptor's votes, or what a leader knows as chosen.
+    Checkers ignore it.
     """
 
     name: ClassVar[str] = "restarted"
-    promised: ProposalNumber | None
-    accepted: int
-    applied: int
-    mark: int
-    note: str = ""
-    state: str = ""
+    promised: ProposalNumber | None  # the highest number that it has promised or accepted anywhere
+    accepted: int  # in how many instances it has a vote that is not compacted
+    applied: int  # the last instance that it has applied
+    mark: int  # how many records the disk holds, including those that were compacted
+    note: str = ""  # what was unusual about the disk
+    state: str = ""  # the hash of what it has applied
     newest: tuple[AcceptedReport, ...] = ()
-    disk: int = 0
+    disk: int = 0  # the number of a new disk that still waits to be admitted; left out if 0
 
 
 class Paused(Event, frozen=True):
@@ -469,7 +474,7 @@ class Paused(Event, frozen=True):
 
     name: ClassVar[str] = "paused"
     kind: str = "pause"
-    forgotten: str = "nothing"
+    forgotten: str = "nothing"  # what the node has lost, in words
 
 
 class Resumed(Event, frozen=True):
@@ -477,77 +482,73 @@ class Resumed(Event, frozen=True):
 
     name: ClassVar[str] = "resumed"
     kind: str = "pause"
-    forgotten: str = "nothing"
+    forgotten: str = "nothing"  # what the node has lost, in words
 
 
 class FaultsChanged(Event, frozen=True):
-    """The fault plan changed; `plan` is the complete new plan, `reason` a one-line summary."""
+    """The fault plan changed."""
 
     name: ClassVar[str] = "faults_changed"
-    plan: dict[str, Any]
-    reason: str
+    plan: dict[str, Any]  # the whole new plan
+    reason: str  # what changed, in one line
 
 
 class WrittenOff(Event, frozen=True):
-    """These leaders are gone for good, so nothing waits for their snapshots.
-
-    `leaders` is the whole list: a leader that is not on it counts, or counts again.
-    """
+    """Some leaders are gone for good, so nothing waits for their snapshots."""
 
     name: ClassVar[str] = "written_off"
-    leaders: tuple[str, ...]
+    leaders: tuple[str, ...]  # the whole list; a leader that is not on it counts, or counts again
     reason: str
-    by_wipe: bool = False
+    by_wipe: bool = False  # whether the wipe of a leader wrote it off
 
 
 # --- new disks -------------------------------------------------------------------------------
 
 
 class NewDisk(Event, frozen=True):
-    """A wiped node got the empty disk number `disk`, which does not count until it is admitted."""
+    """A wiped node got an empty disk, which does not count until it is admitted."""
 
     name: ClassVar[str] = "new_disk"
-    disk: int
+    disk: int  # the number of the new disk; a node's first disk is 1
 
 
 class Admitted(Event, frozen=True):
-    """A new disk counts from `number` on, after instance `floor`, once a `synced` covers `mark`.
+    """A new disk counts from `number` on, once a `synced` covers `mark`.
 
-    `has_history` says that a leader has waited for the instances up to `floor`; in version 0.3.0
-    it did not.
+    An acceptor's `compacted` and `promised` follow. A restart with a lower mark takes the admission
+    back. In version 0.3.0, a leader did not wait for the history.
     """
 
     name: ClassVar[str] = "admitted"
-    disk: int
+    disk: int  # the number of the new disk
     number: ProposalNumber
-    floor: int
-    mark: int
-    has_history: bool = False
+    floor: int  # the last instance in which votes of the old disk may matter
+    mark: int  # the mark of the admission's last record
+    has_history: bool = False  # whether a leader has waited for the instances up to `floor`
 
 
 class PromiseDropped(Event, frozen=True):
-    """A leader drops the promise of `acceptor`, because another shows its newer disk `disk`."""
+    """A leader drops the promise of `acceptor`, because another promise shows its newer disk."""
 
     name: ClassVar[str] = "promise_dropped"
     number: ProposalNumber
     acceptor: str
-    disk: int
+    disk: int  # the number of that disk
 
 
 # --- the trace itself ------------------------------------------------------------------------
 
 
 class Skipped(Event, frozen=True):
-    """`count` entries are missing here, because this reader was slower than the cluster.
+    """Entries are missing here, because the reader started late or was slower than the cluster.
 
     If there is a `reason`, such as an unreachable node, the number is unknown and `count` is 1.
-    `nodes` are the nodes that the reason names.
     """
 
     name: ClassVar[str] = "skipped"
-    count: int
+    count: int  # how many entries
     reason: str = ""
-    nodes: tuple[str, ...] = ()
+    nodes: tuple[str, ...] = ()  # the nodes whose events are missing, if `reason` names any
 
     @property
     def summary(self) -> str:
@@ -558,29 +559,26 @@ class Skipped(Event, frozen=True):
 
 
 class TurnsTaken(Event, frozen=True):
-    """The nodes' inputs since the last `turns` event, from which the run can be replayed.
-
-    `setting` is the run configuration, present in the first such event only. `data` is in the
-    journal's internal format.
-    """
+    """The nodes' inputs since the last `turns` event, from which the run can be replayed."""
 
     name: ClassVar[str] = "turns"
-    data: bytes
-    setting: dict[str, Any] | None = None
+    data: bytes  # the inputs, in the writer's own format
+    setting: dict[str, Any] | None = None  # what ran; only in the first `turns` event
 
 
 class Violation(Event, frozen=True):
-    """A safety rule was broken; `evidence` lists the `seq` of the entries that show it.
+    """A safety rule was broken.
 
-    `text` is for people. Programs read `kind`, and `fields`: pairs of a name and a text.
+    `text` is for people. Programs read `kind`, and `fields` such as `node`, `instance` and `value`.
+    If `kind` is empty or unknown, `text` is shown as it is.
     """
 
     name: ClassVar[str] = "violation"
-    rule: str
-    evidence: tuple[int, ...]
+    rule: str  # the name of the invariant
+    evidence: tuple[int, ...]  # the `seq` of the entries that show it
     text: str = ""
-    kind: str = ""
-    fields: tuple[tuple[str, str], ...] = ()
+    kind: str = ""  # how the rule was broken, such as `two values`
+    fields: tuple[tuple[str, str], ...] = ()  # the facts behind `text`, as names and texts
 
 
 class Entry(Struct, frozen=True, gc=False):

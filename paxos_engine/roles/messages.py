@@ -1,7 +1,8 @@
 """The protocol messages.
 
 Each is a frozen struct with a one-line `describe`, which log panes, text scripts and failed
-assertions print. `wire/` encodes them; roles never see bytes.
+assertions print. `wire/` encodes them; roles never see bytes. `make reference` copies the
+docstrings and the comments on fields to the manual's trace format.
 
 A cluster creates tens of thousands of messages, events, values and records per second. They must be
 immutable, because nodes, trace readers and disks share the same object. So they are frozen msgspec
@@ -29,18 +30,16 @@ class AcceptedReport(NamedTuple):
 
 
 class Prepare(Struct, frozen=True, gc=False):
-    """Phase 1a: promise `number` for the instances `first`..`last` (`last` None: all from there).
+    """Phase 1a: a leader asks for a promise of `number` for the instances `first` to `last`.
 
-    `cursor` is the instance from which on the answer is wanted: `first`, or the start of the
-    next page when the promise is longer than one datagram. `disks` names the new disk that this
-    phase 1 is to admit, if any.
+    A promise that is longer than one datagram comes in pages, and the leader asks for each.
     """
 
     number: ProposalNumber
     first: int
     last: int | None
-    cursor: int
-    disks: DiskTable = ()
+    cursor: int  # the instance from which reports are wanted: `first`, or the start of a later page
+    disks: DiskTable = ()  # the node and new disk that this phase 1 is to admit; left out if empty
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -50,22 +49,20 @@ class Prepare(Struct, frozen=True, gc=False):
 
 
 class Promise(Struct, frozen=True, gc=False):
-    """Phase 1b: nothing below `number` will be accepted in `first`..`last` any more.
+    """Phase 1b: an acceptor will accept nothing below `number` from `first` to `last`.
 
-    One page of the report: everything accepted in `cursor`..`covers_to` (None: to the end of the
-    range). It counts only when the pages up to the one marked `final` have all arrived.
-    `disks` is the acceptor's disk table.
+    This is one page of the promise, which counts only when all pages have arrived.
     """
 
     number: ProposalNumber
     first: int
     last: int | None
-    cursor: int
-    covers_to: int | None
-    final: bool
-    compacted: int
-    reported: tuple[AcceptedReport, ...]
-    disks: DiskTable = ()
+    cursor: int  # the first instance that this page covers
+    covers_to: int | None  # the last one; null for the end of the range
+    final: bool  # whether this is the last page
+    compacted: int  # the last instance that the acceptor has dropped
+    reported: tuple[AcceptedReport, ...]  # its votes in the instances of this page
+    disks: DiskTable = ()  # the newest disk it knows of each replaced node; left out if empty
 
     @property
     def is_complete_single(self) -> bool:
@@ -84,16 +81,15 @@ class Promise(Struct, frozen=True, gc=False):
 
 
 class Accept(Struct, frozen=True, gc=False):
-    """Phase 2a: accept `value` for `instance` under `number`.
+    """Phase 2a: a leader asks to accept `value` for `instance` under `number`.
 
-    `chosen_up_to` is the sender's prefix of chosen instances: an acceptor refuses an instance
-    that lies further beyond it than the window allows.
+    An acceptor refuses an instance that lies further beyond `chosen_up_to` than the window allows.
     """
 
     number: ProposalNumber
     instance: int
     value: Value
-    chosen_up_to: int
+    chosen_up_to: int  # the instance up to which the sender knows every chosen value
 
     def each(self) -> tuple[Accept]:
         """Return this accept as a 1-tuple, to match `Accepts.each`."""
@@ -105,15 +101,12 @@ class Accept(Struct, frozen=True, gc=False):
 
 
 class Accepts(Struct, frozen=True, gc=False):
-    """Phase 2a for several consecutive instances, under one number.
-
-    `values` are those of `first` and the following instances; each is an accept of its own.
-    """
+    """Phase 2a for consecutive instances; acceptors vote on each separately."""
 
     number: ProposalNumber
     first: int
-    values: tuple[Value, ...]
-    chosen_up_to: int
+    values: tuple[Value, ...]  # one for each instance, from `first` on
+    chosen_up_to: int  # the instance up to which the sender knows every chosen value
 
     @property
     def last(self) -> int:
@@ -132,13 +125,13 @@ class Accepts(Struct, frozen=True, gc=False):
 
 
 class Accepted(Struct, frozen=True, gc=False):
-    """Phase 2b: the sender accepted `number` in the instances of `intervals` (inclusive pairs).
+    """Phase 2b: an acceptor has accepted the proposals under `number` in some instances.
 
-    Intervals are explicit, never "up to": an acceptor must not vouch for an accept it missed.
+    The intervals are explicit, because an acceptor must not vouch for an accept that it missed.
     """
 
     number: ProposalNumber
-    intervals: tuple[tuple[int, int], ...]
+    intervals: tuple[tuple[int, int], ...]  # the first and last instance of each
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -146,13 +139,13 @@ class Accepted(Struct, frozen=True, gc=False):
 
 
 class Decision(Struct, frozen=True, gc=False):
-    """A leader tells the others that `number` is chosen in the instances of `intervals`.
+    """A leader tells the others that its proposals under `number` are chosen in some instances.
 
-    It carries no value: a number has at most one in an instance, and the accept told them which.
+    It carries no values, because the other leaders know them from the accepts.
     """
 
     number: ProposalNumber
-    intervals: tuple[tuple[int, int], ...]
+    intervals: tuple[tuple[int, int], ...]  # the first and last instance of each
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -164,11 +157,11 @@ MAX_INTERVALS: Final = 256
 
 
 class Nack(Struct, frozen=True, gc=False):
-    """A refusal: `number` is too low for `instance`, since `promised` was promised."""
+    """An acceptor refuses `number`, because it is too low."""
 
     number: ProposalNumber
     instance: int
-    promised: ProposalNumber
+    promised: ProposalNumber  # the highest number promised for the instance
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -176,16 +169,14 @@ class Nack(Struct, frozen=True, gc=False):
 
 
 class Heartbeat(Struct, frozen=True, gc=False):
-    """A primary announces its leadership under `number`, and the end of its chosen prefix.
+    """The primary announces that it leads under `number`.
 
-    A majority of leaders has durable snapshots up to `compacted`, so every node may compact that
-    far. If `leads` is false, the heartbeat only probes the acceptors, as when too few have
-    responded recently.
+    If too few acceptors answer it, `leads` is false, and it only asks whether they hear it.
     """
 
     number: ProposalNumber
-    chosen_up_to: int
-    compacted: int = 0
+    chosen_up_to: int  # the instance up to which the sender knows every chosen value
+    compacted: int = 0  # every node may drop the instances up to here, since snapshots cover them
     leads: bool = True
 
     def describe(self) -> str:
@@ -194,14 +185,11 @@ class Heartbeat(Struct, frozen=True, gc=False):
 
 
 class HeartbeatReply(Struct, frozen=True, gc=False):
-    """A heartbeat acknowledgement; `promised` is the acceptor's highest promise.
-
-    A leader answers too, with the instance up to which its durable snapshot reaches.
-    """
+    """An acceptor or a leader answers a heartbeat."""
 
     number: ProposalNumber
-    promised: ProposalNumber
-    snapshot: int = 0
+    promised: ProposalNumber  # the highest number promised for any instance
+    snapshot: int = 0  # for a leader, the last instance that its durable snapshot includes
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -209,7 +197,7 @@ class HeartbeatReply(Struct, frozen=True, gc=False):
 
 
 class PreVote(Struct, frozen=True, gc=False):
-    """A leader that misses the heartbeats of `number` asks an acceptor for its last heartbeat."""
+    """A leader that misses the heartbeats of `number` asks an acceptor which primary it hears."""
 
     number: ProposalNumber
 
@@ -219,10 +207,10 @@ class PreVote(Struct, frozen=True, gc=False):
 
 
 class PreVoteReply(Struct, frozen=True, gc=False):
-    """The acceptor last received a primary's heartbeat `ago` milliseconds ago, under `number`."""
+    """An acceptor last heard a primary under `number`."""
 
     number: ProposalNumber
-    ago: int
+    ago: int  # how long ago, in milliseconds
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -230,7 +218,7 @@ class PreVoteReply(Struct, frozen=True, gc=False):
 
 
 class CatchUpRequest(Struct, frozen=True, gc=False):
-    """A leader asks a peer for the chosen values of `first`..`last`."""
+    """A leader asks a peer for the chosen values from `first` to `last`."""
 
     first: int
     last: int
@@ -241,15 +229,12 @@ class CatchUpRequest(Struct, frozen=True, gc=False):
 
 
 class CatchUpReply(Struct, frozen=True, gc=False):
-    """A leader sends a peer the consecutive chosen values from `first` on.
-
-    The values up to `compacted` are gone: for those, the peer needs the snapshot.
-    """
+    """A leader sends a peer consecutive chosen values."""
 
     first: int
-    entries: tuple[tuple[ProposalNumber, Value], ...]
-    chosen_up_to: int
-    compacted: int = 0
+    entries: tuple[tuple[ProposalNumber, Value], ...]  # one for each instance, from `first` on
+    chosen_up_to: int  # the instance up to which the sender knows every chosen value
+    compacted: int = 0  # the last instance that it has dropped; up to there, a snapshot is needed
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -274,13 +259,10 @@ class Compacted(Struct, frozen=True, gc=False):
 
 
 class SnapshotRequest(Struct, frozen=True, gc=False):
-    """A leader requests the chunk at byte `offset` of a peer's snapshot at instance `applied`.
+    """A leader asks a peer for a piece of its snapshot."""
 
-    `applied` 0 asks for whatever is the latest.
-    """
-
-    applied: int
-    offset: int
+    applied: int  # the last instance that the snapshot includes; 0 asks for the latest
+    offset: int  # where the piece starts, in bytes
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -288,13 +270,16 @@ class SnapshotRequest(Struct, frozen=True, gc=False):
 
 
 class SnapshotChunk(Struct, frozen=True, gc=False):
-    """`data` at `offset` in a snapshot; `size` and `digest` describe the complete snapshot."""
+    """A piece of a snapshot.
 
-    applied: int
-    state: str
-    size: int
-    digest: bytes
-    offset: int
+    Nodes that run as processes leave `data` empty in the trace if `size` is above 1 MiB.
+    """
+
+    applied: int  # the last instance that the snapshot includes
+    state: str  # the hash of the state, as in the `applied` event
+    size: int  # the size of the whole snapshot, in bytes
+    digest: bytes  # BLAKE2b of the whole snapshot, 16 bytes
+    offset: int  # where `data` starts, in bytes
     data: bytes
 
     def describe(self) -> str:
@@ -328,14 +313,14 @@ class Requests(Struct, frozen=True, gc=False):
 
 
 class Redirect(Struct, frozen=True, gc=False):
-    """A leader redirects a client to `primary`; None means to retry later.
+    """A leader sends a client to the primary.
 
     A primary that names itself acknowledges that the command is already pending.
     """
 
     client: str
     sequence: int
-    primary: str | None
+    primary: str | None  # the leader to ask; null if none is known, so the client retries later
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -343,16 +328,13 @@ class Redirect(Struct, frozen=True, gc=False):
 
 
 class Reply(Struct, frozen=True, gc=False):
-    """The reply to a command that was chosen in `instance` and applied with `result`.
-
-    `outcome` is "unknown" where its session had expired: it may have been applied before.
-    """
+    """The answer to a command that was chosen in `instance` and applied with `result`."""
 
     client: str
     sequence: int
     instance: int
     result: str
-    outcome: str = "chosen"
+    outcome: str = "chosen"  # `unknown` if its session had expired; it may have been applied before
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -361,7 +343,7 @@ class Reply(Struct, frozen=True, gc=False):
 
 
 class Replies(Struct, frozen=True, gc=False):
-    """Several replies to one client, coalesced into one message."""
+    """Several replies to one client, one for each command."""
 
     replies: tuple[Reply, ...]
 
@@ -371,9 +353,9 @@ class Replies(Struct, frozen=True, gc=False):
 
 
 class Rejoin(Struct, frozen=True, gc=False):
-    """The answer to a heartbeat from a node whose new disk, number `disk`, waits to be admitted."""
+    """A node answers a heartbeat: its new disk waits to be admitted."""
 
-    disk: int
+    disk: int  # the number of that disk
 
     def describe(self) -> str:
         """Return the message as one line."""
@@ -381,11 +363,11 @@ class Rejoin(Struct, frozen=True, gc=False):
 
 
 class Admit(Struct, frozen=True, gc=False):
-    """The recipient's disk in `disks` counts from `number` on, after instance `floor`."""
+    """The receiver's disk in `disks` counts from `number` on."""
 
     number: ProposalNumber
-    floor: int
-    disks: DiskTable
+    floor: int  # the last instance in which votes of the old disk may matter
+    disks: DiskTable  # nodes and their disk numbers, merged from the promises
 
     def describe(self) -> str:
         """Return the message as one line."""

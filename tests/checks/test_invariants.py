@@ -1,4 +1,4 @@
-"""The table of rules: complete, readable, and the same in the documentation."""
+"""The table of rules: complete and readable."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ from paxos_engine.checks.safety import SafetyChecker
 from tests.checks.histories import QUORUMS
 
 DOCUMENT_FOLDER = Path(__file__).parents[2] / "docs"
-DOCUMENT = (DOCUMENT_FOLDER / "reference/invariants.md").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize("rule", INVARIANTS, ids=lambda rule: rule.name)
@@ -46,11 +45,6 @@ def test_every_rule_that_the_checks_can_report_is_in_the_table() -> None:
             assert getattr(module, constant) in names, f"{path.name}: {constant}"
 
 
-@pytest.mark.parametrize("rule", [*INVARIANTS, LINEARIZABLE], ids=lambda rule: rule.name)
-def test_the_documentation_has_the_same_table(rule: Invariant) -> None:
-    assert f"| {rule.name} | {rule.source} | {rule.sentence} |" in DOCUMENT
-
-
 def test_the_readme_counts_them_right() -> None:
     readme = (DOCUMENT_FOLDER.parent / "README.md").read_text(encoding="utf-8")
     every = len(INVARIANTS) + 1  # with linearizability, which needs a whole recording
@@ -58,8 +52,3 @@ def test_the_readme_counts_them_right() -> None:
         f"{every} [invariants](docs/reference/invariants.md), and {len(INVARIANTS)} of them"
         in readme
     )
-
-
-def test_the_documentation_has_no_rule_beyond_those() -> None:
-    rows = [line for line in DOCUMENT.splitlines() if line.startswith("| ")]
-    assert len(rows) == 1 + len(INVARIANTS) + 1, "the head, the rules, and linearizability"

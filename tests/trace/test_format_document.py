@@ -1,160 +1,60 @@
-"""`docs/reference/trace-format.md` matches the code."""
+"""The format of recordings, in `docs/reference/trace-format.md`, must not change by accident.
+
+The page lists the events and messages that the code declares, so it would follow any change.
+`format_fields.txt` and `format_examples.jsonl` pin them. Never change or remove a released line
+there. A new event or message adds its fields and an example, and a new field of a released one
+needs a default, because older recordings lack it.
+"""
 
 from __future__ import annotations
 
 import json
 import re
-import types
-import typing
-from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
-import pytest
-from msgspec import NODEFAULT
-from msgspec.structs import fields
+from click.testing import CliRunner
 
-from paxos_engine.roles.events import ALL_EVENTS, Sent
-from paxos_engine.roles.messages import KINDS, AcceptedReport, Reply
-from paxos_engine.roles.values import Command, ProposalNumber, Value
+from docs.tools.generators.trace_format import fields_of
+from docs.tools.reference import DOCS
+from paxos_engine.roles.events import ALL_EVENTS
+from paxos_engine.roles.messages import KINDS
 from paxos_engine.trace.recording.json_codec import from_line, to_json
+from paxos_tui.commands.check import check
 
-DOCUMENT = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text(
-    encoding="utf-8"
-)
-EVENTS = DOCUMENT[DOCUMENT.index("## Events") : DOCUMENT.index("## Messages")]
-MESSAGES = DOCUMENT[DOCUMENT.index("## Messages") : DOCUMENT.index("## Checking a trace")]
-PARTS = [
-    pytest.param(EVENTS, {event: event.name for event in ALL_EVENTS}, id="events"),
-    pytest.param(MESSAGES, KINDS, id="messages"),
-]
-STAMP = {"seq", "t", "node", "event"}
-
-
-@dataclass(frozen=True)
-class Field:
-    """A field as the document describes it, and as the program declares it."""
-
-    owner: str
-    name: str
-    form: str
-    default: str
-
-
-def words(cell: str) -> list[str]:
-    """Return the backticked words of a table cell."""
-    return re.findall(r"`([^`]+)`", cell)
-
-
-def rows(part: str, columns: int) -> Iterator[list[str]]:
-    """Yield the rows of the tables with so many columns, without their heads."""
-    for line in part.splitlines():
-        cells = [cell.strip() for cell in line.split(" |")]
-        if line.startswith("| `") and len(cells) == columns + 1:
-            yield [cells[0].removeprefix("| "), *cells[1:-1]]
-
-
-def examples(part: str) -> list[str]:
-    """Return the lines of JSON."""
-    return [line for line in part.splitlines() if line.startswith("{")]
-
-
-def described(part: str) -> set[Field]:
-    """Return the fields that the tables of a part describe."""
-    found = [
-        Field(owner, name.strip("`"), form, default.strip("`"))
-        for name, owners, form, default, meaning in rows(part, 5)
-        for owner in words(owners)
-        if meaning
-    ]
-    assert len(found) == len({(field.owner, field.name) for field in found}), "described twice"
-    return set(found)
-
-
-def declared(kind: type[Any], word: str) -> Iterator[Field]:
-    """Yield the fields of an event or message as its type declares them."""
-    hints = typing.get_type_hints(kind)
-    for field in fields(kind):
-        if (kind, field.name) == (Sent, "body"):
-            continue
-        name = field.name.rstrip("_")
-        form = "object" if name == "quorum" else form_of(hints[field.name])
-        default = "" if field.default is NODEFAULT else json.dumps(field.default)
-        yield Field(word, name, form, default)
-
-
-FORMS: dict[Any, str] = {
-    int: "integer",
-    float: "seconds",
-    bool: "true or false",
-    str: "text",
-    bytes: "bytes",
-    ProposalNumber: "number",
-    Command: "command",
-    Value: "value",
-    AcceptedReport: "report",
-    Reply: "answer",
+HERE = Path(__file__).parent
+DOCUMENT = (DOCS / "reference/trace-format.md").read_text(encoding="utf-8")
+RECORDING, MESSAGE = re.findall(r"```json\n(.*?)```", DOCUMENT, re.DOTALL)
+EXAMPLES = (HERE / "format_examples.jsonl").read_text(encoding="utf-8").splitlines()
+STRUCTS = {
+    **{f"event {event.name}": event for event in ALL_EVENTS},
+    **{f"message {kind}": message for message, kind in KINDS.items()},
 }
 
 
-def form_of(hint: Any) -> str:
-    """Return the document's word for a declared type."""
-    if hint in FORMS:
-        return FORMS[hint]
-    origin, arguments = typing.get_origin(hint), typing.get_args(hint)
-    if origin in (types.UnionType, typing.Union):
-        assert arguments[1] is types.NoneType
-        return f"{form_of(arguments[0])} or null"
-    if origin is dict:
-        return "object"
-    return f"list of {form_of(arguments[0])}s" if arguments[-1] is Ellipsis else "pair"
+def test_events_and_messages_have_the_pinned_fields_types_and_defaults():
+    declared = {
+        f"{name}.{field.key}: {field.form}{field.default and ' = '}{field.default}"
+        for name, struct in STRUCTS.items()
+        for field in fields_of(struct)
+    }
+    pinned = (HERE / "format_fields.txt").read_text(encoding="utf-8").splitlines()
+    assert declared == set(pinned), __doc__
 
 
-@pytest.mark.parametrize(("part", "kinds"), PARTS)
-def test_the_document_has_one_row_for_each_word_and_names_its_fields(
-    part: str, kinds: dict[type[Any], str]
-) -> None:
-    table = {words(word)[0]: set(words(names)) for word, names, _ in rows(part, 3)}
-    assert set(table) == set(kinds.values())
-    for kind, word in kinds.items():
-        extra = {"kind", "body"} if word == "sent" else set()
-        assert table[word] == {field.name for field in declared(kind, word)} | extra
+def test_every_event_and_message_has_an_example():
+    lines = [json.loads(line) for line in EXAMPLES]
+    events = {f"event {line['event']}" for line in lines}
+    messages = {f"message {line['kind']}" for line in lines if line["event"] == "sent"}
+    assert events | messages == set(STRUCTS), __doc__
 
 
-@pytest.mark.parametrize(("part", "kinds"), PARTS)
-def test_each_field_is_described_with_its_form_and_its_default(
-    part: str, kinds: dict[type[Any], str]
-) -> None:
-    program = {field for kind, word in kinds.items() for field in declared(kind, word)}
-    assert described(part) == program
+def test_each_example_is_read_and_written_again_as_the_same_object():
+    for line in (*EXAMPLES, MESSAGE):
+        assert to_json(from_line(line.encode())) == json.loads(line)
 
 
-@pytest.mark.parametrize("line", examples(DOCUMENT), ids=lambda line: json.loads(line)["event"])
-def test_each_example_is_read_and_written_again_as_the_same_object(line: str) -> None:
-    assert to_json(from_line(line.encode())) == json.loads(line)
-
-
-@pytest.mark.parametrize(("part", "kinds"), PARTS)
-def test_there_is_an_example_of_each_word_in_the_order_of_the_program(
-    part: str, kinds: dict[type[Any], str]
-) -> None:
-    key = "kind" if part is MESSAGES else "event"
-    assert [json.loads(line)[key] for line in examples(part)] == list(kinds.values())
-
-
-@pytest.mark.parametrize(("part", "key"), [(EVENTS, "event"), (MESSAGES, "kind")])
-def test_an_example_has_no_field_that_is_not_described(part: str, key: str) -> None:
-    known = {(field.owner, field.name) for field in described(part)}
-    sent = {"message", "to", "after", "cause", "kind"}
-    for line in examples(part):
-        raw = json.loads(line)
-        if raw["event"] == "sent" and key == "event":
-            continue  # the fields of its message are described with the messages
-        left = set(raw) - STAMP - (sent if key == "kind" else set())
-        assert {(raw[key], name) for name in left} <= known
-
-
-def test_the_stamp_is_described() -> None:
-    part = DOCUMENT[DOCUMENT.index("## Every line") : DOCUMENT.index("## Values")]
-    assert {words(name)[0] for name, _ in rows(part, 2)} == STAMP
+def test_check_calls_the_recording_on_the_page_safe(tmp_path):
+    path = tmp_path / "example.jsonl"
+    path.write_text(RECORDING, encoding="utf-8")
+    result = CliRunner().invoke(check, [str(path)])
+    assert result.exit_code == 0, result.output

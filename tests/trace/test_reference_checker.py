@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -56,19 +57,16 @@ def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> 
     document = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text(
         encoding="utf-8"
     )
-    table = document[document.index("## Checking a trace") :]
-    named = {
-        line.split(" | ")[0].removeprefix("| ") for line in table.splitlines()[4:] if "|" in line
-    }
+    section = document.split("### What violates each rule")[1].split("\n## ")[0]
+    named = re.findall(r"^- \*\*(.*):\*\* ", section, re.MULTILINE)
     strings = {
         node.value
         for path in (STRANGER, DISK_RULES)
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     }
-    watched = {rule.name for rule in SafetyChecker.INVARIANTS}
-    assert named - {"rule", "|---|---|"} == watched
-    assert watched <= strings
+    assert named == [rule.name for rule in SafetyChecker.INVARIANTS]
+    assert set(named) <= strings
 
 
 def test_both_call_a_recording_of_the_real_cluster_safe(tmp_path: Path) -> None:

@@ -1,0 +1,33 @@
+"""The invariants, as the checks declare them."""
+
+from __future__ import annotations
+
+from docs.tools.markdown import bullet
+from paxos_engine.checks.agreement import AgreementChecker
+from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.invariants import INVARIANTS, all_checks
+from paxos_engine.checks.linearizability import LINEARIZABLE
+from paxos_engine.roles.quorum import Quorums
+
+
+def at_every_event() -> str:
+    """Return the invariants of `SafetyChecker`."""
+    return "\n".join(map(_item, INVARIANTS))
+
+
+def linearizability() -> str:
+    """Return the invariant that needs a whole recording."""
+    return _item(LINEARIZABLE)
+
+
+def needing_messages() -> str:
+    """Return the names of the invariants that level `protocol` leaves out."""
+    quorums = Quorums(("A1",), 1, 1)
+    checks = all_checks(quorums, AgreementChecker(quorums))
+    return "\n".join(
+        bullet(rule.name) for check in checks if check.needs_messages for rule in check.rules
+    )
+
+
+def _item(rule: Invariant) -> str:
+    return bullet(f"**{rule.name}:** {rule.sentence} ({rule.source})")
