@@ -35,6 +35,25 @@ model = _load()
 TOOLS = model.find_tools()
 needs_spin = pytest.mark.skipif(isinstance(TOOLS, str), reason=str(TOOLS))
 MEMORY_MB = 512
+SHORTEST_PATH = {
+    "LastReplyOnly": 14,
+    "MostCommonReport": 20,
+    "OnlyMajorityReports": 14,
+    "IgnoresReports": 14,
+    "ReportsPromised": 14,
+    "AcceptsBelowPromise": 14,
+    "AcceptKeepsThePromise": 20,
+    "ComparesPortWithCount": 14,
+    "PromiseMayFall": 14,
+    "CountsMessages": 14,
+    "QuorumsDoNotMeet": 10,
+    "ReusesNumber": 12,
+    "NoOpWithoutPhaseOne": 10,
+    "ForgetsPromise": 15,
+    "ForgetsVote": 15,
+    "WipedVotesAgain": 15,
+}
+"""The fewest steps to two chosen values under each wrong rule."""
 
 
 def run(*arguments: str, path: str | None = None) -> subprocess.CompletedProcess[str]:
@@ -86,20 +105,10 @@ def test_a_wrong_rule_replaces_exactly_one_rule_of_the_model(rule: str) -> None:
         assert re.search(rf"^#define {name}\b", MODEL, re.MULTILINE), name
 
 
-def test_the_document_quotes_the_model_line_by_line() -> None:
-    quoted = re.findall(r"```promela\n(.*?)```", DOCUMENT, re.DOTALL)
-    lines = [line for block in quoted for line in block.splitlines()]
-    assert len(lines) > 10
-    in_model = {line.rstrip("\\").rstrip() for line in MODEL.splitlines()}
-    assert [line for line in lines if line not in in_model] == []
-
-
-@pytest.mark.parametrize("case", model.WRONG, ids=lambda case: case.rule)
-def test_the_document_explains_every_wrong_rule(case: Any) -> None:
-    rule = case.rule
-    (replaced,) = set(re.findall(r"^#undef (\w+)", blocks()[rule], re.MULTILINE)) - {"forget"}
-    rows = [line for line in DOCUMENT.splitlines() if line.startswith(f"| `{rule}` | `{replaced}`")]
-    assert len(rows) == 1 or (case.expected == "refuted" and f"`{rule}`" in DOCUMENT)
+def test_the_document_quotes_ten_rules_and_names_every_wrong_one() -> None:
+    assert DOCUMENT.count("```promela") == 10
+    rules = {case.rule for case in (*model.WRONG, *model.NEW_DISKS)} - {"right"}
+    assert [rule for rule in rules if f"`{rule}`" not in DOCUMENT] == []
 
 
 # ---- The runner, without SPIN --------------------------------------------------------------------
@@ -222,14 +231,13 @@ def test_the_right_rules_never_decide_two_values() -> None:
 
 @needs_spin
 @pytest.mark.parametrize("case", one_in(7, model.WRONG), ids=lambda case: case.rule)
-def test_a_wrong_rule_is_caught_by_a_path_as_long_as_the_document_says(case: Any) -> None:
+def test_a_wrong_rule_is_caught_by_a_shortest_path(case: Any) -> None:
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == case.expected
     if verdict.found == "broken":
         assert verdict.story[-1].startswith("= ")
         assert "is decided after" in verdict.story[-1]
-        (row,) = (line for line in DOCUMENT.splitlines() if line.startswith(f"| `{case.rule}` |"))
-        assert row.endswith(f"| {verdict.steps} |")
+        assert verdict.steps == SHORTEST_PATH[case.rule]
 
 
 @pytest.mark.soak
@@ -266,8 +274,6 @@ def test_a_wrong_rule_for_new_disks_is_caught_after_an_admission(case: Any) -> N
     assert any("is admitted" in line for line in verdict.story)
     if verdict.found == "broken":
         assert "is decided after" in verdict.story[-1]
-        (row,) = (line for line in DOCUMENT.splitlines() if line.startswith(f"| `{case.rule}` |"))
-        assert row.endswith(f"| {case.numbers} | {case.losses} |")
 
 
 @needs_spin

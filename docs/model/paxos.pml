@@ -53,25 +53,27 @@ byte decided;
 
 byte i, j, best, count;         /* scratch within a step, 0 between steps */
 
-/* ---- The rules ------------------------------------------------------------------------------ */
+/* ---- The rules; `make reference` copies them to the manual ----------------------------------- */
 
-/* 2.2: every proposal has a number of its own, also after a restart. */
+/* 2.2: Every proposal has its own number. This holds even after its leader has restarted. */
 #define number(p) p
 
-/* 2.2, phase 1 (a): a leader first asks for promises. */
+/* 2.2, phase 1a: A leader first asks for promises. It does so even to propose a no-op. */
 #define begin(p) prepare[p] = true
 
-/* 2.2, phase 1 (b): an acceptor promises n unless it has promised a higher number. */
+/* 2.2, phase 1b: An acceptor promises `n` unless it has promised a higher number. */
 #define may_promise(a, n) (n >= promised[a])
 
-/* 2.2, phase 1 (b): with its promise it reports the highest-numbered proposal that it accepted. */
+/* 2.2, phase 1b: A promise reports the highest-numbered proposal that the acceptor has accepted. */
 #define report(a, n) accepted[a]
 
-/* 2.2, phase 2 (a): a leader proposes only after a quorum of acceptors has promised. */
+/* 2.2, phase 2a: A leader proposes only after a quorum has promised. It counts acceptors, not
+ * messages. */
 #define may_propose(p) (size(heard[p]) >= QUORUM1)
 
-/* 2.2, P2c: it proposes the value of the highest-numbered proposal that the quorum reports, or its
- * own if there is none. The promise of acceptor a completed the quorum. */
+/* 2.2, P2c: A leader proposes the value of the highest-numbered proposal reported. One report is
+ * enough. If there is none, it proposes its own value. `best` starts at 0, which stands for no
+ * proposal, and `a` is the acceptor that completed the quorum. */
 #define value_to_propose(p, a)                                                                   \
     for (i : 1 .. ACCEPTORS) {                                                                   \
         if                                                                                       \
@@ -81,20 +83,23 @@ byte i, j, best, count;         /* scratch within a step, 0 between steps */
     }                                                                                            \
     accept[p] = (best -> accept[best] : p)
 
-/* 2.2, P1a: an acceptor accepts n if and only if it has promised no higher number. */
+/* 2.2, P1a: An acceptor accepts `n` if and only if it has not promised a higher number. */
 #define may_accept(a, n) (n >= promised[a])
 
-/* 2.2, P1a: to accept n is to promise it, also where the prepare never arrived. */
+/* 2.2, P1a: Accepting `n` also promises it. This holds even if the prepare never arrived. */
 #define promised_by_accepting(a, n) n
 
-/* 2.3: a leader learns the value of a proposal that a quorum of acceptors has accepted. */
+/* 2.3: A leader learns the value of a proposal that a quorum has accepted. Every quorum of phase 2
+ * shares an acceptor with every quorum of phase 1. */
 #define may_learn(p) (size(votes[p]) >= QUORUM2)
 
-/* 2.5: an acceptor remembers what it answered, also after a crash. */
+/* 2.5: An acceptor remembers what it has answered. The answer leaves only after it is on disk. */
 #define may_forget(a) false
 #define forget(a) skip
 
-/* 2.1: only a single value is chosen, and nobody learns another one. */
+/* ---- What they are for ---------------------------------------------------------------------- */
+
+/* 2.1: Only one value is chosen, and no leader learns another. */
 #define decide(v)                                                                                \
     if                                                                                           \
     :: decided && decided != v -> printf("= $%d is decided after $%d\n", v, decided)         \

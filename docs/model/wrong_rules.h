@@ -1,5 +1,6 @@
 /* The wrong rules. Each replaces exactly one rule of paxos.pml, and two values are decided.
- * RULE names the one to run; "S04" and the like are situations known to break under it.
+ * RULE names the one to run; "S04" and the like are scenarios that show it. `make reference`
+ * copies the comment on each to the manual.
  */
 
 #define LastReplyOnly         1
@@ -27,13 +28,13 @@
     (reports(p, i) && reports(p, j) && accept[reported(p, i)] == accept[reported(p, j)])
 
 #if RULE == LastReplyOnly
-/* S20: only the promise that completes the quorum is looked at. */
+/* Considers only the promise that completes the quorum (S20). */
 #undef value_to_propose
 #define value_to_propose(p, a)                                                                   \
     accept[p] = (reported(p, a) -> accept[reported(p, a)] : p)
 
 #elif RULE == MostCommonReport
-/* S05: the value that most acceptors report is taken; among equals the first. */
+/* Takes the value that most acceptors report, the first in a tie (S05). */
 #undef value_to_propose
 #define value_to_propose(p, a)                                                                   \
     accept[p] = p;                                                                               \
@@ -47,7 +48,7 @@
     }
 
 #elif RULE == OnlyMajorityReports
-/* S04: a value is taken only if a whole quorum reports it. */
+/* Takes a value only if a whole quorum reports it (S04). */
 #undef value_to_propose
 #define value_to_propose(p, a)                                                                   \
     accept[p] = p;                                                                               \
@@ -61,71 +62,71 @@
     }
 
 #elif RULE == IgnoresReports
-/* S06: a leader proposes its own value, since nobody has told it that another was chosen. */
+/* Proposes its own value, because no report says that another was chosen (S06). */
 #undef value_to_propose
 #define value_to_propose(p, a) accept[p] = p
 
 #elif RULE == ReportsPromised
-/* What was accepted is hidden by whatever is promised above it. */
+/* Hides a vote once it has promised a higher number. */
 #undef report
 #define report(a, n) (number(accepted[a]) < n -> 0 : accepted[a])
 
 #elif RULE == AcceptsBelowPromise
-/* S21: a proposal is accepted, whatever was promised since. */
+/* Accepts in spite of a higher promise (S21). */
 #undef may_accept
 #define may_accept(a, n) true
 
 #elif RULE == AcceptKeepsThePromise
-/* S13: accepting is not taken as a promise. */
+/* Does not treat accepting as a promise (S13). */
 #undef promised_by_accepting
 #define promised_by_accepting(a, n) promised[a]
 
 #elif RULE == ComparesPortWithCount
-/* The leader of the number proposed is compared with the round of the number promised. */
+/* Compares the leader of the proposed number with the round of the promised one. */
 #undef may_accept
 #define may_accept(a, n) (leader_of(n) >= round_of(promised[a]))
 
 #elif RULE == PromiseMayFall
-/* A prepare is promised even below an earlier promise. */
+/* Promises a lower number than before. */
 #undef may_promise
 #define may_promise(a, n) true
 
 #elif RULE == CountsMessages
-/* S18: votes are counted, not voters, so that one vote is enough if it arrives often enough. */
+/* Counts messages instead of acceptors, so one vote that arrives twice is a quorum (S18). */
 #undef may_learn
 #define may_learn(p) (votes[p] != 0)
 
 #elif RULE == QuorumsDoNotMeet
-/* S17: a quorum of phase 1 is one acceptor too small to meet every quorum of phase 2. */
+/* Uses a quorum that is one acceptor too small to meet every quorum of phase 2 (S17). */
 #undef QUORUM1
 #define QUORUM1 (ACCEPTORS - QUORUM2)
 
 #elif RULE == ReusesNumber
-/* S12: a leader that restarts counts its rounds from 1 again. */
+/* Counts its rounds from 1 again after a restart (S12). */
 #undef number
 #define number(p) (p -> leader_of(p) : 0)
 
 #elif RULE == NoOpWithoutPhaseOne
-/* S07: leaders after the first write the no-op at once. */
+/* Fills a gap with a no-op at once, whatever was accepted there (S07). */
 #undef begin
 #define begin(p) prepare[p] = (p == 1); accept[p] = (p == 1 -> 0 : NO_OP)
 
 #elif RULE == ForgetsPromise
-/* S10b: a crash loses a promise; what was accepted, and so promised by it, is kept. */
+/* Loses a promise in a crash, but keeps its vote (S10b). */
 #undef may_forget
 #undef forget
 #define may_forget(a) (promised[a] > number(accepted[a]))
 #define forget(a) promised[a] = number(accepted[a])
 
 #elif RULE == ForgetsVote
-/* S10a, S11: a crash loses a vote that was answered, and leaves the promise. */
+/* Loses a vote that it had already sent, but keeps its promise (S10a, S11). */
 #undef may_forget
 #undef forget
 #define may_forget(a) (accepted[a] != 0)
 #define forget(a) accepted[a] = 0
 
 #elif RULE == WipedVotesAgain
-/* S10a: an acceptor whose disk was wiped comes back under its old name. */
+/* Comes back under its old name with an empty disk (S10a). */
 #undef may_forget
 #undef forget
 #define may_forget(a) (promised[a] != 0)

@@ -1,4 +1,11 @@
-"""A lower bound on counterexamples for rules that err only when two values are reported."""
+"""A lower bound on counterexamples for rules that err only when two values are reported.
+
+A quorum must be more than one acceptor, and three numbers must be claimed: two for the values to be
+accepted, and one to learn of both. Each claim asks two acceptors and gets two answers, which makes
+12 deliveries. Two acceptors accept one value each (2), and each value comes in a request (2). One
+value could be a no-op instead, but that saves nothing: a leader proposes it only below a later
+instance that it knows of, from a report (1) or from an earlier claim of its own (4).
+"""
 
 from __future__ import annotations
 
