@@ -30,7 +30,10 @@ class Event(Struct, frozen=True, gc=False):
 class Header(Event, frozen=True):
     """The first entry of every trace: the configuration of the run.
 
-    `has_wrong_rule` is only about scenarios; other runs name their rules in `turns`.
+    `ports` maps node names to UDP ports. `retain` is how many instances a leader keeps at most
+    while snapshots are missing. `level` is how much is recorded. The run `is_scripted` if it is a
+    scenario or a lab, whose ladder merges no rows. It `has_wrong_rule` if it is a scenario played
+    under its wrong rule; other runs name their rules in `turns`.
     """
 
     name: ClassVar[str] = "header"
@@ -41,13 +44,13 @@ class Header(Event, frozen=True):
     seed: int  # the seed for everything random
     faults: dict[str, Any]  # the fault plan at the start
     command: str = ""  # the program's name and its arguments as typed
-    ports: dict[str, int] | None = None  # the UDP port of each node, by name
-    retain: int = 1_000_000  # the most instances that a leader keeps while snapshots are missing
+    ports: dict[str, int] | None = None
+    retain: int = 1_000_000
     format: str = "paxos-tui-trace"  # always this
     version: int = 1  # the version of the format
-    level: str = "everything"  # how much is recorded: `everything` or `protocol`
-    is_scripted: bool = False  # whether it is a scenario or a lab, whose ladder merges no rows
-    has_wrong_rule: bool = False  # whether a scenario is played under its wrong rule
+    level: str = "everything"  # `everything` or `protocol`
+    is_scripted: bool = False
+    has_wrong_rule: bool = False
 
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------
@@ -540,15 +543,16 @@ class PromiseDropped(Event, frozen=True):
 
 
 class Skipped(Event, frozen=True):
-    """Entries are missing here, because the reader started late or was slower than the cluster.
+    """`count` entries are missing here, because the reader started late or fell behind.
 
     If there is a `reason`, such as an unreachable node, the number is unknown and `count` is 1.
+    `nodes` are the nodes whose events are missing, if the reason names any.
     """
 
     name: ClassVar[str] = "skipped"
-    count: int  # how many entries
+    count: int
     reason: str = ""
-    nodes: tuple[str, ...] = ()  # the nodes whose events are missing, if `reason` names any
+    nodes: tuple[str, ...] = ()
 
     @property
     def summary(self) -> str:
@@ -567,7 +571,7 @@ class TurnsTaken(Event, frozen=True):
 
 
 class Violation(Event, frozen=True):
-    """A safety rule was broken.
+    """A safety rule was broken; `evidence` lists the `seq` of the entries that show it.
 
     `text` is for people. Programs read `kind`, and `fields` such as `node`, `instance` and `value`.
     If `kind` is empty or unknown, `text` is shown as it is.
@@ -575,7 +579,7 @@ class Violation(Event, frozen=True):
 
     name: ClassVar[str] = "violation"
     rule: str  # the name of the invariant
-    evidence: tuple[int, ...]  # the `seq` of the entries that show it
+    evidence: tuple[int, ...]
     text: str = ""
     kind: str = ""  # how the rule was broken, such as `two values`
     fields: tuple[tuple[str, str], ...] = ()  # the facts behind `text`, as names and texts

@@ -328,13 +328,16 @@ class Redirect(Struct, frozen=True, gc=False):
 
 
 class Reply(Struct, frozen=True, gc=False):
-    """The answer to a command that was chosen in `instance` and applied with `result`."""
+    """The answer to a command that was chosen in `instance` and applied with `result`.
+
+    `outcome` is `unknown` if its session had expired: it may have been applied before.
+    """
 
     client: str
     sequence: int
     instance: int
     result: str
-    outcome: str = "chosen"  # `unknown` if its session had expired; it may have been applied before
+    outcome: str = "chosen"
 
     def describe(self) -> str:
         """Return the message as one line."""
