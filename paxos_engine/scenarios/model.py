@@ -62,17 +62,20 @@ Trigger: TypeAlias = EventPattern | Quiet | Elapsed
 class Setup:
     """The cluster's configuration before the first step: the `[start]` table.
 
+    The key `from` of a file is called `source` here.
+
     Args:
-        acceptors: the number of acceptors.
-        leaders: the number of leaders.
-        clients: the number of clients.
-        mode: "multi" or "classic".
-        election: "number" or "port".
-        seed: the seed for the roles' timer jitter.
-        phase1: the phase 1 quorum size; 0 for a majority.
-        phase2: the phase 2 quorum size; 0 for a majority.
-        primary: the leader that is elected, and opens all client sessions, before the first
-            step; empty for none.
+        acceptors: the number of acceptors, from 1 to 9. They are called A1, A2 and so on.
+        leaders: the number of leaders, from 1 to 9: L1, L2 and so on.
+        clients: the number of clients, from 1 to 9: C1, C2 and so on.
+        mode: "multi", or "classic" to run both phases for each command.
+        election: "number" or "port": whether the leader with the higher proposal number wins, or
+            the one with the higher port.
+        seed: the seed for the random delays of the roles.
+        phase1: the quorum size of phase 1; a majority by default.
+        phase2: the quorum size of phase 2; a majority by default. The sum of both must exceed
+            `acceptors`.
+        primary: the leader that is elected, and opens all client sessions, before the first step.
         timers: whether timers fire. Without them, elections, heartbeats, retransmissions,
             retries, gap filling and catch-up happen only if a step triggers them.
         pipeline: the maximum number of instances that a primary has in flight.
@@ -80,13 +83,13 @@ class Setup:
         thrifty: send an accept to a quorum first, and to the others only after a timeout.
         distinguished: acceptors send votes only to the proposer, which announces decisions.
         snapshot_every: the number of instances between snapshots.
-        latency: the one-way message latency in seconds.
+        latency: the seconds that a message takes.
         hold: the messages to hold from the first step on.
-        source: the key `from`: one of `BUILT_IN_STARTS`, a scenario or a recording. If it is set,
-            the steps continue that run as moves of the lab.
-        at: the event of the source at which it is cut.
-        after: the step of a source scenario after which it is cut.
-        wrong: whether a source scenario runs under its wrong rule.
+        source: the run that the steps continue as moves of the lab: "lab", "single", a scenario
+            or a recording.
+        at: the number of the event at which that run stops.
+        after: the step after which that run stops, if it is a scenario.
+        wrong: whether that scenario runs under its wrong rule.
     """
 
     acceptors: int = 3
@@ -167,19 +170,20 @@ class Aside:
 
 @dataclass(frozen=True, slots=True)
 class Expectations:
-    """The assertions that are checked at the end of a scenario.
+    """The assertions that are checked at the end of a scenario. Each may be left at its default.
 
     Args:
         line: the line number in the file.
-        history: the commands that every live leader has applied, in order, excluding session
-            openings; None to skip this check.
-        chosen: the chosen values, by instance.
-        answered: values that must have a reply.
-        unanswered: values that must have no reply.
-        violates: the invariant that must be violated; empty if the run must be safe.
-        see: events that must occur.
-        never: events that must not occur.
-        in_instance: the instance in which `violates` must be violated; 0 for any.
+        history: the values that every leader that is up has applied, in order, without the
+            instances that open a session. "no-op" is the no-op, "X again" a duplicate without
+            effect, and "X expired" a command whose session had expired.
+        chosen: the first value that the votes chose, by instance: `{ 3 = "X", 4 = "no-op" }`.
+        answered: values whose client must have been told that they are chosen.
+        unanswered: values whose client must not have been told so.
+        violates: the name of the invariant that must be violated.
+        see: events that must occur after the start.
+        never: events that must not occur after the start.
+        in_instance: the instance in which `violates` must be violated; any by default.
     """
 
     line: int

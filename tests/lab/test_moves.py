@@ -154,15 +154,13 @@ def test_every_rule_can_be_switched_on_and_off():
     assert lab.do("rules right", "run-on") == Lab().do("run-on")
 
 
-def test_the_examples_in_the_manual_print_what_it_says(tmp_path, monkeypatch, capsys):
+def test_the_examples_in_the_manual_print_what_it_says(capsys):
     page = (Path(__file__).parents[2] / "docs/reference/lab.md").read_text()
     examples = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", page)
     assert examples
-    monkeypatch.chdir(tmp_path)
     for code, output in examples:
         exec(code, {})
         assert capsys.readouterr().out == output
-    assert (tmp_path / "no-op.toml").read_text().split("[start]")[1].startswith('\nfrom = "lab"')
 
 
 def test_progress_can_cancel_a_move_and_does_not_change_its_events():

@@ -8,14 +8,7 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.scenarios.actions import USAGES
-from paxos_engine.scenarios.model import (
-    Aside,
-    Expectations,
-    Prediction,
-    Scenario,
-    ScenarioStep,
-    Setup,
-)
+from paxos_engine.scenarios.model import Aside, Prediction, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import parse_scenario
 from paxos_engine.scenarios.runner import perform
 
@@ -45,19 +38,9 @@ def test_every_verb_is_defined_and_none_that_is_not_there() -> None:
     assert usages == set(USAGES)
 
 
-@pytest.mark.parametrize(
-    ("title", "form"),
-    [
-        ("`[start]`", Setup),
-        ("`[[step]]`", ScenarioStep),
-        ("`[expect.right]`, `[expect.wrong]`", Expectations),
-    ],
-)
-def test_every_key_of_a_table_is_defined(title: str, form: type) -> None:
-    keys = set(form.__slots__) - {"line"}
-    if "prediction" in keys:
-        keys = keys - {"prediction", "paragraphs"} | set(Prediction.__slots__)
-    assert words(section(title)) == {"from" if key == "source" else key for key in keys}
+def test_every_key_of_a_step_is_defined() -> None:
+    keys = {*ScenarioStep.__slots__, *Prediction.__slots__} - {"line", "prediction", "paragraphs"}
+    assert words(section("`[[step]]`")) == keys
 
 
 def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:

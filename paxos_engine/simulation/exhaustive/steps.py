@@ -228,6 +228,7 @@ class RoleSteps:
         to_acceptor = to in self._config.acceptor_names
         match message:
             case Heartbeat():
+                # An acceptor's reply would tell the leader no more than its nack does.
                 return None if to_acceptor else Packet(to, message)
             case Accepted() if instance_about(message) == 1:
                 return Packet(LEADERS, message)

@@ -1,0 +1,73 @@
+"""The built-in scenarios, and the tables of a scenario file that its classes describe."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import re
+from dataclasses import fields
+from typing import Final
+
+from docs.tools.markdown import table
+from paxos_engine.scenarios.model import Expectations, Setup
+from paxos_engine.scenarios.shipped import scenarios_by_topic
+
+TOML_TYPES: Final = {
+    "int": "number",
+    "float": "number",
+    "str": "text",
+    "bool": "flag",
+    "tuple[str, ...]": "list of texts",
+    "tuple[EventPattern, ...]": "list of events",
+    "tuple[MessagePattern, ...]": "list of messages",
+    "Mapping[int, str]": "table",
+}
+"""What a file has in place of each annotation."""
+
+OPTIONAL_NUMBERS: Final = ("phase1", "phase2")
+"""The fields whose default, 0, means that the key is absent. A file cannot say 0."""
+
+
+def catalogue() -> str:
+    """Return a list of scenarios for each topic, in the order in which to watch them."""
+    sections = []
+    for topic, scenarios in scenarios_by_topic().items():
+        items = (
+            f"- **{each.id}** {each.title}" + (f" (`{each.wrong_rule}`)" if each.wrong_rule else "")
+            for each in scenarios
+        )
+        sections.append("\n".join([f"### {topic}\n", *items]))
+    return "\n\n".join(sections)
+
+
+def start_keys() -> str:
+    """Return the keys of `[start]`."""
+    meanings, rows = _meanings(Setup), []
+    for field in fields(Setup):
+        key = "from" if field.name == "source" else field.name
+        is_absent = field.default in (None, "", ()) or key in OPTIONAL_NUMBERS
+        default = "" if is_absent else f"`{json.dumps(field.default)}`"
+        rows.append((f"`{key}`", _toml_type(field.type), default, meanings[field.name]))
+    return table(("key", "type", "default", "meaning"), rows)
+
+
+def expect_keys() -> str:
+    """Return the keys of `[expect.right]` and `[expect.wrong]`."""
+    meanings = _meanings(Expectations)
+    rows = (
+        (f"`{field.name}`", _toml_type(field.type), meanings[field.name])
+        for field in fields(Expectations)
+        if field.name != "line"
+    )
+    return table(("key", "type", "meaning"), rows)
+
+
+def _toml_type(annotation: object) -> str:
+    return TOML_TYPES[str(annotation).removesuffix(" | None")]
+
+
+def _meanings(documented: type) -> dict[str, str]:
+    """Return the `Args` of a docstring, by name."""
+    arguments = (inspect.getdoc(documented) or "").partition("Args:\n")[2]
+    items = re.findall(r"^ {4}(\w+): (.*(?:\n {8}.*)*)", arguments, re.MULTILINE)
+    return {name: text.removesuffix(".") for name, text in items}
