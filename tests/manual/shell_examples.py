@@ -112,7 +112,7 @@ class Shell(ExitStack):
         words = shlex.split(line)
         if line.endswith("&"):
             return self.start(line)
-        if job := re.fullmatch(r"kill %(\d+)", line):
+        if job := re.fullmatch(r"kill %(\d+)(; wait)?", line):
             actual, output = _stop(self.jobs.pop(int(job[1]))), ""
         elif words[0] == "cd" and len(words) == 2:
             os.chdir(words[1])

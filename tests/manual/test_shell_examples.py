@@ -1,10 +1,25 @@
-"""The test of a page notices a wrong example."""
+"""Every command in the guide has a test, and such a test notices a wrong example."""
 
 from __future__ import annotations
 
+from importlib import import_module
+
 import pytest
 
+from docs.tools.reference import DOCS
 from tests.manual.shell_examples import Command, Part, commands_in, exits, keeps_running
+
+GUIDE = [DOCS / "tour.md", *sorted(DOCS.glob("guide/*.md"))]
+
+
+@pytest.mark.parametrize("page", GUIDE, ids=lambda page: page.stem)
+def test_every_command_of_the_guide_has_a_test(page):
+    if commands := commands_in(page.read_text(encoding="utf-8")):
+        tests = vars(import_module(f"tests.manual.test_{page.stem}")).values()
+        marks = [mark for test in tests for mark in getattr(test, "pytestmark", ())]
+        cases = [case for mark in marks if mark.args[:1] == ("part",) for case in mark.args[1]]
+        tested = [command for case in cases for command in case.values[0].commands]
+        assert [command for command in commands if command not in tested] == []
 
 
 def test_commands_and_their_output_are_found():

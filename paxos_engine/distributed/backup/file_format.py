@@ -1,4 +1,4 @@
-"""Writes and reads backup files. docs/guide/cluster.md describes the format, which is a promise."""
+"""Writes and reads backup files, whose format docs/reference/operations.md promises to keep."""
 
 from __future__ import annotations
 

@@ -1,0 +1,157 @@
+"""The commands of "Run a cluster" do what the page says."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import shutil
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from docs.tools.reference import DOCS
+from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.namespaces import Host, network
+from tests.manual.shell_examples import (
+    Command,
+    Part,
+    Shell,
+    commands_in,
+    each_part,
+    exits,
+    in_bash,
+    opens,
+)
+
+pytestmark = pytest.mark.real_time
+
+PAGE = "guide/cluster.md"
+COMMANDS = commands_in((DOCS / PAGE).read_text(encoding="utf-8"))
+START, BACKUP, DISK = "Run a cluster", "Back up and restore", "A lost disk"
+QUORUM, MACHINES = "After a lost quorum", "Several machines"
+
+MISHAPS = {
+    BACKUP: [],
+    DISK: ["rm -r demo/data/A1", "kill A1"],
+    QUORUM: ["rm -r demo/data/A1 demo/data/A2"],
+}
+"""What happens between the start of the cluster and a part of the page."""
+
+
+def nodes_of_demo(shell: Shell) -> dict[str, dict]:
+    status = json.loads(shell.run(f"paxos-tui status demo --json --timeout {TIMEOUT}"))
+    return {node["name"]: node for node in status["nodes"]}
+
+
+def kill_a1(shell: Shell, line: str) -> None:
+    shell.run(f"kill {nodes_of_demo(shell)['A1']['pid']}")
+    wait_for(lambda: nodes_of_demo(shell)["A1"]["status"] == "broken")
+
+
+def status_once_settled(shell: Shell, line: str) -> str:
+    """A reader is slower than the last node to start, or to learn what was chosen."""
+
+    def has_settled() -> bool:
+        nodes = nodes_of_demo(shell).values()
+        applied = {node["applied"] for node in nodes if node["name"].startswith("L")}
+        return len(applied) == 1 and {node["status"] for node in nodes} <= {"up", "broken"}
+
+    wait_for(has_settled)
+    return shell.run(line)
+
+
+def replace_until_admitted(shell: Shell, line: str) -> str:
+    output = shell.run(line)
+    wait_for(lambda: nodes_of_demo(shell)["A1"]["status"] == "up")
+    return output
+
+
+SPECIAL = {
+    "paxos-tui status demo": status_once_settled,
+    "paxos-tui attach demo": opens("is primary"),
+    "paxos-tui replace demo A1": replace_until_admitted,
+    "paxos-tui init demo2 --from demo": exits(2),
+}
+
+
+@each_part(
+    PAGE,
+    cut_at=[BACKUP, DISK, QUORUM, MACHINES],
+    soak=[START, DISK, QUORUM, MACHINES],
+    special=SPECIAL,
+)
+def test_the_commands(part, tmp_path):
+    heading = part.commands[0].heading
+    if heading == MACHINES:
+        # The page offers two ways to recover. Each run leaves one of them out.
+        for name, other_way in (("disks", "monday.backup"), ("backup", " old")):
+            commands = [command for command in part.commands if other_way not in command.line]
+            with Machines(tmp_path / name) as machines:
+                machines.follow(commands)
+        return
+    before = []
+    if heading != START:
+        before = [each for each in COMMANDS if each.heading in (START, "Read the status")]
+        before += [Command(line, heading) for line in MISHAPS[heading]]
+    Part(SPECIAL | {"kill A1": kill_a1}, before + part.commands).run(tmp_path)
+
+
+class Machines(ExitStack):
+    """Three hosts and an operator, each a network namespace with a folder."""
+
+    # The folder of a host is named after its address, and lies in the operator's.
+    REMOTE_TOOLS = 'scp() { cp ${@/:/\\/}; }; ssh() { (cd "$1"; "${@:2}"); }'
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__()
+        self.folder = folder
+        self.operator, self.hosts = self.enter_context(network(3))
+        for host in self.hosts:
+            (folder / host.address).mkdir(parents=True)
+
+    def follow(self, commands: list[Command]) -> None:
+        """Run the commands, and check that a value outlasts all that happens."""
+        check = Command("paxos-tui submit prod2 'get visits'", MACHINES, shown="1")
+        ways = {command.line: self.operate for command in [*commands, check]}
+        ways |= {line: self.start_all for line in ways if line.startswith("paxos-tui up")}
+        ways["paxos-tui status prod"] = self.use
+        ways["paxos-tui replace prod L1 A1 C1"] = self.lose_the_first_host
+        ways["paxos-tui up prod"] = self.rejoin_and_stop
+        Part(ways, [*commands, check]).run(self.folder)
+
+    def operate(self, shell: Shell, line: str) -> str:
+        if line.startswith("paxos-tui status"):
+            line += f" --timeout {TIMEOUT}"
+        return in_bash(shell, self._on(self.operator, ".", f"{self.REMOTE_TOOLS}; {line}"))
+
+    def start_all(self, shell: Shell, line: str) -> None:
+        for host in self.hosts:
+            self._start(shell, host, line)
+
+    def use(self, shell: Shell, line: str) -> None:
+        self.operate(shell, line)
+        self.operate(shell, "paxos-tui submit prod 'incr visits'")
+        self.operate(shell, "paxos-tui backup prod monday.backup")
+
+    def lose_the_first_host(self, shell: Shell, line: str) -> None:
+        first = self.hosts[0]
+        shell.run("kill %1")
+        shutil.rmtree(Path(first.address, "prod"))
+        shutil.copytree("prod", Path(first.address, "prod"))
+        self.operate(shell, "paxos-tui submit prod 'get visits'")  # waits for any takeover
+        in_bash(shell, self._on(first, first.address, line))
+
+    def rejoin_and_stop(self, shell: Shell, line: str) -> None:
+        self._start(shell, self.hosts[0], line)
+        wait_for(lambda: self.operate(shell, "paxos-tui status prod").count(" up ") == 9)
+        for job in [*shell.jobs]:
+            shell.run(f"kill %{job}")
+        shutil.rmtree(Path(self.hosts[0].address, "prod"))
+
+    def _start(self, shell: Shell, host: Host, line: str) -> None:
+        shell.start(self._on(host, host.address, f"exec {line}"), "ready:")
+
+    @staticmethod
+    def _on(host: Host, folder: str, line: str) -> str:
+        return shlex.join(host.command("bash", "-eo", "pipefail", "-c", f"cd {folder}; {line}"))
