@@ -1,0 +1,112 @@
+"""The tables of reference/keys.md, from the tables that also bind the keys."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from textual.binding import Binding
+from textual.keys import key_to_character
+
+from docs.tools.markdown import table
+from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, PALETTE_ACTIONS, SECTIONS, Action
+from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
+from paxos_tui.console.screens.chart import ChartScreen
+from paxos_tui.console.screens.lists import ENTRIES
+from paxos_tui.course.guide import PAGE_KEYS, TASK_KEYS
+
+SPELLINGS: Final = {
+    "up": "↑",
+    "down": "↓",
+    "left": "←",
+    "right": "→",
+    "pgup": "PgUp",
+    "pageup": "PgUp",
+    "pgdn": "PgDn",
+    "pagedown": "PgDn",
+    "space": "space",
+}
+"""How the manual writes a key, where capitals are not enough."""
+
+NOT_KEYS: Final = ("mouse", "arrows", "fault keys")
+
+
+def console() -> str:
+    """Return the console's keys, in the sections of its help screen."""
+    parts = ["### Move", _key_table((_label(keys), text) for keys, text in NAVIGATION_KEYS)]
+    for handler, title in SECTIONS.items():
+        actions = [each for each in ACTIONS if each.name.partition(".")[0] == handler]
+        parts += [f"### {title.capitalize()}", _key_table(_rows(actions))]
+    return "\n\n".join(parts)
+
+
+def palette() -> str:
+    """Return the commands that have no key."""
+    rows = ((f"`{action.title}`", action.help) for action in PALETTE_ACTIONS)
+    return table(("command", "what it does"), rows)
+
+
+def lists() -> str:
+    """Return the letter of each list."""
+    rows = ((f"`{letter}`", title, text) for letter, title, text in ENTRIES.values())
+    return table(("letter", "list", "what it shows"), rows)
+
+
+def chart() -> str:
+    """Return the keys of the enlarged activity chart."""
+    bindings = Binding.make_bindings(ChartScreen.BINDINGS)  # one for each key
+    keys: dict[str, list[str]] = {}
+    for binding in bindings:
+        keys.setdefault(binding.description, []).append(binding.key)
+    return _key_table((_spell_all(names), text) for text, names in keys.items())
+
+
+def lab() -> str:
+    """Return the keys that the lab adds or changes."""
+    navigation = ((_label(keys), text) for keys, text in LAB_NAVIGATION_KEYS)
+    return _key_table([*_rows(LAB_ACTIONS), *navigation])
+
+
+def lesson_page() -> str:
+    """Return the keys for reading a lesson."""
+    return _key_table((_label(entry.name), entry.meaning) for entry in PAGE_KEYS)
+
+
+def lesson_task() -> str:
+    """Return the keys that the course introduces for its tasks."""
+    return _key_table((_label(entry.name), entry.meaning) for entry in TASK_KEYS)
+
+
+def _key_table(rows: Iterable[tuple[str, str]]) -> str:
+    return table(("key", "what it does"), rows)
+
+
+def _rows(actions: Iterable[Action]) -> Iterable[tuple[str, str]]:
+    """Yield the keys and the help of each action. The acceptors share a row."""
+    for action in actions:
+        if action.keys == "1":
+            yield _label("1 to 9"), action.help.replace("acceptor A1", "that acceptor")
+        elif not action.keys.isdigit():
+            _, *others = action.keys.split(",")
+            yield _spell_all([action.key_label, *others]), action.help
+
+
+def _label(label: str) -> str:
+    """Return a label of the help screen, such as "up down", as Markdown."""
+    if label in NOT_KEYS:
+        return label
+    return " to ".join(_spell_all(part.split()) for part in label.split(" to "))
+
+
+def _spell_all(names: Iterable[str]) -> str:
+    return ", ".join(f"`{_spell(name)}`" for name in names)
+
+
+def _spell(name: str) -> str:
+    """Return Textual's name of a key as the manual writes it."""
+    if name in SPELLINGS:
+        return SPELLINGS[name]
+    character = name if len(name) == 1 else key_to_character(name)
+    if character and character.isprintable():
+        return character
+    return name.title().replace("+", "-")
