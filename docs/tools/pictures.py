@@ -1,74 +1,90 @@
-"""Takes the README's screenshot from the running console: `make picture`."""
+"""Takes the pictures of the README and the tour from the console: `make picture`.
+
+The console runs on the tests' virtual clock, so a busy machine takes the same pictures.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from pathlib import Path
+from typing import Final
 
-from textual.pilot import Pilot
+import pytest
 
-from paxos_engine import Cluster, ClusterConfig
-from paxos_tui.console.app import PaxosApp
-from paxos_tui.console.screenshot import screenshot
+from docs.tools import svg, tour
+from tests.tui.driving import ConsoleDriver, open_console, painted
+from tests.tui.textual_time import use_virtual_time
+from tests.virtual_time import on_virtual_time
 
-SIZE = (120, 36)
-SCREENSHOT = Path(__file__).parents[1] / "pictures" / "console.svg"
+PICTURES: Final = Path(__file__).parents[1] / "pictures"
 
-
-async def until(holds: Callable[[], object]) -> None:
-    """Wait until `holds()` is true."""
-    while not holds():
-        await asyncio.sleep(0.002)
-
-
-async def run_load(pilot: Pilot[None], cluster: Cluster, app: PaxosApp) -> None:
-    """Fill the chart: a steady load, during which an acceptor and then the primary fail."""
-    await pilot.press("w")
-    await pilot.pause(7)
-    await pilot.press("2")
-    await pilot.pause(7)
-    (leader,) = app.timeline.view.primaries
-    cluster.fail(leader)
-    await pilot.pause(6)
-    cluster.recover(leader)
-    await pilot.pause(7)
-    await pilot.press("w")
-    await until(lambda: not cluster.unanswered)
+FAILOVER_SIZE: Final = (110, 32)
+FRAME_SECONDS: Final = 0.25
+COMMANDS_PER_SECOND: Final = 3
+"""Few enough that the message log can be read, and does not merge its rows."""
 
 
-async def leave_gaps(cluster: Cluster, app: PaxosApp) -> None:
-    """Fail the primary after one accept is lost, and the next is chosen but not learned."""
-    (leader,) = app.timeline.view.primaries
-    others = [node for node in (*cluster.leaders, *cluster.acceptors) if node != leader]
-    for other in others:
-        cluster.faults.cut(leader, other)
-    lost = cluster.submit("incr x")
-    await asyncio.sleep(0.06)
-    cluster.faults.heal()
-    for acceptor in cluster.acceptors:
-        for other in cluster.leaders:
-            cluster.faults.cut(acceptor, other)
-    chosen = cluster.submit("pay Ann")
-    await asyncio.sleep(0.02)
-    cluster.fail(leader)
-    cluster.faults.heal()
-    await asyncio.gather(*map(asyncio.wrap_future, (lost, chosen)))
+def capture(console: ConsoleDriver, title: str, seconds: float = 0.0) -> svg.Frame:
+    """Return what the console shows now."""
+    return svg.Frame(console.app.screen._compositor.render_strips(), title, seconds)  # noqa: SLF001
 
 
-async def main() -> None:
-    """Run the console headless and save a screenshot."""
-    cluster = Cluster(ClusterConfig(seed=9))
-    app = PaxosApp(cluster)
-    async with app.run_test(size=SIZE) as pilot:
-        await until(lambda: app.timeline.view.primaries)
-        await run_load(pilot, cluster, app)
-        await pilot.pause(0.5)
-        await leave_gaps(cluster, app)
-        app.dialogs.clear_status()
-        await pilot.pause(0.65)  # the chart has the last takeover, and the heartbeats still do
-        SCREENSHOT.write_text(screenshot(app), encoding="utf-8")
+def save(name: str, console: ConsoleDriver, frames: list[svg.Frame], still: int = 0) -> None:
+    """Write a picture, and print its size."""
+    background = console.app.main.styles.background.hex.lower()
+    path = PICTURES / f"{name}.svg"
+    path.write_text(svg.draw(frames, background, still), encoding="utf-8")
+    print(f"{path.name}: {path.stat().st_size // 1000} kB")
+
+
+async def photograph_tour() -> None:
+    """Save a picture of each step."""
+    async with open_console(tour.SIZE, tour.CONFIG) as console:
+        for step in tour.STEPS:
+            await tour.play(console, step)
+            save(step.picture, console, [capture(console, "paxos-tui")])
+
+
+async def film(
+    console: ConsoleDriver, title: str, seconds: float, speed: float = 1.0
+) -> list[svg.Frame]:
+    """Return the frames of the next `seconds` of the animation."""
+    frames = []
+    for _ in range(round(seconds / FRAME_SECONDS)):
+        await asyncio.sleep(FRAME_SECONDS * speed)
+        frames.append(capture(console, title, FRAME_SECONDS))
+    return frames
+
+
+async def film_failover() -> None:
+    """Save the README's animation: the primary fails under load, and the backup takes over."""
+    async with open_console(FAILOVER_SIZE, tour.CONFIG) as console:
+        await console.press("W")
+        await console.type(str(COMMANDS_PER_SECOND))
+        await asyncio.sleep(22)  # fills the chart
+        frames = await film(
+            console, "L2 is the primary, and gets one value after another chosen", 3
+        )
+        assert [*console.view.primaries] == ["L2"], "the titles name the wrong leader"
+        await console.press("p")
+        while "L1 leads" not in painted(console):
+            frames += await film(console, "You press p, and L2 fails (in slow motion)", 0.25, 0.2)
+        takeover = "L2 has failed. L1 takes over, and the history goes on"
+        frames += await film(console, takeover, 1, 0.2)
+        still = len(frames)
+        frames.append(capture(console, takeover, seconds=3))
+        frames += await film(console, takeover, 3)
+        save("failover", console, frames, still)
+
+
+def main() -> None:
+    """Take all pictures."""
+    for take in (photograph_tour, film_failover):
+        with on_virtual_time() as time, pytest.MonkeyPatch.context() as patch:
+            use_virtual_time(patch, time)
+            with asyncio.Runner(loop_factory=time.new_event_loop) as runner:
+                runner.run(take())
 
 
 if __name__ == "__main__":
-    asyncio.run(main())
+    main()
