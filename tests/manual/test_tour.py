@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from docs.tools import tour
 from docs.tools.reference import DOCS
+from tests.manual.shell_examples import Part, each_part, opens
 from tests.tui.driving import open_console, painted
 from tests.tui.textual_time import use_virtual_time
 from tests.virtual_time import VirtualTime
@@ -30,6 +32,12 @@ def spelled(step: tour.Step) -> Iterator[str]:
                 yield from key
             case _:
                 yield key
+
+
+@pytest.mark.real_time
+@each_part("tour.md", special={"paxos-tui": opens("2 leaders", "5 acceptors")})
+def test_the_command_opens_the_cluster_of_the_tour(part: Part, tmp_path: Path) -> None:
+    part.run(tmp_path)
 
 
 def test_each_step_has_its_keys_then_its_picture_then_what_to_notice() -> None:
