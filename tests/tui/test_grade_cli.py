@@ -111,7 +111,7 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
     ("budgets", "code", "words"),
     [
         ((1e9, 1e9), 0, "PASSED: no fault was found searched"),
-        ((5e3, 1e9), 0, "PASSED: no fault was found; random runs stood in for 1 of the searches"),
+        ((5e3, 1e9), 0, "PASSED: no fault was found; 1 search was too large, so more random runs"),
         ((1e9, 1), 3, "INCOMPLETE: no fault was found, but the budget lasted for only 0 random"),
     ],
 )

@@ -92,7 +92,8 @@ class GradeReport:
             if limit:
                 return f"no fault was found, but {limit}"
             if cut := len(self.grade.cut):
-                return f"no fault was found; random runs stood in for {cut} of the searches"
+                searches = "1 search was" if cut == 1 else f"{cut} searches were"
+                return f"no fault was found; {searches} too large, so more random runs were tried"
             return "no fault was found"
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
