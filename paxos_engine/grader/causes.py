@@ -14,12 +14,13 @@ from typing import Final
 
 from paxos_engine.grader.counting import answers_to, keeps_number, stale_answer, too_few
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
-from paxos_engine.grader.forgetting import forgotten
-from paxos_engine.grader.steps import CRASH, NO_NUMBER, Message, Number, number_text
+from paxos_engine.grader.forgetting import failed_restart, forgotten
+from paxos_engine.grader.steps import CRASH, NO_NUMBER, VALUES, Message, Number, number_text
 from paxos_engine.grader.story import Fault
 from paxos_engine.grader.trail import (
     Point,
     is_number,
+    is_object,
     last_test,
     number_test,
     occurrences,
@@ -47,8 +48,10 @@ def error_cause(evidence: Evidence) -> Cause:
     (node, sender, message), _, step, _ = evidence.played[-1]
     failure = Cause(last, "error", step.error, lines_of(step.error_line))
     prepares = evidence.sent("prepare", node=node)
-    if not sender or not prepares or evidence.program.fatal:
+    if evidence.program.fatal:
         return failure
+    if not sender or not prepares:
+        return failed_restart(evidence, failure) or failure
     for arrival in evidence.steps(node, 1, last, "promise"):
         promise = evidence.origin(arrival)
         for vote in _votes_before(evidence, promise)[-1:]:
@@ -58,6 +61,9 @@ def error_cause(evidence: Evidence) -> Cause:
     trail = evidence.trail(node)
     is_proposing = any(_ACCEPT.search(point.statement.code) for point in trail.of(last)[-1:])
     if is_proposing and (point := trail.none_origin(last, prepares[-1].step)):
+        if (promise := evidence.origin(point.step)).message[2:3] > (NO_NUMBER,):
+            cause = _false_report(evidence, promise)
+            return cause._replace(lines=lines_of(*cause.lines, point, step.error_line))
         text = f"{node} takes None from a promise without a vote, and proposes it in step {last}"
         return Cause(point.step, "none proposed", text, lines_of(point, step.error_line))
     name = number_text(message[1])
@@ -73,7 +79,7 @@ def error_cause(evidence: Evidence) -> Cause:
         text = (
             f"{step.error}. This answer is for {name}, from before the crash in step {crashes[0]}"
         )
-        return failure._replace(text=text)
+        return failed_restart(evidence, failure) or failure._replace(text=text)
     return failure
 
 
@@ -248,7 +254,10 @@ def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
         f"{' and '.join(sorted((first.node, second.node)))} both use the number {name},"
         f" and {later.node} promises it to both, so they propose different values under it"
     )
-    lines = lines_of(origin or prepare, number_test(evidence.ran(later), number), prepare)
+    # Each round needs room for the numbers of all proposers.
+    constants = evidence.trail(prepare.node).constants(origin) if origin else ()
+    small = [line for line, value in constants if 0 < value < len(VALUES)]
+    lines = lines_of(*small, origin or prepare, number_test(evidence.ran(later), number), prepare)
     return Cause(prepare.step, "shared number", text, lines, ONE_VALUE)
 
 
@@ -279,15 +288,18 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         text += f" so it accepts the lower {low} in step {vote.step}"
         lines = lines_of(*notes[:1], said, test)
         return Cause(said.step, "vote is no promise", text, lines, "accepting a number promises it")
-    if (
-        said.message[0] == "promise"
-        and not notes
-        and not (test and test.sees(is_number(said.message[1])))
-    ):
+    # A misspelt name makes an attribute that `__init__` does not have.
+    known = {f".{name}" for point in trail.of(0) for name in point.after.attributes}
+    is_lost = not any(known & {*point.changed} for point in notes) and reader is None
+    is_seen = test is not None and test.sees(is_number(said.message[1]))
+    if said.message[0] == "promise" and is_lost and not is_seen:
         text = (
             f"{node} does not note its promise of {high}, so it accepts {low} in step {vote.step}"
         )
-        return Cause(said.step, "promise not noted", text, lines_of(said, test), KEEPS_PROMISE)
+        # A line that was meant to note it may set a local variable or a copy.
+        tries = [p for p in _after_check(evidence, said) if p.sees(is_number(said.message[1]))]
+        lines = lines_of(*tries[:1], said, test)
+        return Cause(said.step, "promise not noted", text, lines, KEEPS_PROMISE)
     did = "promised" if said.message[0] == "promise" else "accepted"
     text = f"{node} accepts {low}, although it has {did} {high} in step {said.step}"
     # A plain comparison lets a lower number pass only if it is given a wrong promise.
@@ -296,6 +308,14 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
     source = reader if is_plain and is_noted else None
     lines = lines_of(source, test or last_test(evidence.ran(vote)), vote)
     return Cause(vote.step, "accepted below", text, lines, KEEPS_PROMISE)
+
+
+def _after_check(evidence: Evidence, answer: Sent) -> list[Point]:
+    """Return what an acceptor runs between its test of a number and its answer."""
+    ran = evidence.ran(answer)
+    check = number_test(ran, answer.message[1])
+    check = check or next((point for point in ran if point.statement.is_condition), None)
+    return [point for point in ran if check and point.index > check.index]
 
 
 def _heeds_prepare(evidence: Evidence, number: Number, vote: Sent) -> bool:
@@ -366,7 +386,8 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
         if cause := _invented_by_restart(evidence, promise):
             return cause
         text = f"{node} reports {report}, but it has accepted nothing"
-        return Cause(promise.step, "false report", text, lines_of(promise), TRUE_REPORT)
+        lines = lines_of(_inventor(evidence, promise), promise)
+        return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
     vote, trail = votes[-1], evidence.trail(node)
     _, number, value = vote.message
     truth = f"{value} under {number_text(number)}"
@@ -383,7 +404,7 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
         text = f"{node} accepts {truth} but does not note that,"
         text += f" so it reports {report} in step {promise.step}"
         writers = [point for point in ran if outdated & point.statement.writes]
-        tests = [point for point in evidence.ran(vote) if point.statement.is_condition][1:]
+        tests = [point for point in _after_check(evidence, vote) if point.statement.is_condition]
         lines = lines_of(*tests[-1:], *writers, trail.recorder(vote.step, reads), vote, promise)
         return Cause(vote.step, "vote not noted", text, lines, TRUE_REPORT)
     text = f"{node} reports {report}, but it has accepted {truth} in step {vote.step}"
@@ -404,6 +425,16 @@ def _keeps_older_vote(ran: list[Point], vote: Sent, promise: Sent) -> bool:
     old, new = (" ".join(each.attributes.values()) for each in (ran[0].before, ran[-1].after))
     value, number = repr(vote.message[2]), number_text(promise.message[2])
     return new.count(value) <= old.count(value) and occurrences(number, new) > 0
+
+
+def _inventor(evidence: Evidence, promise: Sent) -> Point | None:
+    """Return the statement of `on_prepare` that sets the number which it reports as a vote's."""
+    ran = evidence.ran(promise)
+    reported = {name for point in ran[-1:] for name in point.statement.reads}
+    compared = {name for point in ran if point.statement.orders for name in point.statement.reads}
+    changes = ((point, name) for point in ran for name in point.changed)
+    found = (p for p, n in changes if n in reported - compared and not is_object(p.text(n)))
+    return next(found, None)
 
 
 def _invented_by_restart(evidence: Evidence, promise: Sent) -> Cause | None:
@@ -450,6 +481,17 @@ def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent
         fact += ", which is higher"
     else:
         kind, what = "report ignored", f"proposes {value}"
-    step = point.step if point else proposal.step
+    first = (point and _own_number_noted(evidence, point, number)) or point
+    step = first.step if first else proposal.step
     text = f"{node} {what}, although {fact}"
-    return Cause(step, kind, text, lines_of(point, proposal), TAKES_HIGHEST)
+    return Cause(step, kind, text, lines_of(first, point, proposal), TAKES_HIGHEST)
+
+
+def _own_number_noted(evidence: Evidence, test: Point, number: Number) -> Point | None:
+    """Return the statement that notes the attempt's own number as that of the highest report."""
+    trail = evidence.trail(evidence.move(test.step).node)
+    for name in test.statement.reads if test.statement.orders else ():
+        writer = trail.writer(test, name) if is_number(number)(test.text(name)) else None
+        if writer and name in writer.changed and writer.statement.guard == test.line:
+            return writer
+    return None

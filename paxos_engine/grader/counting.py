@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
+from paxos_engine.grader.leftovers import leftovers, missing_reset
 from paxos_engine.grader.steps import CRASH, Number, acceptor_names, number_text
 from paxos_engine.grader.trail import (
     Point,
@@ -27,7 +27,6 @@ _RULES: Final = {
     "learn": "a majority accepts a value under one number before it is learned",
 }
 
-_EMPTY: Final = re.compile(r"\{\}|\[\]|set\(\)|None")
 _ONCE: Final = "each acceptor counts once"
 _OWN_NUMBER: Final = "an answer counts only for its own number"
 
@@ -73,16 +72,31 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines, _RULES[kind])
     if cause := _other_answer(evidence, action, test, senders, outcome):
         return cause
+    accepts = [s for s in evidence.sent("accept", node=node) if s.message[1] == number]
+    if kind == "learn" and accepts and (cause := _kept_count(evidence, accepts[0], test, outcome)):
+        return cause
     limits = [] if test.statement.calculates else trail.thresholds(test)
     low = [line for _, line, value in limits if value < evidence.majority]
     text = f"{node} {outcome}, but a majority of {evidence.acceptors} acceptors"
     text += f" is {evidence.majority}"
     # A helper that has waited for a majority of promises is right, so it is given the wrong thing.
-    accepts = [s for s in evidence.sent("accept", node=node) if s.message[1] == number]
     has_waited = kind == "learn" and accepts and _has_majority(evidence, accepts[0], number)
     use = trail.caller(test) if has_waited and trail.is_shared(test) else None
     lines = lines_of(*low, use, test, action)
     return Cause(action.step, "small quorum", text, lines, _RULES[kind])
+
+
+def _kept_count(evidence: Evidence, accept: Sent, test: Point, outcome: str) -> Cause | None:
+    """Blame the start of phase 2, if the count of votes goes on from that of promises."""
+    trail = evidence.trail(accept.node)
+    counters = {name for point in trail.of(test.step) for name in point.changed}
+    for name in leftovers(evidence, trail, accept):
+        if name in counters and test.text(name).isdecimal() and trail.reader(test, [name]):
+            text = f"{accept.node} keeps its count of promises in {name[1:]} when it sends"
+            text += f" {message_name(accept.message)}, so it {outcome}"
+            lines = lines_of(missing_reset(trail, accept, [name]), accept, test)
+            return Cause(accept.step, "other answer", text, lines, _RULES["learn"])
+    return None
 
 
 def _other_answer(
@@ -103,12 +117,11 @@ def _other_answer(
             s for s in evidence.sent("accept", node=node) if point.step <= s.step < action.step
         ]
         first = accepts[-1] if accepts else point
-        resets = [
-            each
-            for each in (evidence.ran(accepts[-1]) if accepts else ())
-            if each.index >= point.index and each.statement.writes & counters
-        ]
-        lines = lines_of(*resets[-1:], first, point, test)
+        ran = evidence.ran(accepts[-1]) if accepts else []
+        since = max(point.index, count.index if (count := quorum_test(ran)) else 0)
+        resets = [p for p in ran if p.index >= since and counters & {*p.changed}]
+        reset = missing_reset(trail, accepts[-1], counters) if accepts else None
+        lines = lines_of(*resets[-1:], reset, first, point, test)
         return Cause(first.step, "other answer", text, lines, _RULES[kind])
     return None
 
@@ -171,7 +184,8 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
             kept -= {name for point in trail.of(begin.step) for name in point.changed}
             where = f" in {listed(sorted(name[1:] for name in kept))}" if kept else ""
             text = f"{node} keeps {answer}{where} when it sends {message_name(begin.message)}"
-            lines = lines_of(copier or _reuser(evidence, begin, step), begin, recorder, action)
+            keeper = copier or _reuser(evidence, begin, step) or missing_reset(trail, begin, kept)
+            lines = lines_of(keeper, begin, recorder, action)
             return Cause(begin.step, f"kept {noun}", f"{text}, so it {outcome}", lines, _OWN_NUMBER)
     text = f"{node} counts {answer}, so it {outcome}"
     # Some code keeps every answer with its number, and selects among them when it counts.
@@ -270,16 +284,12 @@ def _copier(evidence: Evidence, begin: Sent, sender: str) -> Point | None:
 
 
 def _reuser(evidence: Evidence, begin: Sent, step: int) -> Point | None:
-    """Return the statement that builds a new attempt from what the answer of a step has set.
-
-    Failing that, return one that resets several attributes at once, since it has missed one.
-    """
+    """Return the statement that builds a new attempt from what the answer of a step has set."""
     noted = {name for point in evidence.trail(begin.node).of(step) for name in point.changed}
     for point in evidence.ran(begin):
         if point.changed and noted & {*point.statement.reads} - {*point.changed}:
             return point
-    resets = (p for p in evidence.ran(begin) if _EMPTY.search(p.statement.code))
-    return next((p for p in resets if sum("." in n for n in p.statement.writes) > 1), None)
+    return None
 
 
 def _acts(action: Sent, sent: list[tuple[object, ...]]) -> bool:

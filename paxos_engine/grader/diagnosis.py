@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from itertools import pairwise
+from itertools import pairwise, product
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
+from paxos_engine.grader.leftovers import leftovers, missing_reset
 from paxos_engine.grader.steps import TIMEOUT, method_name, number_text
 from paxos_engine.grader.story import MAX_DELIVERIES, Story
 from paxos_engine.grader.trail import Point, Trail, last_test, number_test, occurrences, quorum_test
@@ -53,12 +54,6 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
                 text = (
                     f"{move.node} answers {message_name(request)} with {message_name(answers[0])}"
                 )
-            said = [s for s in evidence.sent("promise", "accepted", node=move.node) if s.step < n]
-            is_refusal = kind == "accept" and (
-                answers == [("nack", number)] or _ignores(evidence, n)
-            )
-            if is_refusal and said and max(each.message[1] for each in said) == number:
-                text += f", although it has promised exactly {number_text(number)}"
             return Cause(n, f"{kind} refused", text, ())
     heard = {n: evidence.move(n).sender for n in attempt if evidence.move(n).message[:2] == answer}
     senders = sorted({*heard.values()})
@@ -97,13 +92,9 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
         )
         returns = [point for point in points if point.before.depth == 1][-1:]
         return Cause(stall.step, "returned", text, lines_of(*returns))
-    if stall.kind == "prepare refused" and (cause := _low_number(evidence, stall, attempt)):
-        return cause
-    sends, test = [line for _, line in step.sent], last_test(points)
     if stall.kind.endswith("refused"):
-        if any(message[0] != "nack" for message, _ in step.sent):
-            return stall._replace(lines=lines_of(*sends))
-        test = number_test(points[::-1], move.message[1]) or test
+        return _refusal(evidence, stall, attempt, trail)
+    sends, test = [line for _, line in step.sent], last_test(points)
     # A test that was passed is not what has stopped it.
     if test and not step.sent and any(p.changed for p in points if p.index > test.index):
         test = None
@@ -115,17 +106,99 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
             if value > evidence.majority:
                 text = f"{stall.text}, since it waits for {value:g}"
                 return Cause(number or stall.step, "large quorum", text, lines_of(line, quorum))
-    if test and (cause := _behind_test(evidence, stall, attempt, trail, test)):
+    if stall.kind.startswith("no "):
+        cause = _leftover(evidence, stall, attempt, trail, test)
+        if cause := cause or _uncounted(evidence, stall, attempt, trail):
+            return cause
+    if test and (cause := _behind_test(evidence, stall, trail, test)):
         return cause
     return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
 
 
-def _behind_test(
-    evidence: Evidence, stall: Cause, attempt: range, trail: Trail, test: Point
-) -> Cause | None:
-    """Return a better suspect than the test that has stopped a proposer, if there is one."""
-    if stall.kind.startswith("no ") and (cause := _leftover(evidence, stall, attempt, trail, test)):
+def _refusal(evidence: Evidence, stall: Cause, attempt: range, trail: Trail) -> Cause:
+    """Blame an acceptor that turns a request down, unless the proposer's number is at fault."""
+    move, _, step, _ = evidence.played[stall.step - 1]
+    if move.message[0] == "prepare":
+        cause = _low_number(evidence, stall, attempt)
+    else:
+        cause = _unprepared(evidence, stall, attempt) or _bound_by_vote(evidence, stall, trail)
+    if cause:
         return cause
+    points, sends = trail.of(stall.step), [line for _, line in step.sent]
+    if any(message[0] != "nack" for message, _ in step.sent):
+        return stall._replace(lines=lines_of(*sends))
+    test = number_test(points[::-1], move.message[1]) or last_test(points)
+    if test and not sends and any(p.changed for p in points if p.index > test.index):
+        test = None  # it was passed
+    lines = lines_of(test, *sends) or lines_of(*points[-1:])
+    return _with_promise(evidence, stall)._replace(lines=lines)
+
+
+def _unprepared(evidence: Evidence, stall: Cause, attempt: range) -> Cause | None:
+    """Blame the proposer if its accept has another number than its prepare."""
+    request = evidence.move(stall.step).message
+    numbers = [each.message[1] for each in _sent(evidence, attempt, "prepare")]
+    if not numbers or request[1] in numbers:
+        return None
+    accept = next(each for each in _sent(evidence, attempt, "accept") if each.message == request)
+    origin = _trail(evidence, accept.step).number_origin(accept.step, request)
+    text = f"{accept.node} has prepared {number_text(numbers[-1])}, but sends"
+    text += f" {message_name(request)}, so {stall.text}"
+    return Cause(accept.step, "other number", text, lines_of(origin, accept))
+
+
+def _uncounted(evidence: Evidence, stall: Cause, attempt: range, trail: Trail) -> Cause | None:
+    """Blame a statement that notes the answers of two acceptors as if they were one."""
+    node, _, answer = evidence.move(stall.step)
+    steps = evidence.steps(node, attempt[0], stall.step, answer[0])
+    for earlier, step in pairwise(n for n in steps if evidence.move(n).message[1] == answer[1]):
+        sender, test = evidence.move(step).sender, quorum_test(trail.of(step))
+        recorder = trail.recorder(earlier, trail.inputs(test))
+        for point in trail.of(step):
+            is_again = recorder and point.statement is recorder.statement
+            is_counted = point.statement.writes & {*trail.inputs(test)}
+            if (
+                is_again
+                and is_counted
+                and not point.changed
+                and sender != evidence.move(earlier).sender
+            ):
+                text = f"{stall.text}, since the answer of {sender} adds nothing to its count"
+                return Cause(step, "not counted", text, lines_of(point, test))
+    return None
+
+
+def _bound_by_vote(evidence: Evidence, stall: Cause, trail: Trail) -> Cause | None:
+    """Blame the test of an earlier vote, if the acceptor would accept without its votes."""
+    node, _, request = evidence.move(stall.step)
+    votes = [each for each in evidence.sent("accepted", node=node) if each.step < stall.step]
+    vote = Sent(stall.step, node, ("accepted", *request[1:]), 0)
+    if not votes or vote.message not in evidence.without(vote, [each.step for each in votes]):
+        return None
+    _, number, value = votes[-1].message
+    text = f"{stall.text}, because it has accepted {value} under {number_text(number)}"
+    text += f" in step {votes[-1].step}"
+    points = trail.of(stall.step)
+    noted = {name for each in votes for point in trail.of(each.step) for name in point.changed}
+    tests = [point for point in points if point.statement.is_condition]
+    readers = (trail.reader(test, noted) for test in tests[::-1])
+    return stall._replace(text=text, lines=lines_of(*readers, last_test(points), *points[-1:]))
+
+
+def _with_promise(evidence: Evidence, stall: Cause) -> Cause:
+    """Add that an acceptor has turned down the accept of the very number that it has promised."""
+    (node, _, (kind, number, *_)), _, step, _ = evidence.played[stall.step - 1]
+    said = [s for s in evidence.sent("promise", "accepted", node=node) if s.step < stall.step]
+    answers = [message[:2] for message, _ in step.sent]
+    is_refusal = answers == [("nack", number)] or _ignores(evidence, stall.step)
+    if kind == "accept" and is_refusal and said and max(s.message[1] for s in said) == number:
+        text = f"{stall.text}, although it has promised exactly {number_text(number)}"
+        return stall._replace(text=text)
+    return stall
+
+
+def _behind_test(evidence: Evidence, stall: Cause, trail: Trail, test: Point) -> Cause | None:
+    """Return a better suspect than the test that has stopped a proposer, if there is one."""
     # A helper that has served another line well is a poor suspect.
     if stall.kind in ("silent", "no learn") and trail.is_shared(test):
         return stall._replace(lines=lines_of(trail.caller(test), test))
@@ -146,20 +219,32 @@ def _given_up(evidence: Evidence, stall: Cause, trail: Trail, test: Point) -> Ca
 
 
 def _leftover(
-    evidence: Evidence, stall: Cause, attempt: range, trail: Trail, test: Point
+    evidence: Evidence, stall: Cause, attempt: range, trail: Trail, last: Point | None
 ) -> Cause | None:
-    """Blame the start of an attempt if what stops it was set by an answer to an earlier one."""
-    for prepare in _sent(evidence, attempt, "prepare")[-1:]:
-        for name in test.statement.reads:
-            writer = trail.writer(test, name)
-            if writer and 0 < writer.step < prepare.step and evidence.move(writer.step).sender:
-                text = f"{stall.text}, since self{name} is still {test.text(name):.40}"
-                text += f" from step {writer.step}"
-                old = number_text(evidence.move(writer.step).message[1])
-                if test.text(name).startswith(("{", "[")) and occurrences(old, test.text(name)):
-                    # What is filed by number needs no reset, but a test of the number.
-                    return stall._replace(text=text, lines=lines_of(test, prepare, writer))
-                return Cause(prepare.step, "not reset", text, lines_of(prepare, test, writer))
+    """Blame the start of an attempt or of its phase 2, if what stops it is left from before."""
+    node, _, answer = evidence.move(stall.step)
+    # The last answer may be counted well, after an earlier one was dropped.
+    dropped = [
+        point
+        for step in evidence.steps(node, attempt[0], stall.step, answer[0])
+        if _ignores(evidence, step)
+        for point in trail.of(step)[::-1]
+        if point.statement.is_condition
+    ]
+    begins = [s for s in _sent(evidence, attempt, "prepare", "accept") if s.step < stall.step]
+    begins = [each for each in begins if each.message[1] == answer[1]]
+    for test, begin in product([*dropped, last] if last else dropped, begins):
+        for name, setter in leftovers(evidence, trail, begin).items():
+            if trail.reader(test, [name]) is None:
+                continue
+            value = setter.after.attributes[name[1:]]
+            text = f"{stall.text}, since self{name} is still {value:.40} from step {setter.step}"
+            old = evidence.move(setter.step).message[1:2]
+            if old and value.startswith(("{", "[")) and occurrences(number_text(*old), value):
+                # What is filed by number needs no reset, but a test of the number.
+                return stall._replace(text=text, lines=lines_of(test, begin, setter))
+            lines = lines_of(missing_reset(trail, begin, [name]), begin, test, setter)
+            return Cause(begin.step, "not reset", text, lines)
     return None
 
 

@@ -109,7 +109,8 @@ class Evidence:
 
 def lines_of(*places: Point | Sent | int | None) -> tuple[int, ...]:
     """Return the lines of those places that are known, each once."""
-    lines = (place if isinstance(place, int) else place.line for place in places if place)
+    blamed = (place.blamed_line if isinstance(place, Point) else place for place in places)
+    lines = (place.line if isinstance(place, Sent) else place for place in blamed)
     return tuple(dict.fromkeys(filter(None, lines)))
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
-from paxos_engine.grader.steps import Number, number_text
+from paxos_engine.grader.interface import PLAIN_TUPLES
+from paxos_engine.grader.steps import CRASH, Number, number_text
 from paxos_engine.grader.trail import Point, Trail, is_number, is_object, occurrences
 
 _SUBJECTS: Final = {
@@ -44,12 +45,17 @@ def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: s
     state = evidence.program.describe(played[step - 1].step.after)
     if state is not None and state.disk != state.durable:
         text = f"saves {subject} only after it has sent it"
-        return cause(step, "saved late", text, trail.caller(save))
+        return cause(
+            step,
+            "saved late",
+            text,
+            trail.apart_from(save, next(reversed(evidence.ran(said)), None)),
+        )
     lost = _lost_attributes(evidence, said, crash, wrong)
     late = [point for point in points if point.index > save.index and lost.keys() & point.changed]
     if late and not lost.keys() & _changed([p for p in points if p.index < save.index]):
         text = f"saves before it has noted {subject}"
-        return cause(step, "saved early", text, trail.caller(save), late[0])
+        return cause(step, "saved early", text, trail.apart_from(save, late[0]), late[0])
     disk, earlier = (
         each.durable if each else ""
         for each in (state, evidence.program.describe(played[step - 1].before))
@@ -64,6 +70,43 @@ def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: s
         readers = _restorers(trail, crash, [*fields, *names] or [*lost], disk)
         return cause(crash, "not restored", text, *readers, save)
     return cause(step, "saved in part", f"leaves {subject} out of what it saves", save)
+
+
+def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:
+    """Blame a save or a restart, if code fails on an attribute that came back differently."""
+    node = evidence.move(failure.step).node
+    crashes = evidence.steps(node, 1, failure.step - 1, CRASH[0])
+    if not crashes or _fails_without(evidence, failure.step, crashes):
+        return None
+    trail = evidence.trail(node)
+    restart, ran = trail.of(crashes[-1]), trail.of(failure.step)
+    state = evidence.program.describe(evidence.played[crashes[-1] - 1].before)
+    if not (restart and ran and state):
+        return None
+    last, earlier = ran[-1], trail.points[: restart[0].index]
+    for name in sorted(_changed(restart), key=lambda name: (is_object(last.text(name)), name)):
+        had, has = (each[-1].after.attributes.get(name[1:], "") for each in (earlier, restart))
+        writer = next(point for point in restart[::-1] if name in point.changed)
+        is_used = name in trail.inputs(last) or trail.reader(last, [name])
+        if had == has or not had or not is_used or not writer.sees(state.durable.__eq__):
+            continue
+        text = failure.text.removesuffix(f". {PLAIN_TUPLES}")  # this one did not arrive
+        text += f". The restart in step {writer.step} sets self{name} to {has:.40},"
+        text += f" but it was {had:.40}"
+        setter = next(point for point in earlier[::-1] if name in point.changed)
+        if setter.step and trail.of(setter.step)[-1].after.saves == setter.before.saves:
+            return Cause(setter.step, "not saved", text, lines_of(setter, *failure.lines))
+        return Cause(writer.step, "not restored", text, lines_of(writer, *failure.lines))
+    return None
+
+
+def _fails_without(evidence: Evidence, step: int, left_out: list[int]) -> bool:
+    """Return whether a step fails even if its node has missed some earlier ones."""
+    steps = evidence.steps(evidence.move(step).node, 1, step - 1)
+    state = evidence.played[steps[0] - 1].before
+    for number in (each for each in steps if each not in left_out):
+        state = evidence.program.step(state, evidence.move(number).input).after
+    return bool(evidence.program.step(state, evidence.move(step).input).error)
 
 
 def _restorers(trail: Trail, crash: int, names: list[str], disk: str) -> list[Point]:

@@ -44,6 +44,8 @@ _VALUE_ADVICE: Final = {
 }
 """Where each method of `node` has to take its value from."""
 
+PLAIN_TUPLES: Final = "Numbers arrive as plain tuples: use [0] and [1], or convert them first"
+
 _COMPARISON: Final = re.compile(r"'[<>]=?' not supported between instances of '(\w+)' and '(\w+)'")
 _COMPARISON_ADVICE: Final = {
     frozenset({"int", "tuple"}): (
@@ -175,7 +177,7 @@ def with_hint(error: BaseException, text: str) -> str:
     """Return the text of an exception, with advice if it comes from mistaking the interface."""
     if isinstance(error, AttributeError) and type(error.obj) is tuple:
         if [type(part) for part in error.obj] == [int, int]:
-            return f"{text}. Numbers arrive as plain tuples: use [0] and [1], or convert them first"
+            return f"{text}. {PLAIN_TUPLES}"
     elif isinstance(error, TypeError) and (types := _COMPARISON.match(text)):
         if advice := _COMPARISON_ADVICE.get(frozenset(types.groups())):
             return f"{text}. {advice}"

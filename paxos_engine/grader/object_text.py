@@ -10,6 +10,7 @@ from typing import Any, Final
 from paxos_engine.grader.interface import Misuse, with_hint
 from paxos_engine.grader.modules import MODULE_NAME
 from paxos_engine.grader.objects import attributes
+from paxos_engine.grader.steps import is_field_name
 
 MAX_TEXT: Final = 500
 """The characters that are kept of an error, an attribute, or the output of one call."""
@@ -58,10 +59,12 @@ def _container_text(value: Any, depth: int) -> str:
 def flat_texts(
     named: Mapping[str, Any], is_users: Callable[[type], bool], depth: int = 1
 ) -> dict[str, str]:
-    """Return values as text by name, with the attributes of the user's objects among them."""
+    """Return values as text by name, with the fields of the user's objects and dicts among them."""
     texts: dict[str, str] = {}
     for value in named.values():
         kind = type(value)
         if depth < MAX_DEPTH and is_users(kind) and not issubclass(kind, Enum):
             texts |= flat_texts(attributes(value), is_users, depth + 1)
+        elif depth < MAX_DEPTH and kind is dict and all(map(is_field_name, value)):
+            texts |= flat_texts(value, is_users, depth + 1)
     return texts | {name: value_text(value) for name, value in named.items()}

@@ -1,23 +1,29 @@
 """What each line of the user's code reads, writes and tests, going by names alone.
 
-An attribute is named ".name", whatever object has it. A function's `return` writes its name.
+An attribute is named ".name", whatever object has it, and so is the key in `state["name"]`.
+A function's `return` writes its name.
 """
 
 from __future__ import annotations
 
 import ast
 import contextlib
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
 from paxos_engine.grader.source import LINES_PER_FILE, Sources
+from paxos_engine.grader.steps import is_field_name
 
 _MUTATORS: Final = frozenset(
     {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
     | {"clear", "pop", "sort"}
 )
 _ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
+
+_MAX_SETTER_SIZE: Final = 3
+"""The statements of a helper that only stores: a docstring, an assignment and a save."""
 
 
 @dataclass(slots=True)
@@ -37,6 +43,7 @@ class Statement:
         orders: whether they test for order.
         calculates: whether a comparison contains arithmetic.
         dispatches: whether they only pass the call on: as all of a function, or through a table.
+        only_stores: whether they store the arguments of a helper that several lines call.
         function_size: the number of statements in their function.
     """
 
@@ -52,6 +59,7 @@ class Statement:
     orders: bool = False
     calculates: bool = False
     dispatches: bool = False
+    only_stores: bool = False
     function_size: int = 0
 
 
@@ -60,6 +68,7 @@ class Statements:
 
     def __init__(self, sources: Sources) -> None:
         self._by_line: dict[int, Statement] = {}
+        self._text = "\n".join(line for _, lines in sources.files for line in lines)
         for index, (_, lines) in enumerate(sources.files):
             self._offset = index * LINES_PER_FILE
             with contextlib.suppress(SyntaxError, RecursionError):  # an import that was caught
@@ -85,6 +94,9 @@ class Statements:
                 ]
                 for each in body:
                     self.at(self._offset + each.lineno).function_size = len(body)
+                if len(re.findall(rf"(?<!def )\b{node.name}\(", self._text)) > 1:
+                    for each in (first, *rest):
+                        self.at(self._offset + each.lineno).only_stores = _stores(each, node)
                 if not rest and isinstance(first, ast.Expr | ast.Return) and not _computes(first):
                     self.at(self._offset + first.lineno).dispatches = True
             elif isinstance(node, ast.stmt | ast.match_case):
@@ -134,6 +146,8 @@ def _target(node: ast.AST) -> str:
             return name
         case ast.Attribute(_, name):
             return f".{name}"
+        case ast.Subscript(_, ast.Constant(str(key))) if is_field_name(key):
+            return f".{key}"
         case ast.Subscript(container) | ast.Call(ast.Attribute(container)):
             return _target(container)
     return ""
@@ -144,6 +158,12 @@ def _reads(node: ast.AST) -> Iterator[str]:
         return  # `node.value` is not the user's own attribute `value`
     if isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Load):
         yield from {_target(node)} - {"self"}
+    elif isinstance(node, ast.Constant) and is_field_name(node.value):
+        yield f".{node.value!s}"  # a key, which may be passed to `get` or to a helper
+    elif isinstance(node, ast.Subscript) and isinstance(node.ctx, ast.Store):
+        yield from _reads(node.value)
+        yield from () if isinstance(node.slice, ast.Constant) else _reads(node.slice)
+        return
     for child in ast.iter_child_nodes(node):
         yield from _reads(child)
 
@@ -155,6 +175,17 @@ def _writes(node: ast.AST) -> Iterator[str]:
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.comprehension):
             yield from _writes(child)
+
+
+def _stores(statement: ast.stmt, function: ast.FunctionDef) -> bool:
+    """Return whether a statement stores an argument that says all about the change."""
+    parameters = {each.arg for each in ast.walk(function.args) if isinstance(each, ast.arg)}
+    match statement:
+        case ast.Assign(value=ast.Name(name)):
+            return name in parameters and len(function.body) <= _MAX_SETTER_SIZE
+        case ast.Expr(ast.Call(ast.Attribute(_, "update"))):
+            return not parameters.isdisjoint(_reads(statement))
+    return False
 
 
 def _computes(statement: ast.stmt) -> bool:

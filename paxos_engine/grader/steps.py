@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import struct
 from typing import Any, Final, NamedTuple, TypeAlias
 
@@ -118,6 +119,11 @@ def number_text(number: Number) -> str:
 def acceptor_names(count: int) -> tuple[str, ...]:
     """Return the names of `count` acceptors."""
     return tuple(f"A{index + 1}" for index in range(count))
+
+
+def is_field_name(key: object) -> bool:
+    """Return whether the key of a dict serves as an attribute, as in `state["promised"]`."""
+    return type(key) is str and re.fullmatch(r"[a-z_]\w*", key) is not None
 
 
 def answer_input(acceptor: str, message: Message) -> Input:

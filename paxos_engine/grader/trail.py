@@ -37,6 +37,7 @@ class Point:
         statement: what runs.
         before: the values before it.
         after: the values when the next statement runs.
+        blamed_line: its line, or that of the call if it only stores what it is given.
     """
 
     index: int
@@ -44,6 +45,7 @@ class Point:
     statement: Statement
     before: Moment
     after: Moment
+    blamed_line: int
 
     @property
     def line(self) -> int:
@@ -89,7 +91,10 @@ class Trail:
             first = before
             if last and last.step == step and last.statement is statement:  # it has several lines
                 first = self.points.pop().before
-            self.points.append(Point(len(self.points), step, statement, first, after))
+            callers = (p for p in reversed(self.points) if p.before.depth < first.depth)
+            is_called = statement.only_stores and first.depth > 1
+            line = next(callers).blamed_line if is_called else statement.line
+            self.points.append(Point(len(self.points), step, statement, first, after, line))
 
     def of(self, step: int) -> list[Point]:
         """Return what ran in a step."""
@@ -149,6 +154,11 @@ class Trail:
         # A larger function does a part of the handler's work, whoever calls it.
         large = [each for each in stack if each.statement.function_size > _MAX_HELPER_SIZE]
         return large[-1] if large else stack[0]
+
+    def apart_from(self, point: Point, other: Point | None) -> Point:
+        """Return the line that decides the order of two statements, which a helper may hold."""
+        caller = self.caller(point)
+        return point if other and self.caller(other).statement is caller.statement else caller
 
     def is_shared(self, point: Point) -> bool:
         """Return whether a statement is in a helper that another line has called before."""
@@ -227,9 +237,13 @@ class Trail:
         while chain:
             point, guard = chain[-1], self._guard_of(chain[-1], quorum)
             source = self._source(point, wrong.__eq__)
-            if source is None and point.sees(is_right) and point is not ran[-1]:
+            replaced = point.statement.writes & {*point.changed}
+            replaces = any(is_right(point.text(name)) for name in replaced)
+            # An object may hold the right value in a field that the statement does not touch.
+            has_right = point.sees(lambda text: is_right(text) and not is_object(text))
+            has_right = has_right or (replaces and point.sees(is_right))
+            if source is None and has_right and point is not ran[-1]:
                 # A higher report is replaced under a condition that compares no numbers.
-                replaces = any(is_right(point.text(name)) for name in point.changed)
                 is_blind = guard and not any(p.statement.orders for p in self.with_calls(guard))
                 return guard if replaces and is_blind else self._sorter(point) or point
             source = source or self._source(point, is_wrong)
@@ -301,6 +315,13 @@ class Trail:
             return next((p for p in ran if p.step == step and name in p.statement.writes), point)
         return None
 
+    def constants(self, point: Point) -> Iterator[tuple[int, int]]:
+        """Yield the line and value of each named integer that a statement reads."""
+        for name in point.statement.reads:
+            statement = self._statements.only_writer(name)
+            if statement and not statement.reads and statement.code.split()[-1].isdecimal():
+                yield statement.line, int(statement.code.split()[-1])
+
     def thresholds(self, test: Point) -> Iterator[tuple[int, int, float]]:
         """Yield the step, line and value of each limit with which a statement compares a count."""
         for name in test.statement.reads:
@@ -349,8 +370,8 @@ def is_number(number: Number) -> Callable[[str], bool]:
 
 
 def is_object(text: str) -> bool:
-    """Return whether a text is that of an object with fields."""
-    return bool(re.match(r"\w+\(\w+=", text))
+    """Return whether a text is that of an object with fields, or of a dict that serves as one."""
+    return bool(re.match(r"\w+\(\w+=|\{'[a-z_]\w*': ", text))
 
 
 def occurrences(part: str, text: str) -> int:

@@ -110,7 +110,6 @@ _COUNTERS: Final = {
         "not reset",
         'self.phase = "prepare"',
         'if self.phase == "idle":\n            self.phase = "prepare"',
-        ".prepare(",
     ),
     "an empty report wins": (
         "none proposed",
@@ -143,7 +142,6 @@ _COUNTERS: Final = {
         "kept promise",
         "self.best_id, self.value = -1,",
         "self.best_id, self.value = getattr(self, 'best_id', -1),",
-        ".prepare(",
     ),
     "it needs a higher accept": (
         "accept refused",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import CRASH, TIMEOUT
-from paxos_engine.grader.story import Move, Run, Story
+from paxos_engine.grader.story import Fault, Move, Run, Story, confirm
 
 
 def asks(leader: str, *acceptors: str) -> str:
@@ -18,12 +18,16 @@ def votes(leader: str, *acceptors: str) -> str:
 
 L1_ASKS, L1_WINS = asks("L1", "A1", "A2"), votes("L1", "A1", "A2")
 L2_ASKS, L2_WINS = asks("L2", "A2", "A3"), votes("L2", "A2", "A3")
+ALONE = "alone"
+"""Ends a script: L1 goes on with A1 and A2 on a perfect network."""
 
 
 def play(program: Program, script: str) -> Story | None:
     """Play "L1" as a timeout, "crash A1", and "accept L1 A1" as the latest such message."""
     run = Run(program, 3, 2)
     for words in map(str.split, script.split(",")):
+        if words == [ALONE]:
+            return confirm(program, Story(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2")))
         if len(words) < 3:
             run.play([Move(words[-1], "", CRASH if words[1:] else TIMEOUT)])
         else:

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.paxos_variants import variant
-from paxos_engine.grader.narration import narrate
+from benchmarks.paxos_variants import Edits, variant
+from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_tui.commands.reports.grade import _changes
 from tests.grader.files import line_with
-from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
+from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
@@ -29,6 +29,50 @@ LOWER_VOTE = (
     f" promise A1 L1, prepare L1 A2, promise A2 L1, {L1_WINS}"
 )
 ONE_VOTE = f"{L1_ASKS}, accept L1 A1, accepted A1 L1, accepted A1 L1"
+X_THEN_Y = f"{L1_ASKS}, {L1_WINS}, {L2_ASKS}, {L2_WINS}"
+TWO_REPORTS = f"{L1_ASKS}, accept L1 A1, {L2_ASKS}, {L2_WINS}, {L1_ASKS}, {L1_WINS}"
+
+SETTER = {
+    "    def on_prepare": "    def commit(self, state):\n        self.state = state\n"
+    "        self.node.save(state)\n\n    def on_prepare",
+    "self.state = Stable(number, number, value)": "self.commit(Stable(number, number, value))",
+}
+COUNTER = {
+    "self.sent, self.oks, self.acks = None, {}, []": (
+        "self.sent, self.oks, self.acks, self.count = None, {}, [], 0"
+    ),
+    "self.oks[acceptor] = (n_a, v_a)": (
+        "self.oks[acceptor] = (n_a, v_a)\n            self.count = len(self.oks)"
+    ),
+    "self.node.accept(self.n, self.sent)": "self.node.accept(self.n, self.sent)  # here",
+    "self.acks.append(acceptor)": "self.acks.append(acceptor)\n            self.count += 1",
+}
+REFUSALS = {
+    "self.oks, self.acks = {}, []": "self.oks, self.acks, self.noes = {}, [], set()",
+    "self.seen = max(self.seen, n_p)": (
+        "self.seen = max(self.seen, n_p)\n        self.noes.add(acceptor)"
+    ),
+    "if n == self.n:": "if n == self.n and acceptor not in self.noes:",
+    "= None, {}, []": "= None, {}, []  # here",
+}
+REFUSED = f"L2, prepare L2 A1, {ALONE}"
+ONE_VALUE_ONLY = {
+    "        if n >= self.n_p:": "        if n < self.n_p:\n            return\n"
+    "        if self.v_a in (None, v):  # here"
+}
+HAS_VOTED = (
+    f"{asks('L2', 'A1', 'A3')}, accept L2 A1, L1, {asks('L1', 'A2', 'A3')}, accept L1 A2, {ALONE}"
+)
+PLAIN_AGAIN = {
+    "PROPOSERS = 3": "PROPOSERS = 3\nNumber = __import__('collections').namedtuple('N', 'n rank')",
+    "self.n_p, self.n_a, self.v_a = saved or [-1, -1, None]": (
+        "self.n_p, self.n_a, self.v_a = saved[:3] if saved else [-1, -1, None]\n"
+        "        self.top = saved[3] if saved else Number(0, 0)  # here"
+    ),
+    "self.n_p = n\n": "self.n_p, self.top = n, Number(self.top.n + 1, 1)\n",
+    "self.n_a, self.v_a])": "self.n_a, self.v_a, tuple(self.top)])",
+}
+RESTART = "L1, prepare L1 A1, crash A1, L2, prepare L2 A1"
 
 CASES = {
     "a field is loaded from the wrong key": (
@@ -170,17 +214,191 @@ CASES = {
         ONE_VOTE,
         "other answer",
     ),
+    "refusals are kept": ("integers", REFUSALS, REFUSED, "not reset"),
+    "a helper that resets misses one": (
+        "integers",
+        {
+            "self.sent, self.oks, self.acks = None, {}, []": "self.reset()",
+            "    def on_nack": "    def reset(self):\n        self.sent = None\n"
+            "        self.oks.clear()  # here\n\n    def on_nack",
+        },
+        f"{L1_ASKS}, accept L1 A1, accepted A1 L1, {L1_ASKS}, accept L1 A2, accepted A2 L1",
+        "kept vote",
+    ),
+    "a flag in a dict is kept": (
+        "integers",
+        {
+            "self.n = self.sent = None": 'self.n, self.state = None, {"busy": False, "tries": 0}',
+            "= None, {}, []": '= None, {}, []  # here\n        self.state["tries"] += 1',
+            "if self.sent is None and": 'if not self.state["busy"] and',
+            "            best, self.sent = -1,": '            self.state["busy"] = True\n'
+            "            best, self.sent = -1,",
+        },
+        f"{L1_ASKS}, {ALONE}",
+        "not reset",
+    ),
+    "votes are counted on from the promises": (
+        "integers",
+        {**COUNTER, "len(self.acks) >": "self.count >"},
+        ONE_VOTE,
+        "other answer",
+    ),
+    "the count of votes begins past the quorum": (
+        "integers",
+        {**COUNTER, "len(self.acks) > len(self.node.acceptors) / 2": "self.count == 2"},
+        ALONE,
+        "not reset",
+    ),
+    "promises and votes are one list": (
+        "state_machine",
+        {
+            "self.phase, attempt.agreed = Phase.ACCEPTING, []": "self.phase = Phase.ACCEPTING",
+            "attempt.number, attempt.value)": "attempt.number, attempt.value)  # here",
+        },
+        ALONE,
+        "not reset",
+    ),
+    "two tallies are one object": (
+        "integers",
+        {
+            "self.sent, self.oks, self.acks = None, {}, []": (
+                "self.sent = None\n        self.oks = self.acks = {}  # here"
+            )
+        },
+        ALONE,
+        "not reset",
+    ),
+    "the phase stays the first": (
+        "state_machine",
+        {
+            "self.phase, attempt.agreed = Phase.ACCEPTING, []": "attempt.agreed = []",
+            "attempt.number, attempt.value)": "attempt.number, attempt.value)  # here",
+        },
+        ALONE,
+        "not reset",
+    ),
+    "promises are filed by report": (
+        "integers",
+        {"self.oks[acceptor] = (n_a, v_a)": "self.oks[n_a] = (n_a, v_a)  # here"},
+        ALONE,
+        "not counted",
+    ),
+    "the accept has another number": (
+        "integers",
+        {"accept(self.n, self.sent)": "accept(self.n - 1, self.sent)  # here"},
+        ALONE,
+        "other number",
+    ),
+    "an earlier vote binds the acceptor": ("integers", ONE_VALUE_ONLY, HAS_VOTED, "accept refused"),
+    "a number comes back as a plain tuple": ("integers", PLAIN_AGAIN, RESTART, "not restored"),
+    "a proposal is not saved, so a late vote fails": (
+        "sets",
+        {
+            "choice))\n            self.node.save((self.ballots, self.proposals))": (
+                "choice))  # here"
+            ),
+        },
+        f"{L1_ASKS}, {L1_WINS}, crash L1, accepted A1 L1, accepted A2 L1",
+        "not saved",
+    ),
+    "a setter is given a state without the vote": (
+        "state_machine",
+        {**SETTER, "self.state.promised = number": "self.commit(Stable(number))  # here"},
+        X_THEN_Y,
+        "false report",
+    ),
+    "a setter saves before it stores": (
+        "state_machine",
+        {
+            **SETTER,
+            "self.state = state\n        self.node.save(state)": (
+                "self.node.save(self.state)  # here\n        self.state = state"
+            ),
+            "value))\n            self.node.save(self.state)": "value))",
+        },
+        f"{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}",
+        "saved early",
+    ),
+    "the promise goes into a misspelt attribute": (
+        "integers",
+        {"self.n_p = n\n": "self.np = n  # here\n"},
+        f"{L1_ASKS}, {L2_ASKS}, {L1_WINS}, {L2_WINS}",
+        "promise not noted",
+    ),
+    "a case before the test of the number is no suspect": (
+        "integers",
+        {
+            "        if n >= self.n_p:": "        match v:\n            case None:\n"
+            "                return\n        if n >= self.n_p:",
+            "self.n_p, self.n_a, self.v_a = n, n, v": "self.n_p, self.v_a = n, v  # here",
+        },
+        X_THEN_Y,
+        "vote not noted",
+    ),
+    "the promise is reported as a vote": (
+        "integers",
+        {"promise(n, self.n_a, self.v_a)": "promise(n, self.n_p, self.v_a)  # here"},
+        L1_ASKS,
+        "false report",
+    ),
+    "its own number is noted as the highest report": (
+        "state_machine",
+        {"attempt.value = voted, value": "attempt.value = number, value  # here"},
+        TWO_REPORTS,
+        "wrong report",
+    ),
+    "a filter drops the report that an attempt holds": (
+        "state_machine",
+        {
+            "        if voted > attempt.highest:\n": "",
+            "    attempt.highest, attempt.value = voted, value": "attempt.refused.append(value)",
+            "            self.phase, attempt.agreed =": (
+                "            seen = [each for each in attempt.refused if each == 'Z']  # here\n"
+                "            attempt.value = seen[0] if seen else self.node.value\n"
+                "            self.phase, attempt.agreed ="
+            ),
+        },
+        X_THEN_Y,
+        "report ignored",
+    ),
+    "a round has room for too few proposers": (
+        "integers",
+        {"PROPOSERS = 3": "PROPOSERS = 1  # here", "n > self.n_p": "n >= self.n_p"},
+        f"L1, {L1_ASKS}, {L2_ASKS}, {L1_WINS}, {L2_WINS}",
+        "shared number",
+    ),
 }
+
+
+def _focus(path: Path, style: str, edits: Edits, script: str) -> Focus:
+    path.write_text(variant(edits, style))
+    with Program(path) as program:
+        story = play(program, script)
+        assert story is not None
+        return narrate(program, story).focus
 
 
 @pytest.mark.parametrize(("style", "edits", "script", "kind"), CASES.values(), ids=CASES)
 def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) -> None:
-    (path := tmp_path / "mine.py").write_text(variant(edits, style))
-    with Program(path) as program:
-        story = play(program, script)
-        assert story is not None
-        focus = narrate(program, story).focus
+    focus = _focus(path := tmp_path / "mine.py", style, edits, script)
     assert (focus.kind, focus.line) == (kind, line_with(path, "# here")), focus.detail
+
+
+@pytest.mark.parametrize(
+    ("edits", "script", "ending"),
+    [
+        (REFUSALS, REFUSED, "sends no accept, since self.noes is still {'A1'} from step 6"),
+        (ONE_VALUE_ONLY, HAS_VOTED, ", because it has accepted Y under 4 in step 6"),
+        (
+            PLAIN_AGAIN,
+            RESTART,
+            "no attribute 'n'. The restart in step 3 sets self.top to (1, 1),"
+            " but it was N(n=1, rank=1)",
+        ),
+    ],
+)
+def test_the_cause_names_what_is_behind_a_failure(tmp_path: Path, edits, script, ending) -> None:
+    assert _focus(tmp_path / "mine.py", "integers", edits, script).detail.endswith(ending)
 
 
 def test_only_the_changed_fields_of_an_object_are_shown() -> None:

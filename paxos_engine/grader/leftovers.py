@@ -1,0 +1,85 @@
+"""Finds what a proposer has kept from an earlier attempt or phase, and where to reset it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from typing import Final
+
+from paxos_engine.grader.evidence import Evidence, Sent
+from paxos_engine.grader.trail import Point, Trail, is_object, quorum_test
+
+_EMPTY: Final = re.compile(r"\{\}|\[\]|set\(\)|None")
+_PHASE: Final = re.compile(r"'\w{3,}'|<\w+\.\w+: .*>")
+_TALLY: Final = re.compile(r"[1-9]|[\[{]'A\d'.*")
+
+
+def leftovers(evidence: Evidence, trail: Trail, begin: Sent) -> dict[str, Point]:
+    """Return the attributes that a prepare or an accept leaves as they were, with their setters."""
+    ran = trail.until(begin.step, begin.message)
+    end = trail.of(begin.step)[-1]
+    setters = {name: point for point in trail.points[: end.index + 1] for name in point.changed}
+    texts = {f".{name}": text for name, text in end.after.attributes.items() if not is_object(text)}
+    prepares = [each.step for each in evidence.sent("prepare", node=begin.node)]
+    fresh = trail.of(min([*prepares, begin.step]))[-1].after.attributes
+    count = quorum_test(ran)
+
+    def is_left(name: str, setter: Point) -> bool:
+        if begin.message[0] == "prepare":
+            is_old = 0 < setter.step < begin.step and texts[name] != fresh.get(name[1:])
+            return is_old and bool(evidence.move(setter.step).sender or _skipped(trail, ran, name))
+        if not setter.step or count is None or setter.index > count.index:
+            return False
+        # Phase 2 needs much of phase 1, but neither its name nor its tally.
+        is_counted = evidence.move(setter.step).message[0] == "promise"
+        return bool((_TALLY if is_counted else _PHASE).fullmatch(texts[name]))
+
+    return {name: each for name, each in setters.items() if name in texts and is_left(name, each)}
+
+
+def missing_reset(trail: Trail, begin: Sent, names: Collection[str]) -> Point | None:
+    """Return a better place to reset these attributes than the line that sends, if any."""
+    ran = trail.until(begin.step, begin.message)
+    for name in sorted(names):
+        if point := _alias(trail, ran, name) or _skipped(trail, ran, name):
+            return point
+    # What resets several other attributes, as one statement or as a helper, has missed one.
+    for point in ran:
+        if _EMPTY.search(point.statement.code) and len(_attributes([point])) > 1:
+            return point
+    for point in ran[::-1]:
+        called = trail.with_calls(point)[1:]
+        resets = [each for each in called if _attributes([each])]
+        is_reset = any(
+            _EMPTY.search(p.statement.code) or ".clear" in p.statement.reads for p in resets
+        )
+        if is_reset and ran[-1] not in called and len(_attributes(resets)) > 1:
+            return resets[-1]
+    return None
+
+
+def _attributes(points: list[Point]) -> set[str]:
+    """Return the attributes that statements set, without the results of functions."""
+    written = ((point, name) for point in points for name in point.statement.writes)
+    return {name for p, name in written if name[:1] == "." and name[1:] in p.after.attributes}
+
+
+def _skipped(trail: Trail, ran: list[Point], name: str) -> Point | None:
+    """Return the condition among `ran` under which an earlier step has set an attribute."""
+    guards = {p.statement.guard for p in trail.points if name in p.changed and p.step < ran[0].step}
+    guards -= {point.statement.guard for point in ran}
+    return next((point for point in ran if point.line in guards), None)
+
+
+def _alias(trail: Trail, ran: list[Point], name: str) -> Point | None:
+    """Return the statement that has made an attribute another name for a second one."""
+    for point in trail.points[: ran[-1].index][::-1]:
+        twins = {point.after.attributes[n[1:]] for n in _attributes([point]) & {*point.changed}}
+        is_indirect = name in point.changed and name not in point.statement.writes
+        if is_indirect and point.after.attributes[name[1:]] in twins:
+            both = {name, *_attributes([point])}
+            earlier = trail.points[: point.index][::-1]
+            return next(
+                (p for p in earlier if both <= {*p.statement.reads, *p.statement.writes}), None
+            )
+    return None
