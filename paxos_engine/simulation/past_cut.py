@@ -12,6 +12,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.durable import durable_records
 from paxos_engine.journal.past import MAX_WRITER_LAG, Past
@@ -60,13 +61,15 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
     # Recordings round times. A live run and its recording must continue from the same one.
     now = (math.floor(round(replay.now, TIME_DECIMALS) * 1000) + 1) / 1000
     network, in_flight = state.network, state.network.in_flight()
+    # A shrunk run, or a path of the exhaustive search, lists its deliveries and has no fault plan.
+    faults = network.faults or FaultPlan(_header_of(past).seed).to_dict()
     cut = RunCut(
         past.run_config.shape,
         replay.seq,
         now,
         nodes,
         in_flight,
-        network.faults,
+        faults,
         network.written_off,
         state.checker,
         in_flight,
@@ -146,9 +149,13 @@ def _last_complete(past: Past, at: int) -> int:
 def _state_before(past: Past, at: int) -> tuple[int, RunState]:
     if found := past.state_before(at):
         return found
+    return -1, RunState(SafetyChecker.of(_header_of(past)), NetworkState())
+
+
+def _header_of(past: Past) -> Header:
     assert past.header is not None
     assert isinstance(past.header.event, Header)
-    return -1, RunState(SafetyChecker.of(past.header.event), NetworkState())
+    return past.header.event
 
 
 def _chunks(entries: Iterator[Entry]) -> Iterator[list[Entry]]:

@@ -10,7 +10,7 @@ from collections import deque
 import pytest
 from click.testing import CliRunner
 
-from paxos_engine import ClusterConfig, TraceLevel
+from paxos_engine import ClusterConfig, FaultPlan, TraceFile, TraceLevel
 from paxos_engine.journal.input_queue import InputQueue
 from paxos_engine.journal.past import MAX_RUN_STATES, Past
 from paxos_engine.lab import Lab, LabError
@@ -168,6 +168,18 @@ def test_a_damaged_or_old_recording_is_refused_in_one_line(tmp_path, damage, rea
     with pytest.raises(LabError, match=reason) as refusal:
         Lab.from_recording(path, 60)
     assert "\n" not in str(refusal.value)
+
+
+@pytest.mark.parametrize("search", ["--runs 1 --seed 6 --shrunk", "--exhaustive --rounds 1"])
+def test_a_failure_that_a_search_saved_without_a_fault_plan_can_be_continued(tmp_path, search):
+    path = tmp_path / "failure.jsonl"
+    arguments = ["explore", "--rule", "last-reply", *search.split(), "--record", str(path)]
+    assert CliRunner().invoke(cli, arguments).exit_code == 1
+    header = TraceFile(path).header
+    assert header.faults == {}
+    lab = Lab.from_recording(path)
+    assert lab.faults.to_dict() == FaultPlan(header.seed).to_dict()
+    assert_saves_and_repeats(press(lab, "> >"), tmp_path / "branch")
 
 
 @pytest.mark.parametrize("name", ["branch.toml", "branch.jsonl.zst"])

@@ -58,7 +58,6 @@ SPECIAL = {
     "paxos-tui check bug.jsonl": exits(1),
     "paxos-tui replay bug.jsonl": in_the_console,
     "paxos-tui explore --rule last-reply --runs 10": exits(1),
-    "paxos-tui explore --rule last-reply --runs 1 --seed 6 --record whole.jsonl": exits(1),
     "paxos-tui explore --exhaustive --rounds 1 --rule last-reply": exits(1),
 }
 
