@@ -30,8 +30,7 @@ def judge(lines: Iterable[bytes], stranger: Any) -> tuple[str, int, set[str]]:
 
 def comparable(found: Any) -> Any:
     """Turn numbers into (round, rank), commands into tuples, values into tuples of commands."""
-    for key in {"number", "promised"} & set(found):
-        found[key] = found[key] and (found[key][0], int(found[key][1][1:]))
+    found |= {k: (n[0], int(n[1][1:])) for k in ("number", "promised") if (n := found.get(k))}
     if {"client", "sequence", "value"} <= set(found):
         more = found.get("session", 0), found.get("oldest", 0)
         return found["client"], found["sequence"], str(found["value"]), *more
@@ -55,19 +54,18 @@ class Node:
     synced = dropped = applied = durable = fresh = 0  # fresh: dropped since it last started
 
     def __init__(self, *records: Any) -> None:
-        self.records, self.rows = [*records], list[Any]()  # rows: of an instance with more to come
+        self.records, self.rows, self.lost = [*records], [], []  # rows: of an unfinished instance
 
     def bound(self, first: int, last: int | None) -> Any:
         over = [r for r in self.records if r[2] <= (last or r[2]) and first <= (r[3] or first)]
-        return max((r[1] for r in over), default=NEVER)
+        return max((r[1] for r in over if r not in self.lost), default=NEVER)
 
-    def votes(self, mark: int, by: Any = None) -> list[Any]:
-        votes = [(n, i, v) for at, n, i, _, v in self.records if v != PROMISE and at <= mark]
-        other = [(n, i, v) for n, i, v in votes if by and by.get(("chosen", i), v) != v]
-        return [vote for vote in votes if vote[1] > self.dropped or vote in other]
+    def votes(self, mark: int, by: Any, lost: Any = ()) -> list[Any]:
+        rs = [r[1:] for r in self.records if r[4] != PROMISE and r[0] <= mark and r not in lost]
+        return [(n, i, v) for n, i, _, v in rs if i > self.dropped or by.get(("chosen", i), v) != v]
 
     def tells_all(self, e: Any, first: int, last: int | None) -> bool:
-        told, held = {r["instance"]: r for r in e["reported"]}, self.votes(10**18)
+        told, held = {r["instance"]: r for r in e["reported"]}, self.votes(10**18, {})
         due = [v for v in held if v[0] < e["number"] and first <= v[1] <= (last or v[1])]
         due = [i in told and told[i]["number"] >= n for n, i, _ in due if i > e["compacted"]]
         known = [(r["number"], i, r["value"]) in held for i, r in told.items() if i > self.dropped]
@@ -81,12 +79,12 @@ class Stranger:
     def __init__(self) -> None:
         self.missed, self.covered, self.acceptors, self.gone = False, 0, set[str](), set[str]()
         self.nodes, self.by = defaultdict(Node), {}  # by: a subject -> the first line about it
-        self.ballots: Any = defaultdict(dict)  # (number, instance) -> acceptor -> value
         self.reached: Any = defaultdict(int)  # leader -> how far its snapshot goes
 
     def rules(self, e: Any) -> Iterator[tuple[Any, str]]:  # noqa: C901, PLR0912, PLR0915 - a table
         name, i, n, m = e["node"], e.get("instance"), e.get("number"), e.get("message")
         node, by, first = self.nodes[name], self.by, self.by.setdefault
+        bare = first(("header",), e).get("level") == "protocol"  # no messages are recorded
         if e["event"] in ("prepared", "proposed", "primary"):
             yield name == f"L{n[1]}", "a number has one owner"
         yield e["event"] != "applied" or i == node.applied + 1, "applied in order, without holes"
@@ -108,7 +106,7 @@ class Stranger:
                 told = [r for ps in whole for p in ps for r in p["reported"] if r["instance"] == i]
                 top = max(told, key=lambda r: r["number"], default=e)
                 yield first(("proposed", n, i), e) is e, "one proposal per number and instance"
-                yield len(whole) >= self.q1, "a quorum promises before a value is proposed"
+                yield len(whole) >= self.q1 or bare, "a quorum promises before a value is proposed"
                 yield top["value"] == e["value"], "what is proposed is what the promises demand"
             case "promised":
                 vow = n, e["from_instance"], e["to_instance"], PROMISE
@@ -123,11 +121,13 @@ class Stranger:
                 node.synced, node.durable = e["mark"], node.applied
             case "crashed" if e["kind"] == "wipe":
                 self.nodes[name] = node = Node((1e18, NEVER, -1, -1, PROMISE))  # marks may go on
+            case "failed" if e.get("kind", "fail") != "fail":
+                node.lost += [r for r in node.records if r[0] > node.synced]
             case "restarted":
-                mark, far, promised = e["mark"], e["applied"], e["promised"] or NEVER
+                mark, far, promised, node.lost = e["mark"], e["applied"], e["promised"] or NEVER, []
                 written = max([node.synced, *(r[0] for r in node.records)])
                 kept = [r for r in node.records if r[0] <= mark]
-                votes = len({i for _, i, _ in node.votes(mark)})
+                votes = len({i for _, i, _ in node.votes(mark, {})})
                 owed = max([NEVER, *(r[1] for r in kept if r[3] is None or r[3] > node.dropped)])
                 had = mark >= node.synced and far >= node.durable and e["accepted"] >= votes
                 new = far > node.applied or promised > max([NEVER, *(r[1] for r in kept)])
@@ -189,8 +189,8 @@ class Stranger:
         far = sorted(self.reached[leader] for leader in {*self.leaders} - self.gone)
         self.covered = max(self.covered, far[(len(far) - 1) // 2])
         told = name in self.acceptors and e["event"] in ("accepted", "synced", "restarted")
-        for n, i, value in node.votes(node.synced, by) if told else ():
-            ballot = self.ballots[n, i]
+        for n, i, value in node.votes(node.synced, by, node.lost) if told else ():
+            ballot = first(("ballot", n, i), {})  # acceptor -> value
             yield {*ballot.values()} <= {value}, "one value per number and instance"
             ballot[name] = value
             if [*ballot.values()].count(value) >= self.q2:

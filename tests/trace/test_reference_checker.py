@@ -16,7 +16,7 @@ import pytest
 from paxos_engine import ClusterConfig, SafetyChecker
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
-from paxos_engine.roles.events import Header
+from paxos_engine.roles.events import Failed, Header
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.wrong_rules.promises import (
     AcceptKeepsThePromise,
@@ -31,6 +31,7 @@ from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
 from tests.runtime.driving import new_cluster
 from tests.trace.staged import TracedStage, run_randomly
+from tests.trace.test_format_document import RECORDING
 from tests.trace.verdicts import agreed_verdict, simulated
 from tests.work_budget import one_in
 
@@ -134,6 +135,29 @@ def test_both_say_the_same_of_whatever_a_wrong_rule_does(rule: type, steps: int,
 def test_both_checkers_catch_a_node_that_forgets_in_a_crash(seed: int) -> None:
     verdict, _, broken = agreed_verdict(run_randomly(TracedStage(), seed, 200, forget=True))
     assert (verdict, broken) == ("violated", {"what is durable survives a restart"})
+
+
+def test_both_call_the_example_of_the_document_safe_only_at_its_level() -> None:
+    assert agreed_verdict(RECORDING.encode().splitlines(keepends=True))[0] == "safe"
+    complete = RECORDING.replace('"protocol"', '"everything"')
+    assert agreed_verdict(complete.encode().splitlines(keepends=True))[0] == "violated"
+
+
+@pytest.mark.parametrize("sync", [True, False])
+@pytest.mark.parametrize("kind", ["fail", "power cut"])
+def test_both_drop_an_unsynced_promise_at_a_failure_of_another_kind(kind: str, sync: bool) -> None:
+    history = History().emit("cluster", Header(("A1",), ("L1",), (1, 1), "multi", 0, {}))
+    history.promise("A1", n(2), sync=sync).emit("A1", Failed(kind)).promise("A1", n(1))
+    broken = {"a promise is never taken back"} if sync or kind == "fail" else set()
+    assert agreed_verdict([to_line(entry) for entry in history.entries])[2] == broken
+
+
+@pytest.mark.parametrize(("kind", "verdict"), [("fail", "safe"), ("power cut", "violated")])
+def test_both_drop_an_unsynced_vote_at_a_failure_of_another_kind(kind: str, verdict: str) -> None:
+    events = [json.loads(line) for line in RECORDING.splitlines()]
+    events.insert(7, {"t": 0.5, "node": "A1", "event": "failed", "kind": kind})  # before the sync
+    lines = [f"{json.dumps(e | {'seq': seq})}\n".encode() for seq, e in enumerate(events)]
+    assert agreed_verdict(lines)[0] == verdict
 
 
 def test_both_say_not_checked_of_holes_and_of_damage() -> None:
