@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import re
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path, PurePath
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import click
+
+if TYPE_CHECKING:
+    from markdown_it.token import Token
 
 MAX_WIDTH: Final = 100
 """Columns beyond which lines of prose are hard to follow."""
@@ -90,6 +94,31 @@ def render_markdown(text: str) -> str:
 
     console = Console(color_system=None)
     console.width = min(console.width, MAX_WIDTH)
+    page = Page(text, hyperlinks=False)
+    for block in page.parsed:
+        block.children = block.children and [*_as_plain_text(block.children)]
     with console.capture() as capture:
-        console.print(Page(text, hyperlinks=False))
-    return "\n".join(line.rstrip() for line in capture.get().splitlines())
+        console.print(page)
+    laid_out = "\n".join(line.rstrip() for line in capture.get().splitlines())
+    # Rich pads lists and code, and leaves blank lines for comments and pictures.
+    return re.sub(r"\n{3,}", "\n\n", laid_out).strip("\n")
+
+
+def _as_plain_text(tokens: Iterable[Token]) -> Iterator[Token]:
+    """Yield the tokens of a paragraph without its pictures, and with its links as text."""
+    target = ""
+    for token in tokens:
+        if token.type == "link_open":
+            target = str(token.attrs["href"])
+        elif token.type == "link_close":
+            yield token.copy(type="text", tag="", nesting=0, content=_link_hint(target))
+        elif token.type != "image":
+            yield token
+
+
+def _link_hint(target: str) -> str:
+    """Return what follows the text of a link, so that the reader can find its target."""
+    path = target.partition("#")[0]
+    if path.endswith(".md") and "://" not in path:
+        return f" (help {PurePath(path).stem})"
+    return f" ({target})" if path else ""

@@ -77,6 +77,24 @@ def test_no_word_of_a_page_is_cut_off_on_a_narrow_terminal(
     text = render_markdown(source)
     assert text.count("…") == source.count("…")
     assert max(map(len, text.splitlines())) <= 80
+    assert not re.search(r"\n\n\n|\(#[a-z]|\.md[#)]|<!-- (generated|end)|🌆", text)
+
+
+@pytest.mark.parametrize(
+    ("source", "text"),
+    [
+        ("See [the commands](#commands).", "See the commands."),
+        ("See [`Lab.do`](../reference/lab.md#moves).", "See Lab.do (help lab)."),
+        ("- the [two\n  rules](rules.md)", " • the two rules (help rules)"),
+        ("[Spin](../model/paxos.pml)", "Spin (../model/paxos.pml)"),
+        ("[Raft](https://example.org/raft.md#x)", "Raft (https://example.org/raft.md#x)"),
+        ("`[a](#b)`\n\n```\n<!-- c -->\n```", "[a](#b)\n\n <!-- c -->"),
+        ("One\n\n![A gap](pictures/gap.svg)\n\nTwo", "One\n\nTwo"),
+        ("One\n\n<!-- generated -->\n\n- Two\n\n<!-- end -->\n", "One\n\n • Two"),
+    ],
+)
+def test_links_pictures_and_comments_leave_no_noise_on_a_terminal(source: str, text: str) -> None:
+    assert render_markdown(source) == text
 
 
 def test_every_page_that_a_help_text_names_is_there() -> None:
