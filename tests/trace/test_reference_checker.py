@@ -31,10 +31,11 @@ from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, cmd, n
 from tests.runtime.driving import new_cluster
 from tests.trace.staged import TracedStage, run_randomly
-from tests.trace.test_format_document import RECORDING
 from tests.trace.verdicts import agreed_verdict, simulated
 from tests.work_budget import one_in
 
+DOCUMENT = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text("utf-8")
+RECORDING = re.findall(r"```json\n(.*?)```", DOCUMENT, re.DOTALL)[0]
 STRANGER = Path(__file__).parent / "reference_checker.py"
 DISK_RULES = STRANGER.with_name("reference_disks.py")
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
@@ -55,10 +56,7 @@ def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:
 
 
 def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> None:
-    document = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text(
-        encoding="utf-8"
-    )
-    section = document.split("### What violates each rule")[1].split("\n## ")[0]
+    section = DOCUMENT.split("### What violates each rule")[1].split("\n## ")[0]
     named = re.findall(r"^- \*\*(.*):\*\* ", section, re.MULTILINE)
     strings = {
         node.value
