@@ -315,6 +315,14 @@ def test_opening_a_session_is_no_command_of_the_person(story: ViewFeeder) -> Non
     assert list(story.view.pending) == [("C1", 1)]
 
 
+def test_a_copy_shares_the_waiting_commands_and_sees_no_later_retry(story: ViewFeeder) -> None:
+    story.emit("C1", ev.Submitted("C1", 1, X))
+    copy = story.view.copy()
+    assert copy.pending["C1", 1] is story.view.pending["C1", 1]
+    story.emit("C1", ev.Retried("C1", 1, "L1", "no answer"))
+    assert (copy.pending["C1", 1].retries, story.view.pending["C1", 1].retries) == (0, 1)
+
+
 def test_a_broken_node_is_distinguished_from_an_injected_crash(story: ViewFeeder) -> None:
     story.emit("A1", ev.Crashed("disk: write failed", "everything in memory", disk_failed=True))
     node = story.view.nodes["A1"]

@@ -51,9 +51,9 @@ COUNT_ONLY_EVENTS: Final = (
 _ADMISSION_MESSAGES: Final = frozenset({Admit, Prepare, Rejoin, TakeSnapshot})
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class PendingCommand:
-    """A submitted command that has no reply yet."""
+    """A submitted command that has no reply yet. Copies of a view share it."""
 
     client: str
     sequence: int
@@ -173,7 +173,7 @@ class ClusterView(HistoryView):
         clone.matrix, clone.messages = self.matrix.copy(), self.messages.copy()
         clone._gaps = self._gaps.copy()
         clone.takeovers = self.takeovers.copy()
-        clone.pending = {key: replace(command) for key, command in self.pending.items()}
+        clone.pending = self.pending.copy()
         clone.latencies, clone.answers = self.latencies.copy(), self.answers.copy()
         return clone
 
@@ -383,8 +383,8 @@ class ClusterView(HistoryView):
             return
         # If the `Submitted` entry was skipped, the command's value is unknown.
         unseen = PendingCommand(*key, NOT_SEEN, entry.t, seq=entry.seq, node=entry.node)
-        pending = self.pending.setdefault(key, unseen)
-        pending.retries += 1
+        pending = self.pending.get(key, unseen)
+        self.pending[key] = replace(pending, retries=pending.retries + 1)
 
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
         command = self.pending.pop((event.client, event.sequence), None)
