@@ -3,7 +3,8 @@
 A full collection visits every row and instance, and stops all threads meanwhile. A console that is
 left alone needs none, because reference counting frees whatever it drops. Closed dialogs and labs
 are reference cycles, so they are collected once the user pauses. Young objects are collected
-often, so that there are few of them, and between two keys.
+often, so that there are few of them, and between two keys. Under heavy load that takes a tenth of
+a core, so while the user works they are left to the next full collection.
 """
 
 from __future__ import annotations
@@ -68,6 +69,7 @@ class GarbageCollector:
         self._collected_at = self._sized_at = clock()
         self._collected_events = 0
         self._due_since: float | None = None
+        self._has_frozen = False
 
     def note_input(self, *, live: bool = False) -> None:
         """Record a key or a click, which may leave reference cycles behind."""
@@ -82,17 +84,22 @@ class GarbageCollector:
             postpone: whether a key waits, or may come at any moment.
         """
         now = self._clock()
+        is_loaded = events >= self._collected_events + YOUNG_EVENTS
         if self._due_since is None:
-            is_young = now < self._collected_at + YOUNG_SECONDS
-            if is_young and events < self._collected_events + YOUNG_EVENTS:
+            if now < self._collected_at + YOUNG_SECONDS and not is_loaded:
                 return
             self._due_since = now
         if postpone and now < self._due_since + MAX_POSTPONED_SECONDS:
             return
         self._collected_at, self._collected_events, self._due_since = now, events, None
         if self._needs_full_collection(now):
+            if self._has_frozen:
+                gc.unfreeze()
             gc.collect()
             self._collected_size, self._input_at = self._heap_size(), None
+        elif is_loaded and self._input_at is not None and now < self._input_at + QUIET_SECONDS:
+            gc.freeze()  # empties the young generations without visiting them
+            self._has_frozen = True
         else:
             # Python counts allocations minus deallocations. When rows only replace older ones,
             # that count stands still, and the young generation grows to the whole heap.

@@ -144,6 +144,22 @@ def test_young_objects_are_collected_sooner_under_load(generations: list[int]) -
     assert generations == [1] * 10
 
 
+def test_under_load_young_objects_wait_until_the_user_pauses(
+    generations: list[int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(gc, "freeze", lambda: generations.append("freeze"))
+    monkeypatch.setattr(gc, "unfreeze", lambda: generations.append("unfreeze"))
+    now, heap = 0.0, 100
+    collector = garbage.GarbageCollector(lambda: now, lambda: heap)
+    collector.note_input(live=True)
+    collector.poll(garbage.YOUNG_EVENTS)
+    now += garbage.YOUNG_SECONDS
+    collector.poll(garbage.YOUNG_EVENTS + 1)
+    now, heap = garbage.QUIET_SECONDS, 130
+    collector.poll(3 * garbage.YOUNG_EVENTS)
+    assert generations == ["freeze", 1, "unfreeze", 2]
+
+
 def test_a_held_key_puts_off_a_collection_only_up_to_a_limit(generations: list[int]) -> None:
     now = 0.0
     collector = garbage.GarbageCollector(lambda: now, lambda: 100)
