@@ -8,7 +8,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from paxos_engine import ClusterView, Entry, Evidence, Header, Ladder, Past, TraceFile, Violation
 from paxos_engine.ladder.rows import NOW, Row
@@ -17,7 +17,7 @@ from paxos_engine.roles.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
-from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
+from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, SeekTarget, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.sources import MemorySource, Source
@@ -32,6 +32,14 @@ CHUNK: Final = 200
 
 LIVE_CHUNK: Final = 100
 """New events that are indexed between two checks for a key."""
+
+
+class _RowSeek(NamedTuple):
+    """A seek to a row, which is `rows[at]`."""
+
+    target: SeekTarget
+    rows: list[Row]
+    at: int
 
 
 class Timeline:
@@ -71,6 +79,7 @@ class Timeline:
         self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
         self.is_opening = not follows  # until the initial seek starts, or the user moves
         self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
+        self._row_seek: _RowSeek | None = None
 
     # --- queries -------------------------------------------------------------------------
 
@@ -345,8 +354,11 @@ class Timeline:
         cursor = self.cursor
         if moved := cursor.follows and rows < 0:
             cursor.stop_following()
-        ladder_rows = [*cursor.rows().rungs]
-        at = self.selected_row(ladder_rows)
+        if self._row_seek is not None and self._row_seek.target is cursor.target:
+            _, ladder_rows, at = self._row_seek  # the cursor is only passing through
+        else:
+            ladder_rows = [*cursor.rows().rungs]
+            at = self.selected_row(ladder_rows)
         if moved and at >= 0 and shown(ladder_rows[at]):
             rows += 1  # the first step is onto the last row
         while rows:
@@ -390,6 +402,8 @@ class Timeline:
         moment = max(self._moment_of(rows, at), earliest)
         self._picked = rows[at].seq, moment
         self.cursor.go_to_event(moment)
+        assert self.cursor.target is not None, "a seek ends only in `work`"
+        self._row_seek = _RowSeek(self.cursor.target, rows, at)
 
     def _moment_of(self, rows: list[Row], at: int) -> int:
         """Return the `seq` that the cursor moves to when `rows[at]` is selected."""

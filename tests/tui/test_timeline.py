@@ -16,7 +16,8 @@ from paxos_tui.console.handlers import seek
 from paxos_tui.console.screens.main import PANES
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.timeline import index, sources
-from paxos_tui.timeline.timeline import LiveTimeline
+from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
+from tests.bundled_scenarios import played
 from tests.runtime.driving import new_cluster, submit_all
 from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
@@ -64,6 +65,21 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
         await console.press("slash", *"leads", "enter", "up")
         assert "leads" in under_cursor(console)
         assert console.app.timeline.view.chosen_count == 0, "the screen shows the moment of the row"
+
+
+@pytest.mark.parametrize("entries_replayed", [0, 5, 50])
+def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: int) -> None:
+    timeline = RecordedTimeline(sources.MemorySource(played("S02", False).entries), "S02")
+    timeline.go_to_now()
+    timeline.finish_seek()
+    rows = [*timeline.ladder().rungs]
+    for _ in range(4):
+        assert timeline.move(-1)
+        timeline.cursor.work(entries_replayed)
+        assert timeline.is_seeking
+        assert timeline.selected_seq <= timeline.seq, "a row cannot be drawn before it begins"
+    timeline.finish_seek()
+    assert timeline.selected_seq == rows[-5].seq
 
 
 async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
