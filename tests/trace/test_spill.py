@@ -5,6 +5,8 @@ from __future__ import annotations
 import errno
 import os
 import random
+import subprocess
+import sys
 
 import pytest
 
@@ -45,3 +47,15 @@ def test_what_a_full_disk_refuses_stays_in_memory(
 
     monkeypatch.setattr(os, "pwrite", write_once)
     assert SpilledBytes(DATA).read() == DATA
+
+
+def test_bytes_can_be_spilled_while_the_program_exits() -> None:
+    program = f"""
+import atexit
+atexit.register(lambda: print(len(SpilledBytes(bytes({CHUNK_BYTES})).read())))  # runs last
+from paxos_engine.trace.store.spill import SpilledBytes
+held = SpilledBytes(bytes({CHUNK_BYTES}))
+"""
+    command = [sys.executable, "-Werror", "-c", program]
+    done = subprocess.run(command, capture_output=True, text=True, check=True)
+    assert (done.stdout, done.stderr) == (f"{CHUNK_BYTES}\n", "")

@@ -19,8 +19,10 @@ class _SpillFile:
     """An anonymous file of chunks. It needs no lock: each change is one atomic operation."""
 
     def __init__(self) -> None:
-        self.file = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115 - lives as long as `self`
-        weakref.finalize(self, self.file.close)
+        with tempfile.TemporaryFile(buffering=0) as file:
+            self.descriptor = os.dup(file.fileno())
+        # Not at exit, when a daemon thread may still be writing.
+        weakref.finalize(self, os.close, self.descriptor).atexit = False
         self._free: list[int] = []
         self._unused = count(0, CHUNK_BYTES)
 
@@ -53,7 +55,7 @@ class SpilledBytes:
 
     def read(self) -> bytes:
         """Return the bytes."""
-        chunks = [os.pread(self._spill.file.fileno(), CHUNK_BYTES, at) for at in self._offsets]
+        chunks = [os.pread(self._spill.descriptor, CHUNK_BYTES, at) for at in self._offsets]
         return b"".join([*chunks, self._rest])
 
     def _write(self, data: memoryview) -> None:
@@ -63,7 +65,7 @@ class SpilledBytes:
         for end in range(CHUNK_BYTES, len(data) + 1, CHUNK_BYTES):
             offset, written = spill.allocate(), 0
             try:
-                written = os.pwrite(spill.file.fileno(), data[end - CHUNK_BYTES : end], offset)
+                written = os.pwrite(spill.descriptor, data[end - CHUNK_BYTES : end], offset)
             finally:
                 if written < CHUNK_BYTES:
                     spill.release([offset])
