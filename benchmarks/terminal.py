@@ -24,6 +24,9 @@ import psutil  # type: ignore[import-untyped]
 from benchmarks import machine
 from benchmarks.screen_text import ScreenText
 
+FRAME_GAP: Final = 0.003
+"""Seconds without output that end a frame, which a pty passes on in pieces."""
+
 TIMEOUT: Final = 60.0
 SIZE: Final = (40, 120)
 """Rows and columns."""
@@ -67,12 +70,13 @@ class Terminal:
         """
         before, start = observe(self._screen), time.perf_counter()
         self.press(keys)
+        painted = start
         while observe(self._screen) == before or busy in self._screen:
             if time.perf_counter() - start > TIMEOUT or self._program.poll() is not None:
                 status = "".join(self._screen.lines[-2:-1]).strip()
                 raise RuntimeError(f"the key {keys!r} had no effect; status line: {status!r}")
-            self._read(0.5)
-        return time.perf_counter() - start
+            painted = self._read_frame()
+        return painted - start
 
     def read_number(self, number: re.Pattern[str]) -> int:
         """Return the number that the pattern's only group matches, once it is on the screen.
@@ -155,6 +159,13 @@ class Terminal:
         if self._program.poll() is not None:
             raise RuntimeError(f"the program ended with exit code {self._program.returncode}")
         return psutil.Process(self._program.pid)
+
+    def _read_frame(self) -> float:
+        """Read until the output pauses, so that no frame is half read; return when it ended."""
+        ended, seconds = time.perf_counter(), 0.5
+        while self._read(seconds):
+            ended, seconds = time.perf_counter(), FRAME_GAP
+        return ended
 
     def _read(self, seconds: float) -> str:
         ready, _, _ = select.select([self._master], [], [], seconds)
