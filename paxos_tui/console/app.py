@@ -260,7 +260,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self._garbage.note_input(live=self.timeline.is_live)
         if isinstance(event, events.Key) and not event.is_forwarded:
             self._frame_rate.record_key()
-            self._call_when_painted(self._on_key_painted)
+            self._call_when_painted(partial(self._on_key_painted, self._scheduler.keys_read))
         if not await self.keyboard.enqueue(event):
             await super().on_event(event)
 
@@ -275,9 +275,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         else:
             self.call_after_refresh(callback)
 
-    def _on_key_painted(self) -> None:
+    def _on_key_painted(self, number: int) -> None:
         self._frame_rate.record_key_painted()
-        self._scheduler.on_key_painted()
+        self._scheduler.on_key_painted(number)
 
     async def _dispatch_input(self, event: KeyOrPaste) -> None:
         """Dispatch a key or paste event; reject a paste outside an input field."""

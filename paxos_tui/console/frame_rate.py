@@ -179,7 +179,7 @@ class FrameScheduler:
         self._index_lag = index_lag
         self._call_later = call_later
         self._call_after = call_after
-        self._keys_read = self._keys_painted = 0  # each is written by one thread only
+        self.keys_read = self._keys_painted = 0  # each is written by one thread only
         self._expects_effect = False
         self._frame_waits = False  # a frame was due while a key waited
         self._is_painting = False
@@ -188,7 +188,7 @@ class FrameScheduler:
     @property
     def key_waits(self) -> bool:
         """Whether a key has been read, and its effect is not painted yet."""
-        return self._keys_read > self._keys_painted
+        return self.keys_read > self._keys_painted
 
     @property
     def _is_screen_busy(self) -> bool:
@@ -196,7 +196,7 @@ class FrameScheduler:
 
     def on_key_read(self) -> None:
         """Hold back nodes, frames and indexing; safe to call from the input thread."""
-        self._keys_read += 1
+        self.keys_read += 1
         if self._ui_priority is not None:
             self._ui_priority.record_key()
         self._pause_nodes()
@@ -205,10 +205,14 @@ class FrameScheduler:
         """Note that the waiting key acts on the nodes, which respond only once they resume."""
         self._expects_effect = self.key_waits
 
-    def on_key_painted(self) -> None:
-        """After the last key that waited, resume the nodes and run a frame."""
+    def on_key_painted(self, number: int) -> None:
+        """After the last key that waited, resume the nodes and run a frame.
+
+        Args:
+            number: `keys_read` when the key was dispatched. Keys that came since then still wait.
+        """
         was_waiting = self.key_waits
-        self._keys_painted += was_waiting
+        self._keys_painted = max(self._keys_painted, number)
         if self.key_waits:
             return
         self._resume_nodes()
@@ -237,7 +241,7 @@ class FrameScheduler:
         if self.key_waits and not self._frame_waits:
             self._frame_waits = True
         else:
-            self._keys_painted = self._keys_read
+            self._keys_painted = self.keys_read
             self._frame_waits = self._is_painting = False
             self._run_frame()
 

@@ -45,7 +45,7 @@ def test_a_frame_runs_as_soon_as_the_key_is_painted() -> None:
     loop.scheduler.on_key_read()
     loop.scheduler.on_frame_timer()
     assert loop.drain() == ["pause"]
-    loop.scheduler.on_key_painted()
+    loop.scheduler.on_key_painted(1)
     assert loop.drain() == ["pause", "resume", "frame"]
 
 
@@ -82,7 +82,7 @@ def test_no_slice_is_queued_until_the_key_is_painted() -> None:
     loop.scheduler.catch_up()
     loop.scheduler.on_key_read()
     assert loop.drain() == ["pause"]
-    loop.scheduler.on_key_painted()
+    loop.scheduler.on_key_painted(1)
     loop.scheduler.catch_up()  # as each frame does
     slice_for_an_active_user = ["pause", "index", "resume"]
     assert loop.drain() == ["pause", "resume", "frame", *slice_for_an_active_user * 2]
@@ -107,17 +107,28 @@ def test_keys_that_were_typed_ahead_all_go_first() -> None:
     loop = Loop()
     loop.scheduler.on_key_read()
     loop.scheduler.on_key_read()
-    loop.scheduler.on_key_painted()
+    loop.scheduler.on_key_painted(1)
     assert loop.drain() == ["pause", "pause"]
-    loop.scheduler.on_key_painted()
+    loop.scheduler.on_key_painted(2)
     assert loop.drain() == ["pause", "pause", "resume", "frame"]
+
+
+def test_the_late_paint_of_a_slow_key_is_not_taken_for_that_of_the_next() -> None:
+    loop = Loop()
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_frame_timer()
+    loop.scheduler.on_frame_timer()  # gives up waiting for the first key
+    loop.scheduler.on_key_read()
+    loop.scheduler.on_key_painted(1)
+    assert loop.scheduler.key_waits
+    assert loop.drain() == ["pause", "frame", "pause"]
 
 
 def test_extra_frames_look_for_the_effect_of_a_fault_once_the_nodes_have_resumed() -> None:
     loop = Loop()
     loop.scheduler.on_key_read()
     loop.scheduler.expect_effect()
-    loop.scheduler.on_key_painted()
+    loop.scheduler.on_key_painted(1)
     assert loop.calls == ["pause", "resume"]
     assert loop.drain()[2:] == ["frame"] * len(EFFECT_DELAYS)
 

@@ -76,7 +76,10 @@ async def test_a_frame_waits_for_a_key_but_only_until_the_next_frame() -> None:
         app, frames = console.app, []
         scheduler = app._scheduler
         scheduler._run_frame = lambda: frames.append("frame")
-        for then in (scheduler.on_key_painted, scheduler.on_frame_timer):
+        for then in (
+            lambda: scheduler.on_key_painted(scheduler.keys_read),
+            scheduler.on_frame_timer,
+        ):
             frames.clear()
             app.acquire_ui_priority()  # as the terminal does once it has read a key
             scheduler.on_frame_timer()
