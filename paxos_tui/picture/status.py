@@ -104,7 +104,11 @@ def active_faults(view: ClusterView) -> Iterator[str]:
         acceptors = {node.name for node in view.acceptors}
         lost = {node.name for node in view.acceptors if node.has_lost_its_disk}
         together = len(acceptors.intersection(sides[0]) - lost)
-        yield f"SPLIT: {together} of {len(acceptors)} connected"
+        away = [name for side in sides[1:] for name in side]
+        if away and acceptors.isdisjoint(away):
+            yield f"SPLIT: {names(away)} cut off"
+        else:
+            yield f"SPLIT: {together} of {len(acceptors)} connected"
     if cuts := view.faults.get("cuts"):
         yield f"{counted(count_links(cuts), 'link')} cut".upper()
     slow = view.faults.get("disk_delays") or {}

@@ -47,6 +47,15 @@ def test_a_side_without_a_quorum_is_cut_off(groups: list[list[str]], away: int) 
     assert (line.count("cut"), line.count("quorum")) == (away, 2 if away == 2 else 0)
 
 
+@pytest.mark.parametrize(
+    ("group", "signal"), [(["L1"], "SPLIT: L1 cut off"), (["L1", "A1"], "SPLIT: 2 of 3 connected")]
+)
+def test_a_split_counts_acceptors_only_if_it_divides_them(group: list[str], signal: str) -> None:
+    split = ev.FaultsChanged({"groups": [group]}, "partition")
+    view = view_of((0.0, "cluster", HEADER), (0.0, "network", split))
+    assert [*active_faults(view)] == [signal]
+
+
 def test_missing_events_are_counted() -> None:
     view = view_of((0.0, "cluster", HEADER), (0.0, "cluster", ev.Skipped(1_200)))
     assert "1,200 events" in status_line(view)
