@@ -428,13 +428,19 @@ def _keeps_older_vote(ran: list[Point], vote: Sent, promise: Sent) -> bool:
 
 
 def _inventor(evidence: Evidence, promise: Sent) -> Point | None:
-    """Return the statement of `on_prepare` that sets the number which it reports as a vote's."""
+    """Return the statement of a handler that sets a part of the reported vote without voting."""
     ran = evidence.ran(promise)
     reported = {name for point in ran[-1:] for name in point.statement.reads}
-    compared = {name for point in ran if point.statement.orders for name in point.statement.reads}
-    changes = ((point, name) for point in ran for name in point.changed)
-    found = (p for p, n in changes if n in reported - compared and not is_object(p.text(n)))
-    return next(found, None)
+    reported -= {name for point in ran if point.statement.orders for name in point.statement.reads}
+    for point in evidence.trail(promise.node).points[::-1]:
+        names = [name for name in point.changed if not is_object(point.text(name))]
+        if (
+            0 < point.step <= promise.step
+            and evidence.move(point.step).sender
+            and reported & {*names}
+        ):
+            return point
+    return None
 
 
 def _invented_by_restart(evidence: Evidence, promise: Sent) -> Cause | None:
@@ -491,7 +497,12 @@ def _own_number_noted(evidence: Evidence, test: Point, number: Number) -> Point 
     """Return the statement that notes the attempt's own number as that of the highest report."""
     trail = evidence.trail(evidence.move(test.step).node)
     for name in test.statement.reads if test.statement.orders else ():
-        writer = trail.writer(test, name) if is_number(number)(test.text(name)) else None
+        is_own = occurrences(number_text(number), test.text(name))
+        writer = trail.writer(test, name) if is_own else None
         if writer and name in writer.changed and writer.statement.guard == test.line:
-            return writer
+            # A helper that compares this number too was given it in place of the reported one.
+            given = [
+                n for n in test.statement.reads if n[0] != "." and is_number(number)(test.text(n))
+            ]
+            return (trail.writer(test, given[0]) or test) if given else writer
     return None

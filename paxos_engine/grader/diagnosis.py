@@ -164,7 +164,9 @@ def _uncounted(evidence: Evidence, stall: Cause, attempt: range, trail: Trail) -
                 and sender != evidence.move(earlier).sender
             ):
                 text = f"{stall.text}, since the answer of {sender} adds nothing to its count"
-                return Cause(step, "not counted", text, lines_of(point, test))
+                is_told = repr(sender) in point.before.variables.values()
+                lines = lines_of(point if is_told else trail.caller(point), point, test)
+                return Cause(step, "not counted", text, lines)
     return None
 
 

@@ -47,7 +47,7 @@ def missing_reset(trail: Trail, begin: Sent, names: Collection[str]) -> Point | 
     for point in ran:
         if _EMPTY.search(point.statement.code) and len(_attributes([point])) > 1:
             return point
-    for point in ran[::-1]:
+    for point in (each for each in ran[::-1] if not _attributes([each])):  # not a constructor
         called = trail.with_calls(point)[1:]
         resets = [each for each in called if _attributes([each])]
         is_reset = any(
@@ -73,13 +73,12 @@ def _skipped(trail: Trail, ran: list[Point], name: str) -> Point | None:
 
 def _alias(trail: Trail, ran: list[Point], name: str) -> Point | None:
     """Return the statement that has made an attribute another name for a second one."""
-    for point in trail.points[: ran[-1].index][::-1]:
-        twins = {point.after.attributes[n[1:]] for n in _attributes([point]) & {*point.changed}}
-        is_indirect = name in point.changed and name not in point.statement.writes
-        if is_indirect and point.after.attributes[name[1:]] in twins:
-            both = {name, *_attributes([point])}
-            earlier = trail.points[: point.index][::-1]
-            return next(
-                (p for p in earlier if both <= {*p.statement.reads, *p.statement.writes}), None
-            )
+    earlier = trail.points[: ran[-1].index][::-1]
+    for point in (p for p in earlier if name in p.changed and name not in p.statement.writes):
+        texts = point.after.attributes
+        twins = {each for each in point.changed if texts[each[1:]] == texts[name[1:]]}
+        for binding in earlier if len(twins) > 1 else ():
+            names = {*binding.statement.reads, *binding.statement.writes}
+            if twins <= names and twins & binding.statement.writes:
+                return binding
     return None

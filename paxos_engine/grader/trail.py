@@ -257,10 +257,16 @@ class Trail:
             return guard
         # A condition has kept the right value from replacing an earlier one.
         since = chain[-1].index if source is None else 0
-        for point in self.points[since : ran[-1].index]:
+        points, guard_line = (
+            self.points[since : ran[-1].index],
+            (source or chain[-1]).statement.guard,
+        )
+        for point in sorted(points, key=lambda each: each.line != guard_line):
             is_test = point.statement.is_condition and point.step >= known_since
             is_quorum = quorum is not None and quorum.line in self._lines_of(point)
-            if is_test and not is_quorum and self._is_about_report(point, known_since, is_right):
+            is_guard = point.line == guard_line and point.step == known_since
+            is_relevant = is_guard or self._is_about_report(point, known_since, is_right)
+            if is_test and not is_quorum and is_relevant:
                 return point
         return chain[-1]
 

@@ -72,6 +72,23 @@ PLAIN_AGAIN = {
     "self.n_p = n\n": "self.n_p, self.top = n, Number(self.top.n + 1, 1)\n",
     "self.n_a, self.v_a])": "self.n_a, self.v_a, tuple(self.top)])",
 }
+NOTE = {
+    "if voted > attempt.highest:\n            attempt.highest, attempt.value = voted, value": (
+        "self.note(attempt, voted, value)"
+    ),
+    "    def on_promise": "    def note(self, attempt, voted, value):\n        if value is None:\n"
+    "            return\n        if voted > attempt.highest:\n"
+    "            attempt.highest, attempt.value = voted, value\n\n    def on_promise",
+}
+TALLY = {
+    "class Proposer:": "class Tally:\n    def __init__(self):\n"
+    "        self.names = set()\n        self.size = 3\n\n"
+    "    def add(self, name):\n        self.names.add(name)\n\nclass Proposer:",
+    "self.sent, self.oks, self.acks = None, {}, []": "self.oks = {}\n        self.votes = Tally()",
+    " and acceptor not in self.acks": "",
+    "self.acks.append(": "self.votes.add(",
+    "len(self.acks)": "len(self.votes.names)",
+}
 RESTART = "L1, prepare L1 A1, crash A1, L2, prepare L2 A1"
 
 CASES = {
@@ -360,6 +377,44 @@ CASES = {
         },
         X_THEN_Y,
         "report ignored",
+    ),
+    "a constructor is not where a reset is missing": (
+        "integers",
+        {**TALLY, "prepare(self.n)": "prepare(self.n)  # here"},
+        f"{L1_ASKS}, {ALONE}",
+        "not reset",
+    ),
+    "a tally is given the number for the sender": (
+        "integers",
+        {
+            **TALLY,
+            "self.oks = {}": "self.sent, self.oks = None, {}",
+            "add(acceptor)": "add(n)  # here",
+        },
+        ALONE,
+        "not counted",
+    ),
+    "a test for an empty report is passed": (
+        "state_machine",
+        {**NOTE, "voted > attempt.highest:": "attempt.highest == (0, 0):  # here"},
+        TWO_REPORTS,
+        "wrong report",
+    ),
+    "a helper is given the attempt's number for the reported one": (
+        "state_machine",
+        {**NOTE, "self.note(attempt, voted, value)": "self.note(attempt, number, value)  # here"},
+        TWO_REPORTS,
+        "wrong report",
+    ),
+    "a refused value is noted": (
+        "integers",
+        {
+            "        if n >= self.n_p:": "        self.v_a = v  # here\n        if n >= self.n_p:",
+            "if number > best:": "if value:",
+        },
+        f"{L1_ASKS}, {L2_ASKS}, accept L2 A2, accept L2 A3, prepare L2 A1, accept L1 A1, L1,"
+        f" prepare L1 A2, promise A2 L1, prepare L1 A1, promise A1 L1, {L1_WINS}",
+        "false report",
     ),
     "a round has room for too few proposers": (
         "integers",
