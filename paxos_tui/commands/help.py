@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from importlib import resources
@@ -34,10 +35,17 @@ def help(page: str) -> None:  # noqa: A001 - a command is named after its module
     """
     by_section = sections()
     if not page:
+        lines = []
         for heading, files in by_section.items():
-            rows = (f"  {name:14}{title_of(file)}\n" for name, file in files.items())
-            click.echo(f"{heading}\n{''.join(rows)}")
-        click.echo("paxos-tui help PAGE shows one, paxos-tui COMMAND --help lists options.")
+            lines += [
+                heading,
+                *(f"  {name:14}{title_of(file)}" for name, file in files.items()),
+                "",
+            ]
+        lines.append("paxos-tui help PAGE shows one, paxos-tui COMMAND --help lists options.")
+        # A pager only if the guide, which comes first, would scroll away.
+        is_too_long = sys.stdout.isatty() and len(lines) >= shutil.get_terminal_size().lines
+        (click.echo_via_pager if is_too_long else click.echo)("\n".join(lines))
         return
     known = {name: file for files in by_section.values() for name, file in files.items()}
     name = PurePath(page).stem  # the pages refer to each other as ../reference/console.md

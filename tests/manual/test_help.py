@@ -11,6 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from paxos_tui.cli import cli
+from paxos_tui.commands.help import help as help_command
 from paxos_tui.commands.help import render_markdown
 from tests.tui.terminals import Terminal
 from tests.work_budget import one_in
@@ -55,6 +56,18 @@ def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> Non
     (line,) = done.output.splitlines()
     assert "there is no page 'run'" in line
     assert set(PAGES) <= set(re.findall(r"[a-z-]+", line))
+
+
+@pytest.mark.parametrize(("rows", "is_paged"), [(24, True), (50, False)])
+def test_the_list_is_paged_if_its_beginning_would_scroll_away(
+    rows: int, is_paged: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paged = []
+    monkeypatch.setenv("LINES", str(rows))
+    monkeypatch.setattr(click, "echo_via_pager", paged.append)
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    help_command.callback("")
+    assert [text.split()[:2] for text in paged] == [["Guide", "tour"]] * is_paged
 
 
 @pytest.mark.real_time
