@@ -125,7 +125,7 @@ def _restore(directory: Path, source: Path, **options: Any) -> None:
     _print_summary(restored.spec)
     click.echo(f"The new disks hold the history up to instance {restored.instances}.")
     click.echo(f"It is from cluster {backup.spec.id}, at {backup.taken_at:%Y-%m-%d %H:%M:%S} UTC.")
-    click.echo("That cluster is not retired. Unless this is a drill, keep it stopped.")
+    click.echo("Unless this is a drill, keep the original cluster stopped.")
     _print_next_steps(restored.spec)
 
 
