@@ -48,7 +48,8 @@ def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) ->
     done = call("grade", path)
     assert done.returncode == 1
     assert done.stdout.startswith("verdict  STUCK: L1 learns nothing in 10 timeouts")
-    assert "in on_timeout.\n  L1 sends nothing when it times out." in done.stdout
+    assert "is the cause, in on_timeout.\n  L1 sends nothing when it times out." in done.stdout
+    assert "\n  L1 has no state before this step.\n" in done.stdout
 
 
 def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: Path) -> None:

@@ -175,11 +175,8 @@ class GradeReport:
         yield from wrapped("", "This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
-        focus, fault = narration.focus, narration.story.fault
-        if fault is Fault.STUCK:
-            yield f"Step {focus.step} is why it stops short, in {focus.method}."
-            yield from wrapped("  ", f"{focus.detail}.")
-        elif focus.kind == "error":
+        focus = narration.focus
+        if focus.kind == "error":
             yield f"Step {focus.step} fails, {focus.where}."
         else:
             yield f"Step {focus.step} is the cause, {focus.where}."
@@ -286,11 +283,11 @@ def _printed(lines: Sequence[str]) -> Iterator[str]:
 def _node_lines(focus: Focus) -> Iterator[str]:
     before, after = focus.before, focus.after
     if before is not None:
-        yield from _attribute_lines(f"  {focus.node} before   ", before.attributes)
+        yield from _state_lines(focus.node, "before", before)
         if focus.method == "__init__":
             yield from wrapped("  saved       ", before.durable)
             if after and focus.kind != "error":
-                yield from _attribute_lines(f"  {focus.node} after    ", after.attributes)
+                yield from _state_lines(focus.node, "after", after)
         elif after and (changed := [*_changes(dict(before.attributes), dict(after.attributes))]):
             yield from _attribute_lines("  changed     ", changed)
     for step, node in focus.crashes:
@@ -299,6 +296,12 @@ def _node_lines(focus: Focus) -> Iterator[str]:
             text += f", and restarts with saved={node.durable}"
             text += ". Its last save came after a send, and is lost" * (node.disk != node.durable)
         yield from wrapped("  crash       ", f"{text}.")
+
+
+def _state_lines(node: str, when: str, state: NodeText) -> Iterator[str]:
+    if state.attributes:
+        return _attribute_lines(f"  {node} {when:9}", state.attributes)
+    return wrapped("  ", f"{node} has no state {when} this step.")
 
 
 def _changes(before: dict[str, str], after: dict[str, str]) -> Iterator[tuple[str, str]]:
@@ -337,7 +340,7 @@ def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Itera
             rows[-1] += f", {text}"
         else:
             rows.append(text)
-    for index, row in enumerate(rows or ["no attributes"], 1):
+    for index, row in enumerate(rows, 1):
         yield from wrapped(label, row + "," * (index < len(rows)))
         label = " " * len(label)
 
