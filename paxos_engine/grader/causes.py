@@ -43,6 +43,14 @@ def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
 
 
 def error_cause(evidence: Evidence) -> Cause:
+    """Return the cause of a story that ends with an error. Its text always has that error."""
+    cause, error = _behind_error(evidence), evidence.played[-1].step.error
+    if error.partition(". ")[0] in cause.text:  # a hint may follow, which a cause may drop
+        return cause
+    return cause._replace(text=f"{cause.text}. Step {len(evidence.played)} then fails: {error}")
+
+
+def _behind_error(evidence: Evidence) -> Cause:
     """Return the failure in the last step, or the half-true report or reused number behind it."""
     last = len(evidence.played)
     (node, sender, message), _, step, _ = evidence.played[-1]
@@ -64,7 +72,7 @@ def error_cause(evidence: Evidence) -> Cause:
         if (promise := evidence.origin(point.step)).message[2:3] > (NO_NUMBER,):
             cause = _false_report(evidence, promise)
             return cause._replace(lines=lines_of(*cause.lines, point, step.error_line))
-        text = f"{node} takes None from a promise without a vote, and proposes it in step {last}"
+        text = f"{node} takes None from a promise without a vote, and proposes it"
         return Cause(point.step, "none proposed", text, lines_of(point, step.error_line))
     name = number_text(message[1])
     if prepares[-1].message[1] != message[1]:
@@ -72,7 +80,7 @@ def error_cause(evidence: Evidence) -> Cause:
     first, again = next(s for s in prepares if s.message[1] == message[1]), prepares[-1]
     is_old = evidence.origin(last).step < again.step
     if is_old and (crashes := evidence.crashes_that_matter(first, again)):
-        effect = f"uses {name} again, and an old answer makes step {last} fail"
+        effect = f"uses {name} again, and gets an old answer"
         cause = forgotten(evidence, first, crashes[0], again, effect)
         return cause._replace(lines=lines_of(*cause.lines, step.error_line))
     if crashes := evidence.steps(node, again.step, last, CRASH[0]):

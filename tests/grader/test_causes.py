@@ -9,7 +9,7 @@ import pytest
 from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
-from paxos_engine.grader.story import Fault, Story, confirm, shorten
+from paxos_engine.grader.story import Fault, Story, confirm, replay, shorten
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
 from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play, votes
@@ -101,8 +101,10 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
         story = play(program, f"{X_CHOSEN}, crash L1, L1, accepted A1 L1, accepted A2 L1")
         assert story is not None
         focus = narrate(program, story).focus
+        error = replay(program, story).played[-1].step.error
+    assert error.startswith("None is not a value")
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))
     assert focus.detail == (
         "L1 does not save its number (1, 1), so after its crash in step 8 it uses (1, 1) again,"
-        " and an old answer makes step 11 fail"
+        f" and gets an old answer. Step 11 then fails: {error}"
     )
