@@ -6,10 +6,12 @@ from typing import Final
 
 from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
 from paxos_engine.grader.leftovers import leftovers, missing_reset
-from paxos_engine.grader.steps import CRASH, Number, acceptor_names, number_text
+from paxos_engine.grader.steps import Number, acceptor_names, number_text
+from paxos_engine.grader.tallies import has_answered, reading
 from paxos_engine.grader.trail import (
     Point,
     Trail,
+    is_integer,
     is_number,
     is_object,
     last_test,
@@ -91,7 +93,7 @@ def _kept_count(evidence: Evidence, accept: Sent, test: Point, outcome: str) -> 
     trail = evidence.trail(accept.node)
     counters = {name for point in trail.of(test.step) for name in point.changed}
     for name in leftovers(evidence, trail, accept):
-        if name in counters and test.text(name).isdecimal() and trail.reader(test, [name]):
+        if name in counters and is_integer(test.text(name)) and trail.reader(test, [name]):
             text = f"{accept.node} keeps its count of promises in {name[1:]} when it sends"
             text += f" {message_name(accept.message)}, so it {outcome}"
             lines = lines_of(missing_reset(trail, accept, [name]), accept, test)
@@ -112,34 +114,36 @@ def _other_answer(
         if _counts_elsewhere(evidence, action, test, other):
             lines = lines_of(trail.caller(test), point, test)
             return Cause(action.step, "other answer", text, lines, _RULES[kind])
-        # A promise that is left over should have been cleared when the accept was sent.
-        accepts = [
-            s for s in evidence.sent("accept", node=node) if point.step <= s.step < action.step
-        ]
-        first = accepts[-1] if accepts else point
-        ran = evidence.ran(accepts[-1]) if accepts else []
+        # What is left over should have been reset when the phase began.
+        requests = evidence.sent("accept" if kind == "learn" else "prepare", node=node)
+        begins = [each for each in requests if point.step <= each.step < action.step]
+        first = begins[-1] if begins else point
+        ran = evidence.ran(begins[-1]) if begins else []
         since = max(point.index, count.index if (count := quorum_test(ran)) else 0)
         resets = [p for p in ran if p.index >= since and counters & {*p.changed}]
-        reset = missing_reset(trail, accepts[-1], counters) if accepts else None
+        reset = missing_reset(trail, begins[-1], counters) if begins else None
         lines = lines_of(*resets[-1:], reset, first, point, test)
         return Cause(first.step, "other answer", text, lines, _RULES[kind])
     return None
 
 
 def _counts(evidence: Evidence, action: Sent, test: Point, acceptor: str) -> Point | None:
-    """Return the statement that has put an acceptor into what the test for a quorum counts."""
+    """Return the statement since which the test for a quorum counts an acceptor, if it does."""
     trail = evidence.trail(action.node)
-    names = [n for n in trail.inputs(test) if n[0] == "." and repr(acceptor) in test.text(n)]
+    names = [name for name in trail.inputs(test) if name[0] == "."]
+    tallies = {name: read for name in names if (read := reading(evidence, trail, name, test))}
     # An object may hold several collections, so its fields say more than it does.
-    fields = [name for name in trail.inputs(test) if name[0] == "." and "'A" in test.text(name)]
-    fields = [name for name in fields if not is_object(test.text(name))]
+    fields = {name: read for name, read in tallies.items() if not is_object(test.text(name))}
     if fields and not _counts_elsewhere(evidence, action, test, acceptor):
-        names = [name for name in names if name in fields]
+        tallies = fields
+    tallies = {name: read for name, read in tallies.items() if read(test.text(name), acceptor)}
     for point in trail.points[: test.index][::-1]:
-        if not point.step or evidence.move(point.step).message == CRASH:
-            break  # `__init__` may list all acceptors
-        if any(name in point.changed and repr(acceptor) not in point.text(name) for name in names):
-            return point
+        changed = tallies.keys() & point.changed
+        if any(not tallies[name](point.text(name), acceptor) for name in changed):
+            # A collection may also hold answers that the test passes over.
+            is_answer = point.step and evidence.move(point.step).sender
+            is_spare = is_answer and _acts(action, evidence.without(action, [point.step]))
+            return None if is_spare else point
     return None
 
 
@@ -149,7 +153,8 @@ def _counts_elsewhere(evidence: Evidence, action: Sent, test: Point, acceptor: s
     count = trail.caller(test)
     ran = [point for point in trail.of(action.step) if point.index < count.index]
     noted = {name for point in ran for name in point.changed}
-    held = [n for n in count.statement.reads if n[0] == "." and repr(acceptor) in count.text(n)]
+    names = [name for name in count.statement.reads if name[0] == "."]
+    held = [name for name in names if has_answered(evidence, trail, name, count, acceptor)]
     inner = [n for n in held if not is_object(count.text(n))] or held
     counted_too = [n for n in noted & {*count.statement.reads} if not is_object(count.text(n))]
     return bool(noted and inner) and noted.isdisjoint(inner) and not counted_too
@@ -274,11 +279,12 @@ def _tests_for_repeats(evidence: Evidence, step: int) -> bool:
 
 def _copier(evidence: Evidence, begin: Sent, sender: str) -> Point | None:
     """Return the statement that carries an acceptor's answer over into a new attempt."""
+    trail = evidence.trail(begin.node)
     for point in evidence.ran(begin):
         for name in point.changed:
-            if point.after.attributes[name[1:]].count(repr(sender)) > point.text(name).count(
-                repr(sender)
-            ):
+            old, new = point.text(name), point.after.attributes[name[1:]]
+            read = reading(evidence, trail, name, trail.points[-1])
+            if new.count(repr(sender)) > old.count(repr(sender)) and read and read(new, sender):
                 return point
     return None
 

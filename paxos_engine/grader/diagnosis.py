@@ -155,7 +155,7 @@ def _uncounted(evidence: Evidence, stall: Cause, attempt: range, trail: Trail) -
         sender, test = evidence.move(step).sender, quorum_test(trail.of(step))
         recorder = trail.recorder(earlier, trail.inputs(test))
         for point in trail.of(step):
-            is_again = recorder and point.statement is recorder.statement
+            is_again = recorder is None or point.statement is recorder.statement
             is_counted = point.statement.writes & {*trail.inputs(test)}
             if (
                 is_again

@@ -11,7 +11,7 @@ from paxos_engine.grader.trail import Point, Trail, is_object, quorum_test
 
 _EMPTY: Final = re.compile(r"\{\}|\[\]|set\(\)|None")
 _PHASE: Final = re.compile(r"'\w{3,}'|<\w+\.\w+: .*>")
-_TALLY: Final = re.compile(r"[1-9]|[\[{]'A\d'.*")
+_TALLY: Final = re.compile(r"\d|[\[{]'A\d'.*")
 
 
 def leftovers(evidence: Evidence, trail: Trail, begin: Sent) -> dict[str, Point]:
@@ -55,6 +55,14 @@ def missing_reset(trail: Trail, begin: Sent, names: Collection[str]) -> Point | 
         )
         if is_reset and ran[-1] not in called and len(_attributes(resets)) > 1:
             return resets[-1]
+    return _phase_start(ran)
+
+
+def _phase_start(ran: list[Point]) -> Point | None:
+    """Return the last statement that gives an attribute the name of a phase."""
+    for point in ran[::-1]:
+        if any(_PHASE.fullmatch(point.after.attributes[n[1:]]) for n in _attributes([point])):
+            return point
     return None
 
 

@@ -18,7 +18,7 @@ from paxos_engine.grader.steps import is_field_name
 
 _MUTATORS: Final = frozenset(
     {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
-    | {"clear", "pop", "sort"}
+    | {"clear", "difference_update", "discard", "pop", "remove", "sort"}
 )
 _ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
 
@@ -170,7 +170,7 @@ def _reads(node: ast.AST) -> Iterator[str]:
 
 def _writes(node: ast.AST) -> Iterator[str]:
     is_mutation = isinstance(node, ast.Call) and getattr(node.func, "attr", "") in _MUTATORS
-    if is_mutation or isinstance(getattr(node, "ctx", None), ast.Store):
+    if is_mutation or isinstance(getattr(node, "ctx", None), ast.Store | ast.Del):
         yield _target(node)
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.comprehension):

@@ -24,6 +24,7 @@ _AMOUNT: Final = re.compile(r"\d+(\.\d+)?")
 _ALIAS: Final = re.compile(r" \w+ self(\.\w+)+")
 _STARRED: Final = re.compile(r"\*\w+\)$")
 _FACT: Final = re.compile(r"(?<!\w)-?\d+|'(?:[XYZ]|A\d)'")
+_AT_ZERO: Final = re.compile(r" (==|!=|<=|>) 0\b")
 _COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
 
 
@@ -331,6 +332,10 @@ class Trail:
     def thresholds(self, test: Point) -> Iterator[tuple[int, int, float]]:
         """Yield the step, line and value of each limit with which a statement compares a count."""
         for name in test.statement.reads:
+            if start := self._countdown_start(test, name):
+                yield from self.thresholds(start)
+                yield start.step, start.line, float(start.after.attributes[name[1:]])
+                continue
             writer, text = self.writer(test, name), test.text(name)
             statement = writer.statement if writer else self._statements.only_writer(name)
             if statement is None or name in statement.reads or statement.compares:
@@ -340,6 +345,17 @@ class Trail:
             if is_limit and _AMOUNT.fullmatch(text):
                 yield writer.step if writer else 0, statement.line, float(text)
 
+    def _countdown_start(self, test: Point, name: str) -> Point | None:
+        """Return the statement that sets a counter, if `test` waits for it to run down to 0."""
+        if test.statement.compares and not _AT_ZERO.search(test.statement.code):
+            return None
+        writer = latest = self.writer(test, name)
+        while writer is not None and _change(writer, name) == -1 and name in writer.statement.reads:
+            writer = self.writer(writer, name)
+        if writer is None or writer is latest:
+            return None
+        return writer if is_integer(writer.after.attributes.get(name[1:], "")) else None
+
 
 def quorum_test(points: Sequence[Point]) -> Point | None:
     """Return the statement that decides whether there are enough answers."""
@@ -347,7 +363,21 @@ def quorum_test(points: Sequence[Point]) -> Point | None:
     named = [point for point in tests if _THRESHOLD.search(point.statement.code)]
     counts = [point for point in tests if _COUNT.search(point.statement.code)]
     plain = [point for point in tests if point.statement.orders and point.sees(str.isdecimal)]
-    return next(iter(named[::-1] + counts + plain[::-1]), None)
+    countdowns = [
+        later
+        for point in points
+        for later in points
+        if later.index > point.index
+        and (later.statement.is_condition or later.statement.compares)
+        and any(_change(point, name) == -1 for name in later.statement.reads)
+    ]
+    return next(iter(named[::-1] + counts + countdowns + plain[::-1]), None)
+
+
+def _change(point: Point, name: str) -> int:
+    """Return by how much a statement changes an attribute, or 0 if that is no integer."""
+    old, new = (each.attributes.get(name[1:], "") for each in (point.before, point.after))
+    return int(new) - int(old) if name[0] == "." and is_integer(old) and is_integer(new) else 0
 
 
 def number_test(points: Sequence[Point], number: Number) -> Point | None:
@@ -364,15 +394,23 @@ def number_test(points: Sequence[Point], number: Number) -> Point | None:
 
 
 def last_test(points: Sequence[Point]) -> Point | None:
-    """Return the last condition, or the comparison in a function that it calls."""
-    tests = (p for p in points[::-1] if p.statement.is_condition or p.statement.compares)
-    return next(tests, None)
+    """Return the last condition, or the test in a function that it calls."""
+    for point in points[::-1]:
+        is_predicate = point.after.result and point.statement.code.startswith((" not ", " all("))
+        if point.statement.is_condition or point.statement.compares or is_predicate:
+            return point
+    return None
 
 
 def is_number(number: Number) -> Callable[[str], bool]:
     """Return a test for the text of this number, also as an object of the user's own class."""
     digits = _digits(number_text(number))
     return lambda text: bool(digits) and _digits(text) == digits and "'" not in text
+
+
+def is_integer(text: str) -> bool:
+    """Return whether a text is that of an integer."""
+    return text.removeprefix("-").isdecimal()
 
 
 def is_object(text: str) -> bool:

@@ -32,6 +32,7 @@ def style(name: str) -> str:
 
 _PROMISE = "self.node.promise(n, self.accepted_id, self.accepted_value)"
 _FLUSH = "self._flush()  # the promise"
+_PHASE_ONE = 'self.phase = "prepare"'
 _NEXT = "\n            "
 
 _COUNTERS: Final = {
@@ -64,8 +65,8 @@ _COUNTERS: Final = {
     ),
     "an old promise counts": ("stale promise", "n != self.n or", "n > self.n or"),
     "an old vote counts": ("stale vote", " and n == self.n", ""),
-    "promises are kept": ("kept promise", "self.promised_by.clear()", "pass", ".prepare("),
-    "votes are kept": ("kept vote", "self.accepted_by.clear()", "pass", ".prepare("),
+    "promises are kept": ("kept promise", "self.promised_by.clear()", "pass", _PHASE_ONE),
+    "votes are kept": ("kept vote", "self.accepted_by.clear()", "pass", _PHASE_ONE),
     "the last report wins": ("wrong report", "prior_id > self.best_id", "prior_value"),
     "the first report wins": (
         "wrong report",

@@ -269,8 +269,7 @@ CASES = {
     "promises and votes are one list": (
         "state_machine",
         {
-            "self.phase, attempt.agreed = Phase.ACCEPTING, []": "self.phase = Phase.ACCEPTING",
-            "attempt.number, attempt.value)": "attempt.number, attempt.value)  # here",
+            ", attempt.agreed = Phase.ACCEPTING, []": " = Phase.ACCEPTING  # here",
         },
         ALONE,
         "not reset",

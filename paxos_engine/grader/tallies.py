@@ -1,0 +1,58 @@
+"""Reads which acceptors a proposer's collection has down as having answered.
+
+Some code adds those that answer, some removes them from those that are missing, and some changes
+their entry in a dict. So a name in a collection means nothing until an answer shows the way.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Final, TypeAlias
+
+from paxos_engine.grader.evidence import Evidence
+from paxos_engine.grader.steps import acceptor_names
+from paxos_engine.grader.trail import Point, Trail
+
+Reading: TypeAlias = Callable[[str, str], bool]
+"""Whether the text of a collection has an acceptor down as having answered."""
+
+_SCALAR: Final = r"None|True|False|-?\d+|'\w*'|<[^<>]*>"
+
+
+def reading(evidence: Evidence, trail: Trail, name: str, until: Point) -> Reading | None:
+    """Return how to read an attribute, going by the last answer that was noted in it, if any."""
+    for point in trail.points[: until.index][::-1]:
+        if not point.step or evidence.move(point.step).message[0] not in ("promise", "accepted"):
+            continue
+        sender = evidence.move(point.step).sender
+        old, new = (each.attributes.get(name[1:], "") for each in (point.before, point.after))
+        names = acceptor_names(evidence.acceptors)
+        if [each for each in names if _entries(old, each) != _entries(new, each)] == [sender]:
+            return _reading(_entries(old, sender), _entries(new, sender))
+        if old == new and name in point.statement.writes and ".discard(" in point.statement.code:
+            return _is_absent  # the sender was not among the missing
+    return None
+
+
+def has_answered(evidence: Evidence, trail: Trail, name: str, at: Point, acceptor: str) -> bool:
+    """Return whether an attribute is known to have an acceptor down as having answered."""
+    read = reading(evidence, trail, name, at)
+    return read is not None and read(at.text(name), acceptor)
+
+
+def _reading(before: set[str], after: set[str]) -> Reading:
+    if not after:
+        return _is_absent
+    if not before:
+        return lambda text, acceptor: bool(_entries(text, acceptor))
+    return lambda text, acceptor: _entries(text, acceptor) == after
+
+
+def _is_absent(text: str, acceptor: str) -> bool:
+    return bool(text) and not _entries(text, acceptor)
+
+
+def _entries(text: str, acceptor: str) -> set[str]:
+    """Return an acceptor's entries in a collection: its name, with a plain value if it has one."""
+    return {*re.findall(rf"'{acceptor}'(?:: ({_SCALAR}))?", text)}
