@@ -214,8 +214,8 @@ def _given_up(evidence: Evidence, stall: Cause, trail: Trail, test: Point) -> Ca
     for name in test.statement.reads:
         writer = trail.writer(test, name) if name[0] == "." else None
         if writer and writer.step and evidence.move(writer.step).message[0] == "nack":
-            text = f"{stall.text}, since the nack in step {writer.step} has set self{name}"
-            text += f" to {test.text(name):.40}"
+            text = f"{stall.text}, since the nack in step {writer.step} has set"
+            text += f" {writer.full_name(name)} to {test.text(name):.40}"
             return Cause(writer.step, "gives up", text, lines_of(writer, test))
     return None
 
@@ -240,7 +240,8 @@ def _leftover(
             if trail.reader(test, [name]) is None:
                 continue
             value = setter.after.attributes[name[1:]]
-            text = f"{stall.text}, since self{name} is still {value:.40} from step {setter.step}"
+            text = f"{stall.text}, since {setter.full_name(name)} is still {value:.40}"
+            text += f" from step {setter.step}"
             old = evidence.move(setter.step).message[1:2]
             if old and value.startswith(("{", "[")) and occurrences(number_text(*old), value):
                 # What is filed by number needs no reset, but a test of the number.

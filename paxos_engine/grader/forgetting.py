@@ -91,8 +91,8 @@ def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:
         if had == has or not had or not is_used or not writer.sees(state.durable.__eq__):
             continue
         text = failure.text.removesuffix(f". {PLAIN_TUPLES}")  # this one did not arrive
-        text += f". The restart in step {writer.step} sets self{name} to {has:.40},"
-        text += f" but it was {had:.40}"
+        text += f". The restart in step {writer.step} sets {writer.full_name(name)}"
+        text += f" to {has:.40}, but it was {had:.40}"
         setter = next(point for point in earlier[::-1] if name in point.changed)
         if setter.step and trail.of(setter.step)[-1].after.saves == setter.before.saves:
             return Cause(setter.step, "not saved", text, lines_of(setter, *failure.lines))

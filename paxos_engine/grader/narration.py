@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from paxos_engine.grader.causes import error_cause, unsafe_cause
 from paxos_engine.grader.diagnosis import stuck_cause
 from paxos_engine.grader.evidence import Cause, Evidence, lines_of, message_name
+from paxos_engine.grader.idle import with_idle_statement
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import (
     CRASH,
@@ -148,10 +149,12 @@ def _cause(program: Program, story: Story, played: Sequence[Played]) -> Cause:
     evidence = Evidence(program, played, story.acceptors)
     try:
         if story.fault is Fault.ERROR:
-            return error_cause(evidence)
-        if story.fault is Fault.STUCK:
-            return stuck_cause(evidence, story)
-        return unsafe_cause(evidence, story.fault)
+            cause = error_cause(evidence)
+        elif story.fault is Fault.STUCK:
+            cause = stuck_cause(evidence, story)
+        else:
+            cause = unsafe_cause(evidence, story.fault)
+        return with_idle_statement(evidence, cause)
     except (LookupError, StopIteration, ValueError):  # the verdict stands without a cause
         last = played[-1].step
         lines = lines_of(last.error_line, *(line for _, line in last.sent))

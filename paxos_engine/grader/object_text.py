@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from enum import Enum
 from typing import Any, Final
 
@@ -56,15 +56,27 @@ def _container_text(value: Any, depth: int) -> str:
     return f"[{', '.join(items)}]" if type(value) is list else f"{{{', '.join(sorted(items))}}}"
 
 
-def flat_texts(
-    named: Mapping[str, Any], is_users: Callable[[type], bool], depth: int = 1
-) -> dict[str, str]:
+def flat_texts(named: Mapping[str, Any], is_users: Callable[[type], bool]) -> dict[str, str]:
     """Return values as text by name, with the fields of the user's objects and dicts among them."""
-    texts: dict[str, str] = {}
-    for value in named.values():
-        kind = type(value)
+    return {name: value_text(value) for name, _, value in _fields(named, is_users)}
+
+
+def flat_paths(named: Mapping[str, Any], is_users: Callable[[type], bool]) -> dict[str, str]:
+    """Return the way to each name of `flat_texts`, such as ".attempt.phase" for "phase"."""
+    return {name: path for name, path, _ in _fields(named, is_users)}
+
+
+def _fields(
+    named: Mapping[str, Any], is_users: Callable[[type], bool], form: str = ".{}", depth: int = 1
+) -> Iterator[tuple[str, str, object]]:
+    """Yield the name, path and value of each field, the inner ones first."""
+    for name, value in named.items():
+        kind, path = type(value), form.format(name)
         if depth < MAX_DEPTH and is_users(kind) and not issubclass(kind, Enum):
-            texts |= flat_texts(attributes(value), is_users, depth + 1)
+            inner = _fields(attributes(value), is_users, ".{}", depth + 1)
         elif depth < MAX_DEPTH and kind is dict and all(map(is_field_name, value)):
-            texts |= flat_texts(value, is_users, depth + 1)
-    return texts | {name: value_text(value) for name, value in named.items()}
+            inner = _fields(value, is_users, '["{}"]', depth + 1)
+        else:
+            continue
+        yield from ((field, path + rest, each) for field, rest, each in inner)
+    yield from ((name, form.format(name), value) for name, value in named.items())

@@ -16,7 +16,7 @@ from paxos_engine.grader.ambient import CLOCK_SHIFT, Ambient, source_of_variatio
 from paxos_engine.grader.caches import Caches
 from paxos_engine.grader.interface import AcceptorNode, Misuse, ProposerNode, check_classes
 from paxos_engine.grader.modules import UserModules
-from paxos_engine.grader.object_text import MAX_TEXT, error_text, flat_texts, value_text
+from paxos_engine.grader.object_text import MAX_TEXT, error_text, flat_paths, flat_texts, value_text
 from paxos_engine.grader.objects import ObjectCodec, attributes
 from paxos_engine.grader.shared_state import Origin, SharedState
 from paxos_engine.grader.source import Sources
@@ -217,8 +217,9 @@ class Runner:
             variables = {name: value for name, value in scope.items() if value is not self._object}
             local = flat_texts(variables, self._modules.defines)
             own = flat_texts(attributes(self._object), self._modules.defines)
-            counts = len(self._sent), self._saves
-            moments.append(Moment(line, len(frames), local, own, *counts, "".join(results[:1])))
+            paths = flat_paths(attributes(self._object), self._modules.defines)
+            counts, result = (len(self._sent), self._saves), "".join(results[:1])
+            moments.append(Moment(line, len(frames), local, own, paths, *counts, result))
             results.clear()
 
         def probe(frame: FrameType, event: str, argument: object) -> None:

@@ -11,6 +11,7 @@ import contextlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from enum import StrEnum
 from typing import Final
 
 from paxos_engine.grader.source import LINES_PER_FILE, Sources
@@ -20,10 +21,24 @@ _MUTATORS: Final = frozenset(
     {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
     | {"clear", "difference_update", "discard", "pop", "remove", "sort"}
 )
+_PURE_CALLS: Final = frozenset(
+    {"max", "min", "sorted", "replace", "_replace", "union", "difference"}
+)
+_NODE_METHODS: Final = frozenset(
+    {"save", "prepare", "promise", "accept", "accepted", "nack", "learn"}
+)
 _ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
 
 _MAX_SETTER_SIZE: Final = 3
 """The statements of a helper that only stores: a docstring, an assignment and a save."""
+
+
+class Idle(StrEnum):
+    """Why a statement has no effect."""
+
+    COMPARES = "it compares with == instead of assigning with ="
+    NOT_CALLED = "a call needs parentheses"
+    UNUSED = "its result is not stored"
 
 
 @dataclass(slots=True)
@@ -45,6 +60,8 @@ class Statement:
         dispatches: whether they only pass the call on: as all of a function, or through a table.
         only_stores: whether they store the arguments of a helper that several lines call.
         function_size: the number of statements in their function.
+        idle: why one of them has no effect, if so.
+        meant: the names that it was probably meant to change.
     """
 
     line: int
@@ -61,6 +78,8 @@ class Statement:
     dispatches: bool = False
     only_stores: bool = False
     function_size: int = 0
+    idle: Idle | None = None
+    meant: set[str] = field(default_factory=set)
 
 
 class Statements:
@@ -77,6 +96,11 @@ class Statements:
     def at(self, line: int) -> Statement:
         """Return the statement to which a line belongs."""
         return self._by_line.get(line) or Statement(line)
+
+    @property
+    def has_idle(self) -> bool:
+        """Whether any statement has no effect."""
+        return any(each.idle for each in self._by_line.values())
 
     def only_writer(self, name: str) -> Statement | None:
         """Return the statement that sets a name, such as a constant, if there is just one."""
@@ -103,9 +127,32 @@ class Statements:
                 statement = self._add(node, function, guard)
                 is_branch = isinstance(node, ast.If | ast.While | ast.match_case)
                 statement.is_condition |= is_branch
+                # Alone in a `try`, an expression tests whether something exists.
+                is_probe = isinstance(parent, ast.Try) and parent.body == [node]
+                if isinstance(node, ast.Expr) and function and not is_probe:
+                    self._note_idle(statement, node.value)
                 self._add_children(node, function, statement.line if is_branch else guard)
             elif isinstance(node, ast.ExceptHandler):
                 self._add_children(node, function, guard)
+
+    def _note_idle(self, statement: Statement, value: ast.expr) -> None:
+        parts = value.elts if isinstance(value, ast.Tuple) else [value]  # as in `a, b == c, d`
+        for index, part in enumerate(map(_first_operand, parts)):
+            if isinstance(part, ast.Compare) and isinstance(part.ops[0], ast.Eq):
+                statement.idle = Idle.COMPARES
+                statement.meant = {*map(_target, (*parts[:index], part.left))} - {""}
+                return
+        match value:
+            case ast.Attribute(owner, name) if name in _MUTATORS:
+                statement.idle, statement.meant = Idle.NOT_CALLED, {_target(owner)} - {""}
+            case ast.Attribute(_, name) | ast.Name(name) if (
+                name in _NODE_METHODS or f"def {name}(" in self._text
+            ):
+                statement.idle = Idle.NOT_CALLED
+            case ast.Call(ast.Attribute(_, name) | ast.Name(name)) if name in _PURE_CALLS:
+                statement.idle, statement.meant = Idle.UNUSED, {*_reads(value)}
+            case ast.Attribute() | ast.Subscript() | ast.BinOp() | ast.Compare():
+                statement.idle, statement.meant = Idle.UNUSED, {*_reads(value)}
 
     def _add(self, node: ast.stmt | ast.match_case, function: str, guard: int) -> Statement:
         parts = [each for each in ast.iter_child_nodes(node) if isinstance(each, ast.expr)]
@@ -137,6 +184,16 @@ def _note_comparison(statement: Statement, comparison: ast.Compare) -> None:
     is_equality = any(isinstance(op, ast.Eq | ast.NotEq) for op in comparison.ops)
     statement.compares |= statement.orders or is_equality
     statement.calculates |= any(isinstance(each, ast.BinOp) for each in ast.walk(comparison))
+
+
+def _first_operand(node: ast.expr) -> ast.expr:
+    """Return `a == b` for `a == b or c` and `a == b if c else d`, since `==` binds tighter."""
+    match node:
+        case ast.IfExp(body=first):
+            return _first_operand(first)
+        case ast.BoolOp(values=[first, *_, last]) if not isinstance(last, ast.Call):
+            return _first_operand(first)  # with a call at its end, it serves as an `if`
+    return node
 
 
 def _target(node: ast.AST) -> str:

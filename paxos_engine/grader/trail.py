@@ -59,6 +59,10 @@ class Point:
             return self.before.attributes.get(name[1:]) or self.before.variables.get(name[1:], "")
         return (self.after if self.statement.is_case else self.before).variables.get(name, "")
 
+    def full_name(self, name: str) -> str:
+        """Return an attribute as a handler would write it, such as `self.attempt.phase`."""
+        return f"self{self.after.paths.get(name[1:], name)}"
+
     def sees(self, test: Callable[[str], bool]) -> bool:
         """Return whether the statement reads a value that passes a test."""
         return any(test(self.text(name)) for name in self.statement.reads)

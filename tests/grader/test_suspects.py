@@ -89,6 +89,11 @@ TALLY = {
     "self.acks.append(": "self.votes.add(",
     "len(self.acks)": "len(self.votes.names)",
 }
+COMPARES = {
+    "self.phase, attempt.agreed = Phase.ACCEPTING, []": (
+        "attempt.agreed = []\n            self.phase == Phase.ACCEPTING  # here"
+    )
+}
 RESTART = "L1, prepare L1 A1, crash A1, L2, prepare L2 A1"
 
 CASES = {
@@ -421,6 +426,56 @@ CASES = {
         f"L1, {L1_ASKS}, {L2_ASKS}, {L1_WINS}, {L2_WINS}",
         "shared number",
     ),
+    "an answer that is filed under another number is not counted": (
+        "tables",
+        {"2 * len(answers) > len(self.node.acceptors)": "len(answers) > 0  # here"},
+        f"{asks('L1', 'A2')}, {asks('L1', 'A1')}, accept L1 A1, accepted A1 L1",
+        "small quorum",
+    ),
+    "the phase is compared, not set": ("state_machine", COMPARES, ALONE, "no effect"),
+    "a flag is compared, not set": (
+        "tables",
+        {
+            "self.round += 1": "self.round += 1\n        self.sent = False",
+            "        if number not in self.promises:": "        if self.sent:",
+            " and number not in self.values:": ":\n            self.sent == True  # here",
+        },
+        LATE_PROMISE,
+        "no effect",
+    ),
+    "the value is compared, so None is proposed": (
+        "",
+        {"self.proposal = value or self.node.value": "self.proposal == value or 'X'  # here"},
+        L1_ASKS,
+        "error",
+    ),
+    "clear is not called": (
+        "integers",
+        {", self.acks = None, {}, []": " = None, {}\n        self.acks.clear  # here"},
+        f"{L1_ASKS}, accept L1 A1, accepted A1 L1, {L1_ASKS}, accept L1 A2, accepted A2 L1",
+        "no effect",
+    ),
+    "a helper that saves is not called": (
+        "",
+        {"= number\n        self.persist()": "= number\n        self.persist  # here"},
+        FORGETS,
+        "no effect",
+    ),
+    "a union is thrown away": (
+        "",
+        {"self.voters.add(acceptor)": "self.voters.union({acceptor})  # here"},
+        ALONE,
+        "no effect",
+    ),
+    "a statement without effect has no part in it": (
+        "integers",
+        {
+            "self.acks.append(acceptor)": "self.acks.append(acceptor)\n            self.seen == n",
+            "len(self.acks) > len(self.node.acceptors) / 2:": "len(self.acks) > 0:  # here",
+        },
+        ONE_VOTE,
+        "small quorum",
+    ),
 }
 
 
@@ -453,6 +508,25 @@ def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) 
 )
 def test_the_cause_names_what_is_behind_a_failure(tmp_path: Path, edits, script, ending) -> None:
     assert _focus(tmp_path / "mine.py", "integers", edits, script).detail.endswith(ending)
+
+
+@pytest.mark.parametrize(
+    ("holder", "field"),
+    [("Box()", "self.box.busy"), ("{'busy': False}", 'self.box["busy"]')],
+)
+def test_a_field_is_named_as_the_code_writes_it(tmp_path: Path, holder, field) -> None:
+    edits = {
+        "class Proposer:": "class Box:\n    busy = False\n\nclass Proposer:",
+        "self.seen = saved or 0": f"self.seen, self.box = saved or 0, {holder}",
+        "self.node.save(self.seen)": f"self.node.save(self.seen)\n        {field} == False",
+        "if self.sent is None and": f"if not {field} and",
+        "best, self.sent =": f"{field} = True\n            best, self.sent =",
+    }
+    focus = _focus(tmp_path / "mine.py", "integers", edits, f"{L1_ASKS}, {ALONE}")
+    assert focus.detail.endswith(
+        f"since {field} is still True from step 5. The statement at line 42 has no effect,"
+        " because it compares with == instead of assigning with ="
+    )
 
 
 def test_only_the_changed_fields_of_an_object_are_shown() -> None:

@@ -1,0 +1,51 @@
+"""Blames a statement without effect, such as `==` for `=`, for what it should have changed."""
+
+from __future__ import annotations
+
+from paxos_engine.grader.evidence import Cause, Evidence, lines_of
+from paxos_engine.grader.statements import Idle, Statements
+from paxos_engine.grader.story import MAX_DELIVERIES
+from paxos_engine.grader.trail import Point, Trail
+
+
+def with_idle_statement(evidence: Evidence, cause: Cause) -> Cause:
+    """Return a cause that begins at a statement without effect, if one has a part in it."""
+    program = evidence.program
+    if not Statements(program.sources).has_idle:
+        return cause
+    played = evidence.played[: cause.step + MAX_DELIVERIES]  # a stuck story may have thousands
+    trail = Trail(program, played, evidence.move(cause.step).node, evidence.acceptors)
+    uses = [
+        point
+        for point in trail.points
+        if point.blamed_line in cause.lines
+        or (point.step == cause.step and point.statement.is_condition)
+    ]
+    for point in sorted(trail.points, key=lambda each: abs(each.step - cause.step)):
+        idle = point.statement.idle
+        if idle is None or _has_effect(trail, point):
+            continue
+        is_missed = idle is Idle.NOT_CALLED and point.step == cause.step
+        if is_missed or any(_depends_on(trail, use, point) for use in uses):
+            text = f"{cause.text}. The statement at {program.sources.label(point.line)}"
+            text += f" has no effect, because {idle}"
+            lines = lines_of(point.line, *cause.lines)
+            if cause.kind == "error":  # the step that fails stays marked
+                return cause._replace(text=text, lines=lines)
+            return Cause(point.step or cause.step, "no effect", text, lines, cause.rule)
+    return cause
+
+
+def _has_effect(trail: Trail, point: Point) -> bool:
+    """Return whether a statement does something after all, as a property or a defaultdict may."""
+    return any(
+        each.changed
+        or (each.before.sends, each.before.saves) != (each.after.sends, each.after.saves)
+        for each in trail.with_calls(point)
+    )
+
+
+def _depends_on(trail: Trail, use: Point, idle: Point) -> bool:
+    """Return whether a statement reads what an idle one was meant to change."""
+    names = {name for name in idle.statement.meant if name[0] == "." or use.step == idle.step}
+    return use.index >= idle.index and trail.reader(use, names) is not None
