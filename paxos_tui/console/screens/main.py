@@ -103,10 +103,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
         glyphs: the glyph set to draw with.
     """
 
+    # Without priority, a later key could overtake these: see `Action.binding`.
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("tab", "pane(1)", "Next list", show=False, priority=True),
         Binding("shift+tab", "pane(-1)", "Previous list", show=False, priority=True),
-        Binding("escape", "back", "Back", show=False),
+        Binding("escape", "back", "Back", show=False, priority=True),
     ]
     AUTO_FOCUS = "#ladder"  # otherwise the first table would briefly get the focus
 
