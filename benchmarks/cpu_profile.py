@@ -16,8 +16,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
-from types import FrameType, SimpleNamespace
-from typing import Any, Final
+from types import FrameType
+from typing import Final
+from unittest.mock import patch
 
 from benchmarks import import_profile, memory_profile, ours, simulator
 from benchmarks.driver import closed_loop
@@ -26,7 +27,8 @@ from benchmarks.isolation import run_isolated
 from benchmarks.parts import Location, part_at
 from benchmarks.scale import Scale
 from benchmarks.systems import BARE, BATCH
-from paxos_engine.runtime import loop
+from paxos_engine.runner import THREADS, Worker
+from paxos_engine.runtime.loop import NodeLoop
 
 DURATION_FACTOR: Final = 4
 """A profile runs this many times longer than other samples, to get about 1,000 ticks of 4 ms."""
@@ -91,42 +93,25 @@ def rows(case: str, samples: Sequence[Sample]) -> list[Row]:
     return sorted(found, key=lambda row: -row.figures[SHARE].spread.median)
 
 
-class MainThreadProxy(threading.Thread):
-    """A `Thread` whose target runs on the main thread, the only one that handles signals."""
-
-    pending: queue.SimpleQueue[MainThreadProxy] = queue.SimpleQueue()
-
-    def __init__(self, target: Callable[[], None], **_: object) -> None:
-        super().__init__(target=target)
-        self._finished = threading.Event()
-
-    @property
-    def ident(self) -> int | None:
-        """The identifier of the main thread."""
-        return threading.main_thread().ident
-
-    def start(self) -> None:
-        """Queue the target for the main thread."""
-        self.pending.put(self)
-
-    def join(self, timeout: float | None = None) -> None:
-        """Wait until the loop has ended."""
-        self._finished.wait(timeout)
-
-    def run_here(self) -> None:
-        """Run the target on the calling thread."""
-        self.run()
-        self._finished.set()
-
-
 def profile_cluster(outstanding: int, seconds: float, setup: ours.Setup) -> Sample:
     """Return the CPU time of a command by part, in microseconds, in a closed loop."""
-    profiler = StackSampler()
-    with ThreadPoolExecutor(1) as other:
-        patched: Any = SimpleNamespace(**{**vars(threading), "Thread": MainThreadProxy})
-        loop.threading = patched  # type: ignore[attr-defined]
+    profiler, start_thread = StackSampler(), THREADS.start
+    loops: queue.SimpleQueue[NodeLoop] = queue.SimpleQueue()
+    has_ended = threading.Event()
+
+    def start(worker: Worker) -> Callable[[], object]:
+        """Leave the nodes to the main thread, the only one that handles signals."""
+        if not isinstance(worker, NodeLoop):
+            return start_thread(worker)
+        loops.put(worker)
+        return has_ended.wait
+
+    with ThreadPoolExecutor(1) as other, patch.object(THREADS, "start", start):
         spent = other.submit(_load, profiler, outstanding, seconds, setup)
-        MainThreadProxy.pending.get(timeout=ours.TIMEOUT).run_here()
+        try:
+            loops.get(timeout=ours.TIMEOUT).run()
+        finally:
+            has_ended.set()
         return apportion(profiler.parts(), spent.result())
 
 
