@@ -11,7 +11,7 @@ from textual.strip import Strip
 
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.widgets.drawn import Drawn
-from tests.tui.driving import ConsoleDriver, open_trace
+from tests.tui.driving import ConsoleDriver, open_run, open_trace
 
 Cells = list[tuple[str, Style | None]]
 
@@ -74,3 +74,10 @@ async def test_the_terminal_shows_what_a_full_repaint_would(
             shown = [[*line] for line in terminal.lines]
             assert shown == painted_afresh(console, monkeypatch), keys
             await console.settle()
+
+
+async def test_a_widget_that_has_no_size_yet_leaves_its_place_to_the_one_behind() -> None:
+    async with open_run("gap") as console:
+        ladder = console.app.main.ladder
+        ladder.render_lines = lambda crop: [Strip([])] * crop.height
+        assert "paxos-tui" in console.app.export_screenshot()

@@ -56,7 +56,8 @@ class OcclusionCompositor(Compositor):
                 chops[y].update(
                     pair for pair in zip(edges, pieces, strict=False) if pair[0] in wanted[y]
                 )
-                wanted[y].difference_update(edges[:-1])
+                # A widget that was just mounted has no size yet, and renders empty lines.
+                wanted[y].difference_update(edges[: len(pieces)])
                 if not wanted[y]:
                     del wanted[y]
         return cast("Sequence[Mapping[int, Strip]]", chops)
