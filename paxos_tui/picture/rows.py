@@ -263,7 +263,7 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
     if row.what != "arrival":  # also those whose receivers are down, or have no column
         for sender in {message.sender for message in row.until(at)} & positions.keys():
             canvas.put(positions[sender], glyphs.sender, paint)
-    losses = {(end, end > start) for start, end, fate in links if fate == "lost"}
+    signs = {(end, end > start, fate) for start, end, fate in links}
     for start, end, fate in reversed(links):  # the first sender keeps its dot, whatever came back
         step = 1 if end > start else -1
         if fate == "lost":
@@ -271,7 +271,10 @@ def _messages(canvas: Canvas, row: Row, at: int, columns: Columns, glyphs: Glyph
         elif fate not in ("", "late"):
             canvas.put(end, glyphs.right if step > 0 else glyphs.left, paint)
         else:
-            x = end - step * (2 if (end, step > 0) in losses else 1)  # beside the sign of a loss
+            nearer = ("lost", "") if fate else ("lost",)  # whose signs stand before this one
+            x = end - step * (1 + sum((end, step > 0, each) in signs for each in nearer))
+            if fate and x in positions.values():  # too narrow for all three
+                x += step
             flying = glyphs.flying_right if step > 0 else glyphs.flying_left
             canvas.put(x, glyphs.sent_earlier if fate else flying, paint)
         if row.what == "arrival":
