@@ -23,7 +23,7 @@ def story_timeline(program: Program, narration: Narration, summary: str) -> LabT
         timeline.remark = (
             f"From here, {summary}. In step {focus.step}, {focus.detail}. Z makes the next step."
         )
-    elif focus.rule:
+    elif focus.rule or focus.step < len(story.moves):
         timeline.remark = (
             f"Step {focus.step} of {len(story.moves)} is the cause: {focus.detail}."
             " Z makes the next step, and Backspace goes back."

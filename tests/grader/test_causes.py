@@ -10,6 +10,7 @@ from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
 from paxos_engine.grader.story import Fault, Story, confirm, replay, shorten
+from paxos_tui.timeline.graded import story_timeline
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
 from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play, votes
@@ -102,6 +103,8 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
         assert story is not None
         focus = narrate(program, story).focus
         error = replay(program, story).played[-1].step.error
+        remark = story_timeline(program, narrate(program, story), "").remark
+    assert remark.startswith("Step 1 of 11 is the cause")
     assert error.startswith("None is not a value")
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))
     assert focus.detail == (
