@@ -10,7 +10,7 @@ from paxos_engine.node.node import Node
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Event
-from paxos_engine.roles.messages import Accept, Envelope, Message, Prepare
+from paxos_engine.roles.messages import Accept, Admit, Envelope, Message, Prepare
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.disk import DiskFailure, StorageError
@@ -32,7 +32,7 @@ def acceptor(sync_after: float) -> Node:
         lambda: PaxosAcceptor("A1", ["L1", "L2"]),
         MemoryDisk(),
         DroppingNetwork(),
-        lambda node, event: None,
+        lambda node, *events: None,
         lambda: sync_after,
     )
 
@@ -156,3 +156,22 @@ def test_a_disk_that_cannot_be_used_takes_nothing_and_says_why() -> None:
     disk.power_cut()
     disk.close()
     assert not disk.pending
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_node_joins_only_until_its_own_admission_is_synced(restarts: bool) -> None:
+    node = acceptor(sync_after=1.0)
+    node.crash("wipe")
+    node.new_disk(2)
+    node.recover()
+    deliver(node, ("L1", Admit(ONE, 0, (("A1", 2),))))
+    assert node.is_joining
+    if restarts:
+        node.crash("crash")
+        node.recover()
+    else:
+        node.turn([], [], 1.0)
+    assert not node.is_joining
+    deliver(node, ("L2", Prepare(TWO, 1, None, 1, disks=(("A3", 2),))))
+    assert node.awaits_sync
+    assert not node.is_joining

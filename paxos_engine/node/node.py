@@ -102,6 +102,7 @@ class Node:
         self.disk = disk
         self.incarnation = 1  # incremented by each crash
         self.disk_number = FIRST_DISK  # the highest that this node is known to have had
+        self._was_joining = False  # at the restart, and after every turn since
         self.role = make_role()
         self._make_role = make_role
         self._transport = transport
@@ -135,7 +136,10 @@ class Node:
         role = self.role
         if self.disk_number == FIRST_DISK or not isinstance(role, PaxosAcceptor | PaxosLeader):
             return False
-        return role.is_joining or any(type(record) is DisksRecord for record in self.disk.pending)
+        # An admitted acceptor writes this record too, when it learns of another node's new disk.
+        return role.is_joining or (
+            self._was_joining and any(type(record) is DisksRecord for record in self.disk.pending)
+        )
 
     def turn(
         self, envelopes: Iterable[Envelope], actions: Iterable[Action], now: float
@@ -175,7 +179,7 @@ class Node:
         """
         self.status, self.defect, self.incarnation = other.status, other.defect, other.incarnation
         self.disk_number, self.disk_failed = other.disk_number, other.disk_failed
-        self._has_to_start = other._has_to_start
+        self._has_to_start, self._was_joining = other._has_to_start, other._was_joining
         self._cycle.resume(other._cycle)
 
     def call(self, call: Call, now: float) -> Effects:
@@ -314,6 +318,7 @@ class Node:
             return
         if isinstance(role, PaxosAcceptor | PaxosLeader):
             self.disk_number = max(self.disk_number, disk_of(role.disks, self.name))
+            self._was_joining = role.is_joining
         self._has_to_start = True
         promised, accepted, applied, state = None, 0, 0, ""
         newest: Iterable[AcceptedReport] = ()
@@ -370,6 +375,8 @@ class Node:
             cycle.tick(now)
             deadline = role.deadline
         cycle.end_turn(now)
+        if self._was_joining:
+            self._was_joining = self.is_joining
         return earliest((deadline, cycle.sync_at))
 
     def _drop_messages(self, envelopes: Iterable[Envelope]) -> None:
