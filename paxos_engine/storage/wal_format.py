@@ -22,6 +22,7 @@ Truncation exactly between two batches cannot be detected from the file alone; s
 
 from __future__ import annotations
 
+import io
 import json
 import struct
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -148,19 +149,24 @@ def stream_batch(
     bodies: Sequence[Body], frames: int, batch: int, prefix: bytes = b""
 ) -> Iterator[bytes | memoryview]:
     """Yield `prefix` and the bytes of `pack_batch`: in one piece, unless a body is large."""
-    parts: list[bytes | memoryview] = [prefix]
+    # `bytes.join` needs 80 bytes for each part, several times the size of a batch of small records.
+    # The allocator would keep that memory for each node's thread after one long checkpoint.
+    buffer = io.BytesIO()
+    buffer.write(prefix)
     for position, body in enumerate(bodies):
         left = len(bodies) - 1 - position
         number = frames + 1 + position
         crc = crc32(body) if isinstance(body, bytes) else _crc_of_pieces(body)
         head = _FRAME.pack(FRAME_MAGIC, len(body), number, batch, left, crc)
+        buffer.write(head + _CRC.pack(crc32(head)))
         if isinstance(body, bytes):
-            parts += [head, _CRC.pack(crc32(head)), body, END_MARK]
+            buffer.write(body)
         else:
-            yield b"".join([*parts, head, _CRC.pack(crc32(head))])
+            yield buffer.getvalue()
             yield from _pieces(body)
-            parts = [END_MARK]
-    yield b"".join(parts)
+            buffer = io.BytesIO()
+        buffer.write(END_MARK)
+    yield buffer.getvalue()
 
 
 def batch_length(bodies: Sequence[Body]) -> int:

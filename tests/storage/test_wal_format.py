@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import tracemalloc
+
 import pytest
 
 from paxos_engine.storage.disk import DamagedLog, StorageError
@@ -82,3 +84,15 @@ def test_a_checkpoint_that_ends_early_is_no_torn_tail() -> None:
 def test_one_flipped_bit_in_reserved_space_is_no_damage() -> None:
     contents = read_log(HEADER + FIRST + flipped(RESERVED, 60), "log")
     assert (contents.bodies, contents.notice("log")) == ([b"one"], "")
+
+
+def test_packing_many_small_records_takes_little_more_memory_than_the_batch() -> None:
+    bodies = [bytes(40)] * 2_000
+    tracemalloc.start()
+    try:
+        batch = pack_batch(bodies, 0, 1)
+        peak = tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+    assert peak < 2.5 * len(batch)
+    assert read_log(HEADER + batch, "log").bodies == bodies
