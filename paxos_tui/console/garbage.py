@@ -4,7 +4,7 @@ A full collection visits every row and instance, and stops all threads meanwhile
 left alone needs none, because reference counting frees whatever it drops. Closed dialogs and labs
 are reference cycles, so they are collected once the user pauses. Young objects are collected
 often, so that there are few of them, and between two keys. Under heavy load that takes a tenth of
-a core, so while the user works they are left to the next full collection.
+a core, so while the user works with a live cluster they are left to the next full collection.
 """
 
 from __future__ import annotations
@@ -92,12 +92,13 @@ class GarbageCollector:
         if postpone and now < self._due_since + MAX_POSTPONED_SECONDS:
             return
         self._collected_at, self._collected_events, self._due_since = now, events, None
+        is_user_active = self._input_at is not None and now < self._input_at + QUIET_SECONDS
         if self._needs_full_collection(now):
             if self._has_frozen:
                 gc.unfreeze()
             gc.collect()
             self._collected_size, self._input_at = self._heap_size(), None
-        elif is_loaded and self._input_at is not None and now < self._input_at + QUIET_SECONDS:
+        elif is_loaded and self._is_live and is_user_active:
             gc.freeze()  # empties the young generations without visiting them
             self._has_frozen = True
         else:

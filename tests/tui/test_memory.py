@@ -160,6 +160,15 @@ def test_under_load_young_objects_wait_until_the_user_pauses(
     assert generations == ["freeze", 1, "unfreeze", 2]
 
 
+def test_young_objects_are_collected_while_the_user_reads_a_recording(
+    generations: list[int],
+) -> None:
+    collector = garbage.GarbageCollector(lambda: 0.0, lambda: 100)
+    collector.note_input(live=False)
+    collector.poll(garbage.YOUNG_EVENTS)
+    assert generations == [1]
+
+
 def test_a_held_key_puts_off_a_collection_only_up_to_a_limit(generations: list[int]) -> None:
     now = 0.0
     collector = garbage.GarbageCollector(lambda: now, lambda: 100)
