@@ -20,7 +20,6 @@ from tests.tui.driving import lines_of, new_console, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, attempt, lesson
 from tests.tui.vocabulary import Vocabulary
-from tests.work_budget import one_in
 
 
 @pytest.fixture(autouse=True)
@@ -45,7 +44,7 @@ async def read_introduction(
     pytest.fail(f"the task does not begin:\n{console.screen()}")
 
 
-@pytest.mark.parametrize("name", one_in(3, [each.scenario.id for each in COURSE.lessons]))
+@pytest.mark.parametrize("name", [each.scenario.id for each in COURSE.lessons])
 async def test_a_lesson_is_solved_by_keys_and_shows_nothing_too_early(name: str) -> None:
     assert name in SOLUTIONS, "add the keys that solve this lesson to SOLUTIONS"
     (keys, instead), timeline = SOLUTIONS[name], lesson(name)
