@@ -83,15 +83,21 @@ def read_source(path: Path) -> str:
             data = file.read(MAX_FILE_BYTES + 1)
     except OSError as error:
         raise CodeError(f"cannot read it: {error.strerror or error}") from None
+    return source_text(data)
+
+
+def source_text(data: bytes) -> str:
+    """Return the code in a file's bytes, with plain newlines. Raises CodeError."""
     if len(data) > MAX_FILE_BYTES:
         raise CodeError(f"it has more than {MAX_FILE_BYTES:,} bytes")
-    text = _decode(data)
+    text = decode(data)
     if "\0" in text:
         raise CodeError("this is not a text file")
     return re.sub(r"\r\n?", "\n", text)
 
 
-def _decode(data: bytes) -> str:
+def decode(data: bytes) -> str:
+    """Return the text of a file in any of the encodings that editors commonly use."""
     for mark, encoding in _BOMS:
         if data.startswith(mark):
             return data.decode(encoding, "replace")
