@@ -196,7 +196,6 @@ def set_workload(screen: terminal.Terminal, commands: int) -> float:
     screen.press("W")
     screen.wait_for(RATE_PROMPT)
     screen.press(CLEAR)
-    screen.drain(1.0)  # bindings are handled later than letters, which could overtake them
     screen.press(f"{commands}\r")
     screen.wait_for(f"load {commands}/s")
     screen.drain(SETTLE)

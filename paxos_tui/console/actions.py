@@ -33,11 +33,7 @@ class Action(NamedTuple):
 
     @property
     def binding(self) -> Binding:
-        """The Textual binding of this action.
-
-        It is a priority binding, so keys are handled in the order pressed, before any widget sees
-        them. Otherwise a key could act on a screen that the previous key has covered.
-        """
+        """The Textual binding. It has priority, or a list would take keys such as `end`."""
         return Binding(self.keys, self.call, self.title, show=False, priority=True)
 
 

@@ -36,7 +36,6 @@ from paxos_tui.console.loop import ThrottledLoop
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.textual_private.app import CrashReportingApp
 from paxos_tui.console.textual_private.compositor import (
@@ -133,7 +132,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         use_occlusion(self.main)
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
-        self.dialogs: Dialogs = Dialogs(self, self.keyboard, self.main.redraw, runner.clock)
+        self.dialogs: Dialogs = Dialogs(self, self.main.redraw, runner.clock)
         self.shutdown = Shutdown(
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
@@ -171,6 +170,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             super().refresh_css(animate)
         else:
             self.stylesheet.set_variables(self.get_css_variables())
+
+    def delay_update(self, delay: float = 0.05) -> None:
+        """Do not delay: the key after a command of the palette needs the new layout."""
 
     def get_default_screen(self) -> Screen[None]:
         """Return the main screen."""
@@ -258,10 +260,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             return  # the console is closing
         if isinstance(event, events.Key | events.MouseDown):
             self._garbage.note_input(live=self.timeline.is_live)
-        if isinstance(event, events.Key) and not event.is_forwarded:
-            self._frame_rate.record_key()
-            self._call_when_painted(partial(self._on_key_painted, self._scheduler.keys_read))
-        if not await self.keyboard.enqueue(event):
+        if isinstance(event, events.Key | events.Paste) and not event.is_forwarded:
+            await self.keyboard.enqueue(event)
+        else:
             await super().on_event(event)
 
     def _call_when_painted(self, callback: Callable[[], None]) -> None:
@@ -281,15 +282,15 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     async def _dispatch_input(self, event: KeyOrPaste) -> None:
         """Dispatch a key or paste event; reject a paste outside an input field."""
+        if isinstance(event, events.Key):
+            self._frame_rate.record_key()
+            if not self.keyboard.is_delivering:  # the last of a burst stands for all
+                self._call_when_painted(partial(self._on_key_painted, self._scheduler.keys_read))
         if isinstance(event, events.Key) or isinstance(self.focused, Input):
             await super().on_event(event)
         elif self.screen is self.main:
             hint = "Pasted text does nothing here. Press s first."
             self.dialogs.show_status(refusal(self.timeline, "submit.one") or hint, warning=True)
-
-    @on(DialogScreen.Ready)
-    async def _on_dialog_ready(self) -> None:
-        await self.keyboard.drain()
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
@@ -453,7 +454,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         asyncio.get_running_loop().call_later(seconds, self.call_later, callback)
 
     def _is_index_behind(self) -> bool:
-        return self.viewer.home.is_live and not self.viewer.home.is_indexed
+        """Return whether to index between frames. A queued key would wait for that to end."""
+        home = self.viewer.home
+        return home.is_live and not home.is_indexed and not self.keyboard.is_delivering
 
     def _index_lag(self) -> float:
         return home.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0

@@ -9,7 +9,6 @@ from typing import Final, TypeVar
 from textual.app import App
 from textual.screen import Screen
 
-from paxos_tui.console.keyboard import Keyboard
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
 from paxos_tui.console.textual_private.compositor import use_occlusion
 from paxos_tui.picture.parts import Part
@@ -28,7 +27,6 @@ class Dialogs:
 
     Args:
         app: the application whose screens the dialogs cover.
-        keyboard: holds back keys while a dialog opens or closes.
         redraw: repaints the status line.
         clock: a monotonic clock in seconds.
     """
@@ -36,12 +34,10 @@ class Dialogs:
     def __init__(
         self,
         app: App[None],
-        keyboard: Keyboard,
         redraw: Callable[[], None],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._app = app
-        self._keyboard = keyboard
         self._redraw = redraw
         self._clock = clock
         self._message = Part("")
@@ -80,14 +76,8 @@ class Dialogs:
 
     def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""
-
-        def closed(result: T | None) -> None:
-            if callback is not None:
-                callback(result)
-            self._app.call_later(self._keyboard.drain)
-
         use_occlusion(screen)
-        self._app.push_screen(screen, closed)
+        self._app.push_screen(screen, callback)
 
     def ask(
         self,

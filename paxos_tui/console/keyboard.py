@@ -1,28 +1,38 @@
-"""A type-ahead queue that keeps keyboard input in order while dialogs open and close.
+"""Delivers keys one at a time, so that a burst has the same result as slow typing.
 
-Dialogs open and close asynchronously. Without the queue, keys typed in between would reach the
-wrong screen, or one that is about to close, and be lost.
+Textual passes a key through several message queues, and its effects through more: a dialog opens,
+the focus moves, the layout changes. A later key can overtake any of these. So each key waits here
+until the console has finished with all that came before, and no widget has to care about order.
 """
 
 from __future__ import annotations
 
+import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from textual import events
 from textual.app import App
+from textual.widgets import Input
 
 from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.textual_private.settling import settle
 
 KeyOrPaste: TypeAlias = events.Key | events.Paste
 
-IMMEDIATE_KEYS = ("ctrl+c", "ctrl+q", "ctrl+z")
-"""Keys that bypass the queue: quit and suspend."""
+URGENT_KEYS: Final = ("ctrl+c", "ctrl+q", "ctrl+z")
+"""Quit and suspend, which do not wait for a dialog that holds the other keys."""
+
+POLL_SECONDS: Final = 0.001
+HELD_POLL_SECONDS: Final = 0.02
+
+MAX_POLLS: Final = 2000
+"""A key is delivered after so many polls anyway, so that a stuck widget cannot block them all."""
 
 
 class Keyboard:
-    """Buffers keyboard input until the top screen can accept it.
+    """The queue of keys and pastes. Its methods run in the application's message loop.
 
     Args:
         app: the application that receives the input.
@@ -33,23 +43,50 @@ class Keyboard:
         self._app = app
         self._dispatch = dispatch
         self._queue: deque[KeyOrPaste] = deque()
+        self._polls = 0  # since the last delivery
 
-    async def enqueue(self, event: events.Event) -> bool:
-        """Queue `event` if it is keyboard input; return whether it was queued."""
-        if isinstance(event, events.Key) and event.key in IMMEDIATE_KEYS:
-            return False
-        if not isinstance(event, events.Key | events.Paste) or event.is_forwarded:
-            return False
+    @property
+    def is_delivering(self) -> bool:
+        """Whether keys are queued, and wait only for the effects of earlier ones."""
+        return bool(self._queue) and not self._is_held
+
+    @property
+    def _is_held(self) -> bool:
+        screens = self._app.screen_stack
+        return bool(screens) and isinstance(screens[-1], DialogScreen) and screens[-1].holds_keys
+
+    async def enqueue(self, event: KeyOrPaste) -> None:
+        """Deliver `event` when its turn has come, which is usually at once."""
         self._queue.append(event)
-        await self.drain()
-        return True
+        if len(self._queue) == 1:  # otherwise a poll is scheduled
+            await self._poll()
 
-    async def drain(self) -> None:
-        """Dispatch queued input, stopping while a dialog is opening or handling its answer."""
-        while self._queue and self._app.screen_stack:
-            screen = self._app.screen
-            if isinstance(screen, DialogScreen):
-                if screen.is_busy:
-                    return
-                screen.expect(self._queue[0])
+    async def _poll(self) -> None:
+        if self._is_held:
+            await self._deliver_urgent()
+        elif settle(self._app) or self._polls >= MAX_POLLS:
+            await self._deliver_next()
+        else:
+            self._polls += 1
+        if self._queue:
+            delay = HELD_POLL_SECONDS if self._is_held else POLL_SECONDS
+            asyncio.get_running_loop().call_later(delay, self._app.call_later, self._poll)
+
+    async def _deliver_urgent(self) -> None:
+        for event in list(self._queue):
+            if isinstance(event, events.Key) and event.key in URGENT_KEYS:
+                self._queue.remove(event)
+                await self._dispatch(event)
+
+    async def _deliver_next(self) -> None:
+        """Deliver one key, or a run of text: a field takes that in order, and is painted once."""
+        self._polls = 0
+        is_text = isinstance(self._app.focused, Input) and self._is_next_printable
+        await self._dispatch(self._queue.popleft())
+        while is_text and self._is_next_printable:
             await self._dispatch(self._queue.popleft())
+
+    @property
+    def _is_next_printable(self) -> bool:
+        event = self._queue[0] if self._queue else None
+        return isinstance(event, events.Key) and event.is_printable

@@ -53,7 +53,7 @@ SELECTION_ACTIONS: Final = (
     Action("lab.column", "left", "left", "", "", (-1,)),
     Action("lab.column", "right", "right", "", "", (1,)),
 )
-"""The arrow keys. As actions they stay in order with the moves, however fast the user types."""
+"""The arrow keys, which in the lab select a message."""
 
 LAB_NAVIGATION_KEYS: Final = (
     ("up down", "Select a row. Above the first row is the past, where a move starts a branch"),

@@ -45,6 +45,13 @@ def lines_of(widget: Drawn) -> list[str]:
     return ["".join(part.text for part in widget.line(y, width).parts) for y in range(height)]
 
 
+def key_event(key: str) -> events.Key:
+    """Return the event of a character, or of a key with Textual's name."""
+    if len(key) > 1:
+        return events.Key(key, None)
+    return events.Key({"\r": "enter", "\x1b": "escape"}.get(key) or _character_to_key(key), key)
+
+
 class ConsoleDriver:
     """Drives a console as a user would: presses keys and reads the screen."""
 
@@ -68,13 +75,13 @@ class ConsoleDriver:
             await asyncio.sleep(0.001)
         else:
             await self.pilot.press(key)
+        while self.app.keyboard.is_delivering:
+            await asyncio.sleep(0.001)
 
     def press_at_once(self, text: str) -> None:
         """Press keys without leaving any time between them."""
         for character in text:
-            named = {"\r": "enter", "\x1b": "escape"}
-            key = named.get(character) or _character_to_key(character)
-            self.app.post_message(events.Key(key, character))
+            self.app.post_message(key_event(character))
 
     async def type(self, text: str) -> None:
         """Answer the prompt with `text`."""

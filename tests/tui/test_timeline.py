@@ -5,7 +5,6 @@ from __future__ import annotations
 from itertools import pairwise
 
 import pytest
-from textual.events import Key
 from textual.widgets import Input
 
 from paxos_engine import ClusterConfig, ClusterView, Entry, Ladder, MessageLog
@@ -66,19 +65,6 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
         await console.press("slash", *"leads", "enter", "up")
         assert "leads" in under_cursor(console)
         assert console.app.timeline.view.chosen_count == 0, "the screen shows the moment of the row"
-
-
-@pytest.mark.parametrize("keys", ["end up up enter", "end pageup comma", "down down end"])
-async def test_keys_that_arrive_together_act_in_order(keys: str) -> None:
-    async with open_run("gap") as console:
-        await console.press(*keys.split())
-        expected = console.position, under_cursor(console)
-    async with open_run("gap") as console:
-        for key in keys.split():
-            console.app.post_message(Key(key, None))
-        await console.next_frame()
-        await console.next_frame()
-        assert (console.position, under_cursor(console)) == expected
 
 
 @pytest.mark.parametrize("entries_replayed", [0, 5, 50])

@@ -46,7 +46,7 @@ async def test_what_is_typed_in_a_row_acts_in_that_order_however_slowly_screens_
         await console.until(lambda: commands.option_count and commands.highlighted is not None)
         console.press_at_once("\r\r\r")
         await console.until(lambda: console.cluster.is_failed("A4"))
-        await console.until(lambda: not console.app.keyboard._queue)
+        await console.until(lambda: not console.app.keyboard.is_delivering)
         await console.pilot.pause()
         assert console.cluster.is_failed("A4"), "the second would have let it recover"
 

@@ -35,32 +35,25 @@ class ListsScreen(DialogScreen[str | None]):
 
     def __init__(self, panes: Iterable[str]) -> None:
         super().__init__()
-        self.is_busy = True
         offered = {*panes}
         self._entries = {name: entry for name, entry in ENTRIES.items() if name in offered}
         self._by_letter = {entry[0]: name for name, entry in self._entries.items()}
         self._list = FilterableOptionList(id="lists", markup=False)
         self._list.border_title = "lists"
         self._list.border_subtitle = "a letter opens its list   escape: back"
-        self._list.can_focus = False  # the screen handles all keys, so that they stay in order
+        self._list.can_focus = False  # the screen handles all keys
 
     def compose(self) -> ComposeResult:
         """Show the menu."""
         yield self._list
 
     def on_mount(self) -> None:
-        """Fill the menu, then accept the keys that were pressed meanwhile."""
+        """Fill the menu."""
         self._list.replace_options(
             Option(Text.assemble((f"{letter}  {title:<17}", "bold"), text), id=name)
             for name, (letter, title, text) in self._entries.items()
         )
         self._list.highlighted = 0
-        self.resume_input()
-
-    def expect(self, event: events.Event) -> None:
-        """Mark the menu busy if `event` closes it, as a letter does."""
-        super().expect(event)
-        self.is_busy |= isinstance(event, events.Key) and event.key in self._by_letter
 
     def on_key(self, event: events.Key) -> None:
         """Open a list, move, or cancel."""

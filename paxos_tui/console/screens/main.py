@@ -103,11 +103,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
         glyphs: the glyph set to draw with.
     """
 
-    # Without priority, a later key could overtake these: see `Action.binding`.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("tab", "pane(1)", "Next list", show=False, priority=True),
-        Binding("shift+tab", "pane(-1)", "Previous list", show=False, priority=True),
-        Binding("escape", "back", "Back", show=False, priority=True),
+        Binding("tab", "pane(1)", "Next list", show=False),
+        Binding("shift+tab", "pane(-1)", "Previous list", show=False),
+        Binding("escape", "back", "Back", show=False),
     ]
     AUTO_FOCUS = "#ladder"  # otherwise the first table would briefly get the focus
 
@@ -557,7 +556,6 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Open the filter field; the rows are filtered as the user types."""
         field = self.query_one("#filter", Input)
         self.remove_class("-why")  # or escape would close it, and leave the field open
-        # Focus synchronously, so that the next character typed does not trigger an action.
         field.display = True
         self.set_focus(field)
 

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, ClassVar, TypeVar
+from typing import ClassVar, TypeVar
 
 from textual import events
 from textual.app import ComposeResult
-from textual.await_complete import AwaitComplete
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
-from textual.message import Message
 from textual.screen import ModalScreen
 from textual.widgets import Input
 
@@ -27,13 +25,6 @@ REFRESH_SECONDS = 0.2
 class ValueInput(EscapesControlCharacters, Field):
     """An input that keeps all pasted characters and displays control characters safely."""
 
-    async def on_key(self, event: events.Key) -> None:
-        """Submit on Enter directly: a binding would run after keys that were pressed later."""
-        if event.key == "enter":
-            event.stop()
-            event.prevent_default()
-            await self.action_submit()
-
     def on_paste(self, event: events.Paste) -> None:
         """Insert all of the text, of which Textual would keep only the first line."""
         event.stop()
@@ -45,29 +36,12 @@ class ValueInput(EscapesControlCharacters, Field):
 
 
 class DialogScreen(ClosesOnce, ModalScreen[Answer]):
-    """The base of dialogs. Keyboard input is queued while a dialog is busy."""
+    """The base of dialogs."""
 
-    class Ready(Message):
-        """Posted when queued keyboard input may be delivered."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.is_busy = False  # still opening, or handling an answer
-
-    def expect(self, event: events.Event) -> None:
-        """Mark the dialog busy if `event`, which is delivered next, may close it."""
-        self.is_busy = isinstance(event, events.Key) and event.key in ("enter", "escape")
-
-    def resume_input(self) -> None:
-        """Clear the busy flag and request the queued input."""
-        self.is_busy = False
-        self.post_message(self.Ready())
-
-    def dismiss(self, result: Any = None) -> AwaitComplete:
-        """Close with `result`; a covered dialog stays open and can be answered later."""
-        if not self.is_on_top:
-            self.resume_input()
-        return super().dismiss(result)
+    @property
+    def holds_keys(self) -> bool:
+        """Whether keys should wait, because they are meant for what comes after this dialog."""
+        return False
 
 
 class PromptScreen(DialogScreen[str | None]):
@@ -100,7 +74,6 @@ class PromptScreen(DialogScreen[str | None]):
         self._question = question
         self._history = [*history, initial]
         self._history_index = len(history)
-        self.is_busy = True
 
     def compose(self) -> ComposeResult:
         """Show the question over the input."""
@@ -109,9 +82,8 @@ class PromptScreen(DialogScreen[str | None]):
             yield ValueInput(self._history[-1])
 
     def on_mount(self) -> None:
-        """Focus the field, then accept the input that was queued while mounting."""
+        """Focus the field."""
         self.set_focus(self.query_one(Input))
-        self.resume_input()
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         """Close with the answer, or show the validation error."""
@@ -119,7 +91,6 @@ class PromptScreen(DialogScreen[str | None]):
         reason = self._validator(answer) if self._validator is not None and self.is_on_top else ""
         if reason:
             self.query_one(QuotedText).update(f"{reason}\n{self._question}")
-            self.resume_input()
         else:
             self.dismiss(answer)
 

@@ -27,21 +27,19 @@ class RulesScreen(DialogScreen[str | None]):
 
     def __init__(self, title: str, rules: Mapping[str, str], current: str) -> None:
         super().__init__()
-        self.is_busy = True
         self._rules, self._current, self._typed = rules, current, ""
         self._list = FilterableOptionList(id="rules", markup=False)
         self._list.border_title = title
-        self._list.can_focus = False  # the screen handles all keys, so that they stay in order
+        self._list.can_focus = False  # the screen handles all keys
 
     def compose(self) -> ComposeResult:
         """Show the list."""
         yield self._list
 
     def on_mount(self) -> None:
-        """Fill the list, then accept the keys that were pressed meanwhile."""
+        """Fill the list."""
         self._fill()
         self.call_after_refresh(self._list.scroll_to_highlight)
-        self.resume_input()
 
     def on_key(self, event: events.Key) -> None:
         """Move, choose, cancel or narrow the list down."""
@@ -61,8 +59,6 @@ class RulesScreen(DialogScreen[str | None]):
             self.dismiss(None)
         elif event.key == "enter" and options.highlighted_option is not None:
             self.dismiss(options.highlighted_option.id)
-        elif event.key == "enter":
-            self.resume_input()
         elif event.key == "backspace" or event.is_printable:
             typed = f"{self._typed}{event.character}" if event.is_printable else self._typed[:-1]
             self._typed = typed.lower()

@@ -86,7 +86,6 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
     def __init__(self, playing: str = "") -> None:
         super().__init__()
         self._list = ScenarioList(playing)
-        self.is_busy = True
 
     def compose(self) -> ComposeResult:
         """Show the filter and the list."""
@@ -97,9 +96,8 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
             yield self._list
 
     def on_mount(self) -> None:
-        """Focus the filter, then accept the input that was queued while mounting."""
+        """Focus the filter."""
         self.set_focus(self.query_one(Input))
-        self.resume_input()
 
     async def action_move(self, action: str) -> None:
         """Move in the list, while the filter keeps the focus."""
@@ -120,5 +118,3 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
     def _pick(self, option: Option | None) -> None:
         if option is not None and option.id is not None:
             self.dismiss(shipped_scenario(option.id))
-        else:
-            self.resume_input()

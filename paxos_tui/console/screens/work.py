@@ -85,11 +85,12 @@ class WorkScreen(DialogScreen[None]):
     def __init__(self, job: Job[Any]) -> None:
         super().__init__()
         self.job = job
-        self.is_busy = job.hold_keys > 0
         self._text, self._bar = QuotedText(visible(job.text, full=True)), Line(id="bar")
 
-    def expect(self, event: object) -> None:
-        """Do nothing: no key closes this dialog directly."""
+    @property
+    def holds_keys(self) -> bool:
+        """Whether keys wait for the job's result."""
+        return self.job.future.done() or self.job.elapsed() < self.job.hold_keys
 
     def compose(self) -> ComposeResult:
         """Show the text over the progress bar."""
@@ -117,12 +118,9 @@ class WorkScreen(DialogScreen[None]):
             return
         if (text := visible(job.text, full=True)) != self._text.content:
             self._text.update(text)
-        seconds = job.elapsed()
-        if self.is_busy and seconds > job.hold_keys:
-            self.resume_input()
         done, total = job.progress
         hint = "stopping" if job.is_cancelled else job.hint
-        elapsed = Part(f"{seconds:.0f} s")
+        elapsed = Part(f"{job.elapsed():.0f} s")
         bar = progress_bar(done, total, MAX_BAR) if total else []
         percent = Part(f"  {min(1, done / total):.0%}" if total else "")
         self._bar.set_parts([elapsed, *bar, percent, Part(f"  {hint}", "dim")])

@@ -19,13 +19,13 @@ from itertools import chain
 from typing import Any, Final, Protocol, runtime_checkable
 
 from textual import events
-from textual._xterm_parser import XTermParser  # `run_input_thread` needs it
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
 from paxos_tui.console.terminal import HUNG_UP, is_background, is_hung_up
 from paxos_tui.console.terminal_output import TerminalOutput
+from paxos_tui.console.textual_private.key_parser import KeyParser
 
 DEFAULT_SIZE: Final = (80, 24)
 """Columns and rows of a terminal that reports no size, such as a serial line."""
@@ -150,7 +150,7 @@ class HangupSafeDriver(LinuxDriver):
 
     def run_input_thread(self) -> None:
         """Read keys. Unlike Textual's loop, this survives bad UTF-8 and bad escape sequences."""
-        parser = XTermParser(self._debug)  # as in Textual's loop; it has no public parser
+        parser = KeyParser(self._debug)
         decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
         while not self.exit_event.is_set():
             try:
@@ -162,7 +162,7 @@ class HangupSafeDriver(LinuxDriver):
                 for message in chain(parser.feed(text) if text else (), parser.tick()):
                     self.process_message(message)
             except (ValueError, ArithmeticError):  # such as a key code beyond Unicode
-                parser = XTermParser(self._debug)
+                parser = KeyParser(self._debug)
 
     def _read_input(self) -> bytes:
         """Return what is typed within a moment, or raise EOFError if the terminal has closed."""

@@ -45,12 +45,11 @@ class LadderLine(NamedTuple):
 class LadderPane(Drawn, can_focus=True):
     """Shows the ladder rows around the cursor; later rows are dimmed."""
 
-    # Without priority, a later key could overtake these: see `Action.binding`.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("up,k", "app.do('time.rows', -1)", "Earlier", show=False, priority=True),
-        Binding("down,j", "app.do('time.rows', 1)", "Later", show=False, priority=True),
-        Binding("pageup", "page(-1)", "Page up", show=False, priority=True),
-        Binding("pagedown", "page(1)", "Page down", show=False, priority=True),
+        Binding("up,k", "app.do('time.rows', -1)", "Earlier", show=False),
+        Binding("down,j", "app.do('time.rows', 1)", "Later", show=False),
+        Binding("pageup", "page(-1)", "Page up", show=False),
+        Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
     in_lab = False
@@ -199,9 +198,9 @@ class LadderPane(Drawn, can_focus=True):
 
     # --- moving and opening --------------------------------------------------------------
 
-    async def action_page(self, pages: int) -> None:
+    def action_page(self, pages: int) -> None:
         """Go back or forward by a screen."""
-        await self.app.run_action(f"do('time.rows', {pages * max(1, self.size.height - 3)})")
+        self._do("time.rows", pages * max(1, self.size.height - 3))
 
     def toggle(self, seq: int) -> None:
         """Expand the row `seq` into its messages, or collapse it."""

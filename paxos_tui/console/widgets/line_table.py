@@ -30,12 +30,11 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     # Styles are inherited from the first base alone, which has to be the one that scrolls.
 
-    # Without priority, a later key could overtake these: see `Action.binding`.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("up,k", "move(-1)", "Up", show=False, priority=True),
-        Binding("down,j", "move(1)", "Down", show=False, priority=True),
-        Binding("pageup", "page(-1)", "Page up", show=False, priority=True),
-        Binding("pagedown", "page(1)", "Page down", show=False, priority=True),
+        Binding("up,k", "move(-1)", "Up", show=False),
+        Binding("down,j", "move(1)", "Down", show=False),
+        Binding("pageup", "page(-1)", "Page up", show=False),
+        Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
     CHRONOLOGICAL: ClassVar = False

@@ -52,12 +52,11 @@ class ReasonLine(Quoting, Painter, Static):
 class WhyPane(VerticalScroll, can_focus=True):
     """Shows an explanation, and stays open while the user visits its events."""
 
-    # Without priority, a later key could overtake these: see `Action.binding`.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("up,k", "move(-1)", "Up", show=False, priority=True),
-        Binding("down,j", "move(1)", "Down", show=False, priority=True),
-        Binding("pageup", "page(-1)", "Page up", show=False, priority=True),
-        Binding("pagedown", "page(1)", "Page down", show=False, priority=True),
+        Binding("up,k", "move(-1)", "Up", show=False),
+        Binding("down,j", "move(1)", "Down", show=False),
+        Binding("pageup", "page(-1)", "Page up", show=False),
+        Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
