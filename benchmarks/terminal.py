@@ -27,6 +27,9 @@ from benchmarks.screen_text import ScreenText
 FRAME_GAP: Final = 0.003
 """Seconds without output that end a frame, which a pty passes on in pieces."""
 
+NO_SETTINGS: Final = str(Path(__file__).parent)
+"""A configuration folder without a settings file: the user's own would change the screen."""
+
 TIMEOUT: Final = 60.0
 SIZE: Final = (40, 120)
 """Rows and columns."""
@@ -191,6 +194,7 @@ def started(command: Sequence[str], directory: Path | None = None) -> Iterator[T
     master, slave = pty.openpty()
     fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *SIZE, 0, 0))
     environment = {**os.environ, "TERM": "xterm-256color", "COLORTERM": "truecolor"}
+    environment["XDG_CONFIG_HOME"] = NO_SETTINGS
     program = subprocess.Popen(
         command,
         stdin=slave,

@@ -119,7 +119,14 @@ class CommandGroup(click.Group):
 @cluster_options
 @console_options
 @click.pass_context
-def cli(context: click.Context, /, theme: str, no_mouse: bool, plain: bool, **options: Any) -> None:
+def cli(
+    context: click.Context,
+    /,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
+    **options: Any,
+) -> None:
     """Open a console with a real Paxos cluster.
 
     Leaders and acceptors run in the background and communicate over UDP on localhost. Submit
@@ -156,7 +163,8 @@ def _refuse_misplaced(context: click.Context) -> None:
     for parameter in context.command.params:
         given = context.get_parameter_source(parameter.name or "")
         if given is click.core.ParameterSource.COMMANDLINE:
-            option = parameter.opts[0]
+            is_negated = parameter.secondary_opts and not context.params[parameter.name or ""]
+            option = (parameter.secondary_opts if is_negated else parameter.opts)[0]
             fail(f"{option} before {command} would be ignored: write paxos-tui {command} {option}")
 
 

@@ -27,7 +27,12 @@ from paxos_tui.commands.shared.options import console_options
 @record_option("Record the events of all nodes to this file.")
 @console_options
 def attach(
-    directory: Path, readonly: bool, record: Path | None, theme: str, no_mouse: bool, plain: bool
+    directory: Path,
+    readonly: bool,
+    record: Path | None,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Open the console on a cluster that "paxos-tui up" runs.
 

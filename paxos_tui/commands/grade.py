@@ -61,9 +61,9 @@ def grade(
     table: Path | None,
     time_limit: float | None,
     jobs: int | None,
-    theme: str,
-    no_mouse: bool,
-    plain: bool,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Find the bugs in your own Paxos, or mark a class.
 
@@ -93,7 +93,9 @@ def grade(
         _grade_file(path, as_json, in_lab, (theme, no_mouse, plain))
 
 
-def _grade_file(file: Path, as_json: bool, in_lab: bool, console: tuple[str, bool, bool]) -> None:
+def _grade_file(
+    file: Path, as_json: bool, in_lab: bool, console: tuple[str | None, bool | None, bool | None]
+) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress

@@ -26,9 +26,9 @@ def lab(
     leaders: int,
     rule: str,
     code: Path | None,
-    theme: str,
-    no_mouse: bool,
-    plain: bool,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Stop time, and decide what happens to each message.
 

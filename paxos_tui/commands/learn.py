@@ -22,9 +22,9 @@ def learn(
     listing: bool,
     as_json: bool,
     checking: bool,
-    theme: str,
-    no_mouse: bool,
-    plain: bool,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Learn Paxos in half an hour, by solving puzzles.
 

@@ -39,9 +39,9 @@ def play(
     mermaid: bool,
     record: Path | None,
     code: Path | None,
-    theme: str,
-    no_mouse: bool,
-    plain: bool,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Play a built-in scenario, such as S04, or your own file.
 
@@ -79,7 +79,7 @@ def play(
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show_scenario
 
-            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
+            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, bool(plain)))
         require_terminal(f"paxos-tui play {name} --headless")
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:

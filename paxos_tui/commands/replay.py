@@ -53,9 +53,9 @@ def replay(
     width: int | None,
     instances: Span | None,
     events: Span | None,
-    theme: str,
-    no_mouse: bool,
-    plain: bool,
+    theme: str | None,
+    no_mouse: bool | None,
+    plain: bool | None,
 ) -> None:
     """Open a recording in the console, or print it.
 
@@ -86,13 +86,18 @@ def replay(
         if chart:
             from paxos_tui.commands.reports.chart import show_chart
 
-            show_chart(file, as_json=as_json, width=width, plain=plain)
+            show_chart(file, as_json=as_json, width=width, plain=bool(plain))
             return
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show
 
             show(
-                file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
+                file,
+                mermaid=mermaid,
+                width=width,
+                plain=bool(plain),
+                instances=instances,
+                events=events,
             )
             return
         trace = TraceFile(file)

@@ -30,12 +30,15 @@ from paxos_tui.console.frame_rate import (
 )
 from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
+from paxos_tui.console.keymap import Keymap, key_event
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.loop import ThrottledLoop
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.screens.prompt import DialogScreen
+from paxos_tui.console.settings import Settings
 from paxos_tui.console.shutdown import SUSPEND_BINDING, Shutdown
 from paxos_tui.console.textual_private.app import CrashReportingApp
 from paxos_tui.console.textual_private.compositor import (
@@ -83,6 +86,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         notice: a warning to show at startup.
         glyphs: the glyph set to draw with.
         runner: supplies the clocks, and runs long work in the background.
+        settings: has the added keys, and keeps a chosen theme. Without it, no file is touched.
     """
 
     CSS = stylesheet()
@@ -111,6 +115,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         notice: str = "",
         glyphs: Glyphs = GLYPHS,
         runner: Runner = THREADS,
+        settings: Settings | None = None,
     ) -> None:
         super().__init__(
             driver_class=None if os.environ.get("TEXTUAL_DRIVER") else HangupSafeDriver
@@ -137,10 +142,11 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
         self.handlers = self.HANDLERS(
-            self.viewer, self.main, self.dialogs, cluster, self.theme_names
+            self.viewer, self.main, self.dialogs, cluster, self.theme_names, settings
         )
         self.time, self.submit = self.handlers.time, self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []
+        self._added_keys = settings.keymap if settings else Keymap()
         self._fps = fps
         self._notice = notice
         self._frame_rate = FrameRateLimiter(runner.clock, runner.cpu_clock)
@@ -286,11 +292,23 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self._frame_rate.record_key()
             if not self.keyboard.is_delivering:  # the last of a burst stands for all
                 self._call_when_painted(partial(self._on_key_painted, self._scheduler.keys_read))
-        if isinstance(event, events.Key) or isinstance(self.focused, Input):
+            await self._press(event)
+        elif isinstance(self.focused, Input):
             await super().on_event(event)
         elif self.screen is self.main:
             hint = "Pasted text does nothing here. Press s first."
             self.dialogs.show_status(refusal(self.timeline, "submit.one") or hint, warning=True)
+
+    async def _press(self, event: events.Key) -> None:
+        """Pass a key to Textual; for one that the user has added, the built-in key."""
+        is_typing = isinstance(self.focused, Input) or (
+            isinstance(self.screen, DialogScreen) and self.screen.TAKES_TEXT
+        )
+        action = self._added_keys.action_for(event, is_typing=is_typing)
+        if action is None or action.keys:
+            await super().on_event(event if action is None else key_event(action))
+        else:
+            await self.run_action(action.call)
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""
@@ -360,12 +378,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             key = f" ({action.key_label})" if action.keys else ""
             yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)
         for name in self.theme_names:
-            yield SystemCommand(
-                f"theme {name}", "Change to this theme", partial(self._select_theme, name)
-            )
-
-    def _select_theme(self, theme: str) -> None:
-        self.theme = theme
+            choose = partial(self.handlers.display.choose_theme, name)
+            yield SystemCommand(f"theme {name}", "Change to this theme", choose)
 
     # --- frames --------------------------------------------------------------------------
 

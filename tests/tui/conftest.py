@@ -35,6 +35,7 @@ def a_still_and_private_console(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     """No blinking, and no files outside of the test."""
     monkeypatch.setenv("PAXOS_TUI_SCREENSHOTS", str(tmp_path))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     monkeypatch.setattr(Input, "_toggle_cursor", lambda self: None)
 
 

@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
+from paxos_tui.console.settings import settings_path
 from paxos_tui.web import console as web_console
 from paxos_tui.web.allowed import ALLOWED_ACTIONS, LEFT_OUT_ACTIONS, NOT_ALLOWED
 from paxos_tui.web.console import VisitorApp
@@ -17,7 +18,7 @@ from paxos_tui.web.guard import guard
 from paxos_tui.web.handlers import UNREADABLE_LESSON, RemoteProgress, VisitorBranches
 from paxos_tui.web.protocol import Answered, Download, Finished, Opened, Start
 from tests.layers import TUI
-from tests.tui.driving import ConsoleDriver
+from tests.tui.driving import ConsoleDriver, painted
 from tests.tui.lessons import COURSE, EXAMPLE
 from tests.virtual_time import current_runner
 
@@ -54,6 +55,17 @@ async def test_an_action_that_is_not_listed_is_refused_by_key_and_palette(monkey
         assert not await app.run_action("suspend_process")
         await console.press(".")
         assert len(app.timeline.moves) == 1
+
+
+async def test_a_visitor_neither_gets_nor_changes_the_settings_of_the_host():
+    path, text = settings_path(), 'theme = "paxos-safe"\n[keys]\ndeliver = "f5"\n'
+    path.parent.mkdir(parents=True)
+    path.write_text(text)
+    async with visit("lab") as console:
+        await console.press("f5", "t", "question_mark")
+        assert (console.app.theme, console.app.timeline.moves) == ("paxos-light", ())
+        assert "settings" not in painted(console)
+    assert path.read_text() == text
 
 
 async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatch):

@@ -1,4 +1,4 @@
-"""Opens the console: checks the terminal, and loads the theme and the glyphs."""
+"""Opens the console: checks the terminal, and applies the flags and the settings."""
 
 from __future__ import annotations
 
@@ -10,19 +10,23 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+import click
+
 from paxos_tui.commands.shared.errors import fail
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
+    from paxos_tui.console.settings import Settings
     from paxos_tui.live_cluster import LiveCluster
     from paxos_tui.timeline.timeline import Timeline
 
 
 class ConsoleSetup(NamedTuple):
-    """The result of `--theme`, `--ascii` and `--no-mouse`."""
+    """The result of the flags and the settings file; `notice` tells of mistakes in the file."""
 
     make_app: Callable[..., PaxosApp]
     mouse: bool
+    notice: str = ""
 
 
 def require_terminal(instead: str) -> None:
@@ -39,10 +43,11 @@ def refuse_recording_to_screen(record: Path | None) -> None:
         fail("--record - would write over the console: redirect standard output, or name a file")
 
 
-def prepare_console(theme: str, no_mouse: bool, plain: bool) -> ConsoleSetup:
+def prepare_console(theme: str | None, no_mouse: bool | None, plain: bool | None) -> ConsoleSetup:
     """Import the console and load its theme and glyphs, or exit with a one-line error.
 
     Call it before creating a cluster, so that a bad theme leaves recordings and disks untouched.
+    The settings file decides for each argument that is None.
 
     Args:
         theme: the name of a built-in theme, or the path of a theme file.
@@ -50,14 +55,24 @@ def prepare_console(theme: str, no_mouse: bool, plain: bool) -> ConsoleSetup:
         plain: whether to draw only ASCII glyphs.
     """
     from paxos_tui.console.app import PaxosApp
+    from paxos_tui.console.settings import Settings, settings_path
     from paxos_tui.console.terminal import draws_wide
     from paxos_tui.picture.parts import GLYPHS, glyphs_for
+    from paxos_tui.text import visible
+
+    settings = Settings(settings_path())
+    themes = _theme_options(theme, settings)
+    plain = settings.ascii if plain is None else plain
+    notice = visible(settings.notice, full=True) if settings.problems else ""
+    if notice:  # this copy is still there when the console closes
+        click.echo(f"paxos-tui: {settings.path.parent}/{notice}", err=True)
 
     # Only in CJK locales do some terminals draw these glyphs two cells wide.
     is_eastern = str(locale.getlocale(locale.LC_CTYPE)[0])[:2] in ("ja", "ko", "zh")
     wide = is_eastern and not plain and draws_wide("".join(GLYPHS))
-    make_app = partial(PaxosApp, glyphs=glyphs_for(plain=plain or wide), **_theme_options(theme))
-    return ConsoleSetup(make_app, mouse=not no_mouse)
+    glyphs = glyphs_for(plain=plain or wide)
+    make_app = partial(PaxosApp, glyphs=glyphs, settings=settings, **themes)
+    return ConsoleSetup(make_app, settings.mouse if no_mouse is None else not no_mouse, notice)
 
 
 def open_console(
@@ -68,18 +83,34 @@ def open_console(
     notice: str = "",
 ) -> int:
     """Show a cluster or a timeline until the user quits, and return the exit code."""
+    notice = "  ".join(filter(None, [notice, setup.notice]))
     app = setup.make_app(cluster, timeline=timeline, notice=notice)
     return app.run_on_terminal(mouse=setup.mouse)
 
 
-def _theme_options(theme: str) -> dict[str, Any]:
+def _theme_options(flag: str | None, settings: Settings) -> dict[str, Any]:
+    """Return the app's arguments for the theme. A bad flag is an error, a bad setting a notice."""
+    from paxos_engine.tomlfile import suggestion
     from paxos_tui.console.themes import ThemeError, load_shipped, load_theme
 
+    if flag is None and not settings.theme:
+        return {}
+    theme = settings.theme if flag is None else flag
     shipped = [each.name for each in load_shipped()]
-    if theme in shipped:
-        return {"theme": theme}
+    if theme.lower() in shipped:
+        return {"theme": theme.lower()}
     try:
-        own = load_theme(Path(theme))
+        if flag is None:
+            path = settings.path.parent / os.path.expanduser(theme)
+            if not os.path.isfile(path):
+                raise ThemeError(f"no theme or file {theme!r:.60}{suggestion(theme, shipped)}")
+        else:
+            path = Path(flag)
+        own = load_theme(path)
     except ThemeError as error:
-        fail(f"{error}; themes that ship: {', '.join(shipped)}")
+        if flag is not None:
+            fail(f"{error}; themes that ship: {', '.join(shipped)}")
+        settings.add_problem(str(error))
+        return {}
+    settings.theme_files[own.name] = theme if flag is None else str(path.absolute())
     return {"theme": own.name, "extra_themes": [own]}

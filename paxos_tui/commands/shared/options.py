@@ -298,13 +298,16 @@ def console_options(command: F) -> F:
     """Add the options of everything that opens a console."""
     theme = click.option(
         "--theme",
-        default="paxos-dark",
-        show_default=True,
         metavar="NAME|FILE",
         help="A built-in theme, such as paxos-light, or your own theme file.",
     )
-    no_mouse = click.option("--no-mouse", is_flag=True, help="Leave the mouse to the terminal.")
-    plain = click.option("--ascii", "plain", is_flag=True, help="Draw with ASCII characters only.")
+    # None leaves the choice to the settings file.
+    no_mouse = click.option(
+        "--no-mouse/--mouse", default=None, help="Leave the mouse to the terminal, or use it."
+    )
+    plain = click.option(
+        "--ascii/--no-ascii", "plain", default=None, help="Draw with ASCII characters only, or not."
+    )
     return theme(no_mouse(plain(command)))
 
 

@@ -19,6 +19,7 @@ from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.picture.notes import attach_notes
@@ -39,10 +40,16 @@ class DisplayHandler(Handler):
     """Handles the display actions ("look.*"): filter, zoom, export, theme and help."""
 
     def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, theme_names: Sequence[str]
+        self,
+        viewer: Viewer,
+        main: MainScreen,
+        dialogs: Dialogs,
+        theme_names: Sequence[str],
+        settings: Settings | None = None,
     ) -> None:
         super().__init__(viewer, main, dialogs)
         self._theme_names = theme_names
+        self._settings = settings
 
     def messages(self) -> None:
         """Expand the row at the cursor into its messages, or collapse it."""
@@ -239,8 +246,21 @@ class DisplayHandler(Handler):
         """Change to the next theme."""
         names = self._theme_names
         position = names.index(self.main.app.theme) if self.main.app.theme in names else -1
-        self.main.app.theme = names[(position + 1) % len(names)]
-        self.dialogs.show_status(f"Theme {self.main.app.theme}.")
+        self.choose_theme(names[(position + 1) % len(names)])
+
+    def choose_theme(self, name: str) -> None:
+        """Change to the theme `name`, and keep it for the next start."""
+        self.main.app.theme = name
+        if self._settings is None:
+            self.dialogs.show_status(f"Theme {name}.")
+            return
+        try:
+            self._settings.keep_theme(name)
+        except OSError as error:
+            problem = f"{FILE_NAME} cannot be changed ({error.strerror})"
+            self.dialogs.show_status(f"{name} is not kept: {problem}.", warning=True)
+        else:
+            self.dialogs.show_status(f"Theme {name}, kept for the next start.")
 
     def redraw(self) -> None:
         """Send the whole screen to the terminal again."""
@@ -250,7 +270,7 @@ class DisplayHandler(Handler):
         """Open the help screen."""
         from paxos_tui.console.screens.help import HelpScreen
 
-        self.dialogs.open(HelpScreen(self.main.glyphs, self.timeline))
+        self.dialogs.open(HelpScreen(self.main.glyphs, self.timeline, self._settings))
 
     def palette(self) -> None:
         """Open the command palette."""

@@ -12,6 +12,7 @@ from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.settings import Settings
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.live_cluster import LiveCluster
@@ -38,9 +39,10 @@ class Handlers:
         dialogs: Dialogs,
         cluster: LiveCluster | None,
         theme_names: Sequence[str],
+        settings: Settings | None,
     ) -> None:
         self._ui = viewer, main, dialogs
-        self._cluster, self._theme_names = cluster, theme_names
+        self._cluster, self._theme_names, self._settings = cluster, theme_names, settings
         self._is_attached = viewer.home.is_attached
         self.time = SeekHandler(*self._ui)
         self.submit = None if cluster is None else SubmitHandler(*self._ui, cluster)
@@ -68,7 +70,7 @@ class Handlers:
         """The handler of the "look" actions."""
         from paxos_tui.console.handlers.display import DisplayHandler
 
-        return DisplayHandler(*self._ui, self._theme_names)
+        return DisplayHandler(*self._ui, self._theme_names, self._settings)
 
     @cached_property
     def explain(self) -> ExplainHandler:

@@ -17,6 +17,7 @@ from textual.widgets import Static
 
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.screens.help_pages import Section, help_pages
+from paxos_tui.console.settings import Settings
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.picture.parts import Glyphs
@@ -61,9 +62,11 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
         Binding("home", "scroll(-10000)", show=False),
     ]
 
-    def __init__(self, glyphs: Glyphs, timeline: Timeline) -> None:
+    def __init__(
+        self, glyphs: Glyphs, timeline: Timeline, settings: Settings | None = None
+    ) -> None:
         super().__init__()
-        self._pages = help_pages(timeline, glyphs)
+        self._pages = help_pages(timeline, glyphs, settings)
         self._page = 0
         self._box, self._text = VerticalScroll(id="help", can_focus=False), HelpText(markup=False)
 

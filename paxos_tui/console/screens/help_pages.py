@@ -1,4 +1,4 @@
-"""The text of the help screen: a first page that fits 80x24, all keys, and the signs."""
+"""The text of the help screen: a first page that fits 80x24, all keys, signs and settings."""
 
 from __future__ import annotations
 
@@ -7,15 +7,18 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from paxos_tui.console.actions import ACTIONS, CHART, NAVIGATION_KEYS, SECTIONS, Action
+from paxos_tui.console.keymap import Keymap, named_actions
 from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
 from paxos_tui.console.restrictions import help_text
 from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
+from paxos_tui.console.settings import Settings
 from paxos_tui.console.widgets.paint import COLOURS
 from paxos_tui.course import guide
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.session import LessonSession
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status
 from paxos_tui.picture.parts import Glyphs, Part
+from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import Timeline
 
 INTRO: Final = (
@@ -98,16 +101,21 @@ class Section(NamedTuple):
     rows: Sequence[tuple[Part, str]]
 
 
-def help_pages(timeline: Timeline, glyphs: Glyphs) -> dict[str, list[Section]]:
+def help_pages(
+    timeline: Timeline, glyphs: Glyphs, settings: Settings | None = None
+) -> dict[str, list[Section]]:
     """Return the sections of each page, by the page's name."""
+    keymap = settings.keymap if settings else Keymap()
     pages = {
         "start": _start(timeline),
-        "all keys": _all_keys(timeline),
+        "all keys": _all_keys(timeline, keymap),
         "signs": _signs(timeline, glyphs),
     }
     if (lesson := as_lesson(timeline)) is not None:
         own = _lesson_pages(lesson.session)
         pages = own if lesson.session.hidden else own | {"all keys": pages["all keys"]}
+    if settings is not None:
+        pages["settings"] = _settings(settings)
     return {name: [each for each in sections if each.rows] for name, sections in pages.items()}
 
 
@@ -136,24 +144,47 @@ def _start(timeline: Timeline) -> Iterator[Section]:
     yield _key_section(f"keys for {_PLACES[mode]}", keys[:MAX_MAIN_KEYS])
 
 
-def _all_keys(timeline: Timeline) -> Iterator[Section]:
+def _all_keys(timeline: Timeline, keymap: Keymap) -> Iterator[Section]:
     """Yield every key. Those that a lesson has not introduced are here too, since they work."""
     actions: Sequence[Action] = ACTIONS
     navigation: Sequence[tuple[str, str]] = NAVIGATION_KEYS
     if timeline.takes_moves:
         own = {action.key_label: action.help for action in LAB_ACTIONS}
-        yield _key_section("keys in the lab", (*own.items(), *LAB_NAVIGATION_KEYS))
+        rows = (*own.items(), *LAB_NAVIGATION_KEYS)
+        yield _key_section("keys in the lab", _with_added_keys(rows, keymap))
         actions = [action for action in ACTIONS if action.key_label not in own]
         taken = {keys.split()[0] for keys, _ in LAB_NAVIGATION_KEYS}
         navigation = [each for each in NAVIGATION_KEYS if each[0].split()[0] not in taken]
     for handler, title in SECTIONS.items():
         keys = [
-            (shown_key(timeline, each.key_label), _describe(timeline, each))
+            (each.key_label, _describe(timeline, each))
             for each in actions
             if each.name.partition(".")[0] == handler and each.key_label not in {*"23456789"}
         ]
-        yield _key_section(title, keys)
-    yield _key_section("move", navigation)
+        shown = ((shown_key(timeline, key), text) for key, text in _with_added_keys(keys, keymap))
+        yield _key_section(title, shown)
+    yield _key_section("move", _with_added_keys(navigation, keymap))
+
+
+def _with_added_keys(rows: Iterable[tuple[str, str]], keymap: Keymap) -> Iterator[tuple[str, str]]:
+    for label, text in rows:
+        added = keymap.keys_for(list("123456789") if label == "1" else label.split())
+        yield label, f"{text} (your keys: {' '.join(added)})" if added else text
+
+
+def _settings(settings: Settings) -> Iterator[Section]:
+    """Yield the file's place, its mistakes, the added keys, and the names of all actions."""
+    lines = [
+        str(settings.path),
+        "It can set theme, ascii, mouse and [keys]: paxos-tui help console",
+    ]
+    for title, texts in (("your settings file", lines), ("its mistakes", settings.problems)):
+        yield Section(title, [(Part(""), visible(text, full=True)) for text in texts])
+    actions = named_actions().items()
+    added = ((name, " ".join(settings.keymap.keys_of(action))) for name, action in actions)
+    yield _key_section("keys that you have added", ((name, keys) for name, keys in added if keys))
+    built_in = ((name, action.key_label or "no key") for name, action in actions)
+    yield _key_section("names of the actions for [keys], and their built-in keys", built_in)
 
 
 def _describe(timeline: Timeline, action: Action) -> str:

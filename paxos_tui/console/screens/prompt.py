@@ -38,6 +38,9 @@ class ValueInput(EscapesControlCharacters, Field):
 class DialogScreen(ClosesOnce, ModalScreen[Answer]):
     """The base of dialogs."""
 
+    TAKES_TEXT: ClassVar = False
+    """Whether characters are text here, even without an input field."""
+
     @property
     def holds_keys(self) -> bool:
         """Whether keys should wait, because they are meant for what comes after this dialog."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import ClassVar
 
 from rich.table import Table
 from rich.text import Text
@@ -24,6 +25,8 @@ class RulesScreen(DialogScreen[str | None]):
         rules: the description of each rule, by name.
         current: the name to highlight first.
     """
+
+    TAKES_TEXT: ClassVar = True
 
     def __init__(self, title: str, rules: Mapping[str, str], current: str) -> None:
         super().__init__()
