@@ -69,7 +69,7 @@ def test_unsynced_state_is_described_before_a_crash_loses_it(kind: str, said: st
     ("kind", "said"),
     [
         ("crash", "its memory"),
-        ("power cut", "its memory, and nothing else: all is on disk"),
+        ("power cut", "its memory, but not what is on its disk"),
         ("wipe", "its memory and its disk: 1 record on it"),
     ],
 )

@@ -199,13 +199,15 @@ class Node:
         """Describe in one line the state that a crash of this kind would lose now."""
         counts = Counter(_RECORD_NAMES.get(type(each), "record") for each in [*self.disk.pending])
         unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
-        waiting = f"{unsynced} not yet on disk" if unsynced else "nothing else: all is on disk"
+        waiting = f"{unsynced} not yet on disk"
         match kind:
             case "wipe":
                 held = self.disk.held
                 return f"its memory and its disk: {held} record{'' if held == 1 else 's'} on it"
-            case "power cut":
+            case "power cut" if unsynced:
                 return f"its memory, and {waiting}"
+            case "power cut":  # a wrong rule may keep in memory what belongs on the disk
+                return "its memory, but not what is on its disk"
             case _:
                 return f"its memory; {waiting}, but written" if unsynced else "its memory"
 

@@ -172,7 +172,7 @@ NEAR_MISSES: dict[str, HistoryBuilder] = {
     ),
     "a vote is left behind by another choice": lambda h: h.vote("A3", ONE, 1, X).choose(1, X),
     "a power cut forgets what was not synced": lambda h: h.emit(
-        "A1", ev.Crashed("power cut", "its memory, and nothing else: all is on disk")
+        "A1", ev.Crashed("power cut", "its memory, but not what is on its disk")
     ).emit(
         "L1",
         ev.Crashed(
