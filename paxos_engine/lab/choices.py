@@ -6,8 +6,9 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, topic_of
-from paxos_engine.ladder.rows import RowMessage
+from paxos_engine.ladder.labels import DESCRIBED_KINDS, row_label
+from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, start_row, topic_of
+from paxos_engine.ladder.rows import FaultState, RowMessage
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.messages import KINDS, Envelope
@@ -97,13 +98,14 @@ def list_choices(world: LabWorld, new_ids: Collection[str]) -> list[Choice]:
     for envelope in world.pending():
         body, is_copy = envelope.message, envelope.id in seen
         topic = topic_of(RowMessage(0, 0.0, envelope.id, envelope.sender, envelope.to, body))
-        # A leader that uses a number twice may have accepts for two values under way.
-        key = (type(body), topic, body.value if isinstance(body, msg.Accept) else None)
+        key = (type(body), topic)
         if not is_copy:  # a round is as new as its latest message
             rounds[key] = rounds.pop(key, [])
         rounds[key].append(Pending(envelope, is_copy))
         seen.add(envelope.id)
-    choices = [_round(key, held, new_ids) for key, held in reversed(rounds.items())]
+    choices = [
+        _round(key, held, new_ids, single=world.is_single) for key, held in reversed(rounds.items())
+    ]
     for leader in world.leaders:
         if isinstance(leader, SingleInstanceLeader) and not leader.log.knows(INSTANCE):
             verb = "tries again" if leader.election.rounds.highest else "starts phase 1"
@@ -114,14 +116,26 @@ def list_choices(world: LabWorld, new_ids: Collection[str]) -> list[Choice]:
     return choices
 
 
-def _round(key: Hashable, held: list[Pending], new_ids: Collection[str]) -> Choice:
+def _round(key: Hashable, held: list[Pending], new_ids: Collection[str], *, single: bool) -> Choice:
     held.sort(key=lambda each: not each.envelope.to.startswith("A"))
     kind = ROW_KINDS[type(held[0].envelope.message)]
     is_new = any(each.envelope.id in new_ids for each in held)
-    return Choice(key, kind, f"{kind} {_details(held)}".strip(), tuple(held), is_new)
+    if kind in DESCRIBED_KINDS:  # the list has both, so that the log's row can be found
+        text = f"{kind}: {_phrase_in_log(held[0].envelope)}"
+    else:
+        text = f"{kind} {_details(held, single=single)}".strip()
+    return Choice(key, kind, text, tuple(held), is_new)
 
 
-def _details(held: Sequence[Pending]) -> str:
+def _phrase_in_log(envelope: Envelope) -> str:
+    """Return what the message log says of a message, without the reason."""
+    message = RowMessage(0, 0.0, envelope.id, envelope.sender, envelope.to, envelope.message)
+    row = start_row(message, FaultState())
+    row.letters.append(message)
+    return " ".join(part.text for part in row_label(row) if part.tone != "why")
+
+
+def _details(held: Sequence[Pending], *, single: bool) -> str:
     body = held[0].envelope.message
     instances = ", ".join(format_instance_range(*span) for span in instances_of(body)[:3])
     match body:
@@ -132,7 +146,7 @@ def _details(held: Sequence[Pending]) -> str:
         case msg.Prepare():
             return f"{instances} {body.number}" if body.last else str(body.number)
         case msg.Promise():
-            return f"{body.number}: {_reports(held)}"
+            return f"{body.number}: {_reports(held, single=single)}"
         case msg.Nack():
             return f"{body.number}: has promised {body.promised}"
         case msg.Request():
@@ -143,18 +157,19 @@ def _details(held: Sequence[Pending]) -> str:
             return f"with disk {body.disk}"
         case msg.TakeSnapshot():
             return f"up to #{body.up_to}"
-        case msg.Redirect():
-            return f"to {body.primary}" if body.primary else "(no primary known)"
     return f"{instances} {getattr(body, 'number', '')}".strip()
 
 
-def _reports(held: Sequence[Pending]) -> str:
+def _reports(held: Sequence[Pending], *, single: bool) -> str:
     """Describe which acceptors report which values in their promises."""
     reporters: dict[str, dict[str, None]] = {}
     for each in held:
         promise = each.envelope.message
         if isinstance(promise, msg.Promise) and (votes := promise.reported):
-            values = ", ".join(short_value(vote.value) for vote in votes[:2])
+            values = ", ".join(
+                short_value(vote.value) if single else f"#{vote.instance} {short_value(vote.value)}"
+                for vote in votes[:2]
+            )
             text = values if len(votes) <= 2 else f"{len(votes)} values"
             reporters.setdefault(text, {})[each.envelope.sender] = None
     parts = [f"{text} from {' '.join(nodes)}" for text, nodes in reporters.items()]

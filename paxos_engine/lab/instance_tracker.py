@@ -28,6 +28,7 @@ class InstanceTracker:
     Attributes:
         promises: the complete promises that have arrived.
         votes: the votes that have arrived.
+        repeated_votes: (leader, number) -> the acceptor and `seq` of each vote that came again.
         acted_at: (leader, number) -> the `seq` at which it acted on its promises.
         prepared: the numbers whose phase 1 began among the entries, so that none is missed.
         has_all_votes: whether the entries reach back to a proposal for the instance, or further.
@@ -40,6 +41,7 @@ class InstanceTracker:
         self.instance = instance
         self.promises: _Heard = {}
         self.votes: _Heard = {}
+        self.repeated_votes: dict[tuple[str, ProposalNumber], list[tuple[str, int]]] = {}
         self.acted_at: dict[tuple[str, ProposalNumber], int] = {}
         self.prepared: set[ProposalNumber] = set()
         self.has_all_votes = False
@@ -47,6 +49,7 @@ class InstanceTracker:
         self.restarted_at: dict[str, int] = {}
         self.latest: dict[tuple[str, Field], ProposalNumber | Value] = {}
         self._replies: dict[str, Promise | Accepted] = {}  # by message id
+        self._has_learned: set[str] = set()  # these leaders count no more votes
         for entry in entries:
             event = entry.event
             if type(event) is ev.Sent:
@@ -67,14 +70,17 @@ class InstanceTracker:
 
     def _on_reply(self, entry: ev.Entry, acceptor: str, reply: Promise | Accepted) -> None:
         is_promise = isinstance(reply, Promise)
-        heard = (self.promises if is_promise else self.votes).setdefault(
-            (entry.node, reply.number), {}
-        )
-        heard.setdefault(acceptor, entry.seq)
+        key = entry.node, reply.number
+        heard = (self.promises if is_promise else self.votes).setdefault(key, {})
+        if acceptor not in heard:
+            heard[acceptor] = entry.seq
+        elif not is_promise and entry.node not in self._has_learned:
+            self.repeated_votes.setdefault(key, []).append((acceptor, entry.seq))
 
     def _on_memory_loss(self, entry: ev.Entry) -> None:
         self.restarted_at[entry.node] = entry.seq
-        for heard in (self.promises, self.votes, self.acted_at):
+        self._has_learned.discard(entry.node)
+        for heard in (self.promises, self.votes, self.repeated_votes, self.acted_at):
             for key in [key for key in heard if key[0] == entry.node]:
                 del heard[key]
 
@@ -103,6 +109,8 @@ class InstanceTracker:
             if isinstance(event, ev.Proposed):
                 self.has_all_votes = True
                 self.acted_at.setdefault((entry.node, event.number), entry.seq)
+            else:
+                self._has_learned.add(entry.node)
 
     def _keeps_higher_promise(self, node: str, number: ProposalNumber) -> bool:
         """Return whether a vote breaks a promise that no restart can have erased."""

@@ -7,6 +7,7 @@ from enum import IntEnum
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.trace.wording import counted
 
 Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
 """The semantic category of a label part, which selects its style."""
@@ -88,6 +89,7 @@ def chosen_part(row: Row, count: int) -> LabelPart:
     """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
     if row.second:
         return LabelPart("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
-    return LabelPart(
-        "[CHOSEN]" if count >= instance_count(row) else f"[{count:,} CHOSEN]", "chosen"
-    )
+    if count >= instance_count(row):
+        return LabelPart("[CHOSEN]", "chosen")
+    # A bare count would read as that of the values, or of the votes.
+    return LabelPart(f"[{counted(count, 'instance')} CHOSEN]", "chosen", "[SOME CHOSEN]")

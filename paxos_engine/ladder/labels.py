@@ -101,13 +101,16 @@ def _optional(part: LabelPart) -> LabelPart:
     return part._replace(short="") if part.tone == "why" else part
 
 
-def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -> list[LabelPart]:
+def message_label(
+    letter: RowMessage, at: int = NOW, now: float | None = None, *, single: bool = False
+) -> list[LabelPart]:
     """Return the label of a single message, with its fate as of entry `at`.
 
     Args:
         letter: the message.
         at: the sequence number of the entry.
         now: the time of that entry, in seconds; None for the end of the run.
+        single: whether it belongs to the textbook case, which has no clock.
     """
     fate, latency = letter.fate_at(at), letter.ended - letter.t
     parts = [LabelPart(f"{letter.sender} to {letter.to}", "what")]
@@ -115,7 +118,8 @@ def message_label(letter: RowMessage, at: int = NOW, now: float | None = None) -
         waited = "" if now is None else f" for {_seconds(now - letter.t)}"
         parts.append(LabelPart(f"in flight{waited}", "count"))
     elif fate == "delivered":
-        parts.append(LabelPart(f"arrived after {_seconds(latency)}", "count"))
+        after = "" if single else f" after {_seconds(latency)}"
+        parts.append(LabelPart(f"arrived{after}", "count"))
         if letter.why:
             parts.append(LabelPart(DELAYS.get(letter.why, f"delayed by {letter.why}"), "why"))
     elif fate == "lost":
@@ -158,9 +162,8 @@ _ABSENCES: Final = {
 
 
 _NOUNS: Final = {
-    "reply": "answer",
     "compacted": "snapshot notice",
-    "pre-vote-reply": "pre-vote answer",
+    "pre-vote-reply": "pre-vote reply",
     "catch-up-request": "request for",
     "catch-up-reply": "catch-up",
 }
@@ -187,7 +190,7 @@ def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator
         yield LabelPart(senders, "count", "" if is_optional else None)
         for part in report_parts(messages, single=row.single):
             yield _optional(part) if brevity >= Brevity.COUNTS else part
-    if times := sorted({round(message.t, 3) for message in messages}):
+    if not row.single and (times := sorted({round(message.t, 3) for message in messages})):
         yield LabelPart(f"{'first ' if len(times) > 1 else ''}sent at {times[0]:.3f}", "why", "")
 
 
@@ -308,7 +311,7 @@ def _accept(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
 
 
 def _reply(row: Row) -> Iterator[LabelPart]:
-    what = "answers" if row.count > 1 else "answer"
+    what = "replies" if row.count > 1 else "reply"
     yield LabelPart(f"{what} again" if row.again else what, "what", what)
     if len(row.instances) > 1:
         yield LabelPart("for", "what")
@@ -338,9 +341,11 @@ _PHRASES: Final = {
     "catch-up-reply": ("sends what was chosen in", ""),
     "compacted": ("has dropped", "it is chosen, and in a snapshot"),
     "snapshot": ("fetches the snapshot of", ""),
-    "heartbeat-reply": ("heartbeat reply", ""),
 }
 """For the remaining row kinds, the text before and after the number and instances."""
+
+DESCRIBED_KINDS: Final = frozenset({*_PHRASES, "redirect", "pre-vote-reply"})
+"""The kinds whose rows say what the message means, instead of its name."""
 
 _PHRASES_WITHOUT_INSTANCE: Final = {
     "snapshot": "fetches a snapshot",

@@ -50,8 +50,10 @@ def topic_of(message: RowMessage) -> Hashable:
             key: Hashable = (body.number, body.first, body.last)
         case msg.Nack():
             key = (body.number, body.instance, body.promised)
-        case msg.Compacted() | msg.Accept():
-            key = (body.number, body.instance)
+        case msg.Accept():
+            # A leader that uses a number twice may propose two values under it. Topics are kept
+            # for long, so they hold only the hash.
+            key = (body.number, body.instance, hash(body.value))
         case msg.Accepted() | msg.Decision():
             key = (body.number, body.intervals)
         case msg.Accepts():
@@ -78,6 +80,8 @@ def _other_key(message: RowMessage) -> Hashable:
     body = message.body
     if isinstance(body, msg.Rejoin | msg.Admit):
         return message.to, body
+    if isinstance(body, msg.Compacted):
+        return body.number, body.instance
     return body.up_to if isinstance(body, msg.TakeSnapshot) else getattr(body, "number", None)
 
 

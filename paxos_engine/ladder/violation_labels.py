@@ -7,15 +7,16 @@ import re
 from paxos_engine.ladder.label_parts import Brevity, LabelPart, text_of
 from paxos_engine.ladder.rows import Row
 from paxos_engine.trace.value_text import QUOTED_VALUE
-from paxos_engine.trace.violation_text import sentence_parts
+from paxos_engine.trace.violation_text import sentence_parts, textbook_text
 
 
 def violation_label(row: Row, brevity: Brevity) -> list[LabelPart]:
     """Label a violation: in full, then without details, and at last by the name of its rule."""
     if brevity is Brevity.FULL or row.violation is None:
-        return [LabelPart(f"RULE BROKEN: {text_of(row.subject)}", "wrong")]
+        text = textbook_text(row.violation) if row.single and row.violation else ""
+        return [LabelPart(f"RULE BROKEN: {text or text_of(row.subject)}", "wrong")]
     pieces = [""]  # words and quoted values, by turns
-    for text, is_value in sentence_parts(row.violation, narrow=True):
+    for text, is_value in sentence_parts(row.violation, narrow=True, textbook=row.single):
         words, *rest = QUOTED_VALUE.split(text) if is_value else [text]
         pieces[-1:] = [pieces[-1] + words, *rest]
     if brevity >= Brevity.TERSE or not row.violation.text:

@@ -161,8 +161,8 @@ def parse_action(text: str, *, in_lab: bool = False) -> Action:
     verb, rest = _split_verb(text)
     if verb in ("wait", "sleep") and not in_lab:
         raise PatternError(f'{verb} is not an action: begin a new step with when = "5 s pass"')
-    if verb == "propose":  # the lab's label for this move
-        raise PatternError("propose is not an action: write claim L1 to let L1 start phase 1")
+    if verb in ("start", "propose"):  # what the lab and books call this move
+        raise PatternError(f"{verb} is not an action: write claim L1 to let L1 start phase 1")
     usage = USAGES.get(verb)
     if usage is None:
         raise PatternError(f"there is no action {verb!r}{suggestion(verb, USAGES)}")

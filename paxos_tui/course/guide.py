@@ -73,7 +73,10 @@ SIGNS: Final = (
     Entry("proposer", "A leader, as it runs the two phases", Feature.DUPLICATES),
     Entry("learner", "A leader, as it counts the votes", Feature.DUPLICATES),
     Entry("C1", "A client: it submits commands", Feature.INSTANCES),
+    Entry("C1#1", "The first command of C1", Feature.INSTANCES),
     Entry("★", "The primary", Feature.INSTANCES),
+    Entry("request", "A client sends a command", Feature.INSTANCES),
+    Entry("reply", "The primary sends the client the result", Feature.SUBMITTING),
     Entry("◌", "The leader has proposed a value", Feature.INSTANCE_TABLE),
     Entry("□", "The acceptor has voted", Feature.INSTANCE_TABLE),
     Entry("■", "The leader knows what is chosen", Feature.INSTANCE_TABLE),
@@ -83,6 +86,8 @@ SIGNS: Final = (
     Entry("JOINING", "The node has a new disk, and does not vote yet", Feature.NEW_DISKS),
     Entry("rejoin", "A request: let my new disk take part", Feature.NEW_DISKS),
     Entry("admit", "The primary lets a new disk take part", Feature.NEW_DISKS),
+    Entry("floor", "The last instance that a new disk skips", Feature.NEW_DISKS),
+    Entry("░", "Compacted: the node keeps no vote there", Feature.NEW_DISKS),
 )
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, get_args
 
@@ -12,8 +13,10 @@ from paxos_engine import CellState, ClusterView, NodeView, words
 from paxos_engine.lab import AcceptorState
 from paxos_engine.lab.instance_tracker import Field, InstanceTracker
 from paxos_engine.ladder.label_parts import LabelPart, format_nodes
+from paxos_engine.roles.rule_set import RIGHT_RULES, RuleSet
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.scenarios.single import VALUES
+from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.instances import HOLDS
 from paxos_tui.picture.parts import CHANGED, Part, width_of
@@ -41,7 +44,7 @@ def state_lines(
     since: int,
     *,
     single: bool,
-    user_code: bool = False,
+    rules: RuleSet = RIGHT_RULES,
 ) -> list[list[Part]]:
     """Return four lines: number, promised, accepted and value.
 
@@ -54,18 +57,23 @@ def state_lines(
         columns: the column layout.
         since: what has changed after this `seq` is marked.
         single: whether this is the textbook case, in which each leader wants a value.
-        user_code: whether the nodes are the user's. Their state is then unknown here, so there are
-            only three lines, with what the acceptors have sent.
+        rules: what the nodes follow. The state of the user's own nodes is unknown here, so they
+            have only three lines, with what the acceptors have sent.
     """
-    instance = tracker.instance
+    instance, user_code = tracker.instance, rules.is_user_code
+    counts_repeats = rules.name in WRONG_RULES and WRONG_RULES[rules.name].counts_repeated_votes
     lines: dict[Field, _Line] = {name: _Line() for name in get_args(Field)}
     # The newest attempt comes first, because a narrow line drops its last notes.
     for node in sorted(
         () if user_code else view.leaders, key=lambda node: node.number or ZERO, reverse=True
     ):
-        lines["number"].cells[node.name] = _number(node.number, "plain")
-        _add_promises(lines["promised"], node, tracker, len(view.acceptors), since)
-        _add_votes(lines["accepted"], node, view, tracker, since)
+        if node.status == "crashed":  # its attempt was in its memory
+            for name in ("number", "promised", "accepted"):
+                lines[name].cells[node.name] = NOTHING
+        else:
+            lines["number"].cells[node.name] = _number(node.number, "plain")
+            _add_promises(lines["promised"], node, tracker, len(view.acceptors), since)
+            _add_votes(lines["accepted"], node, view, tracker, since, counts_repeats=counts_repeats)
         _add_value(lines["value"], node, view, tracker, single=single)
     for state in states or _observed(view, instance):
         _add_acceptor(lines, state, view, is_exact=bool(states))
@@ -89,7 +97,7 @@ def _add_promises(
         line.cells[node.name] = UNKNOWN
     else:
         heard = tracker.promises.get((node.name, node.number), {})
-        _add_count(line, node.name, heard, acceptors, "promised", since)
+        _add_count(line, node.name, heard.values(), acceptors, "promised", since)
         acted_at = tracker.acted_at.get((node.name, node.number))
         late = [name for name, seq in heard.items() if acted_at is not None and seq > acted_at]
         if in_time := heard.keys() - late:
@@ -98,13 +106,19 @@ def _add_promises(
 
 
 def _add_votes(
-    line: _Line, node: NodeView, view: ClusterView, tracker: InstanceTracker, since: int
+    line: _Line,
+    node: NodeView,
+    view: ClusterView,
+    tracker: InstanceTracker,
+    since: int,
+    *,
+    counts_repeats: bool,
 ) -> None:
     """Count the votes for the leader's own proposal, or else for the newest it has heard of."""
     numbers = [number for leader, number in tracker.votes if leader == node.name]
     cell = view.cell(node.name, tracker.instance)
     if cell.number is not None and cell.state is CellState.PROPOSED and cell.number == node.number:
-        numbers = [cell.number]
+        numbers = numbers if _has_forgotten_proposal(node, tracker) else [cell.number]
     elif cell.number in numbers and cell.state is not CellState.PROPOSED:
         numbers = [cell.number]  # the votes from which it has learned the value
     if not numbers or not tracker.has_all_votes:
@@ -113,19 +127,27 @@ def _add_votes(
         return
     number, acceptors = max(numbers), len(view.acceptors)
     heard = tracker.votes.get((node.name, number), {})
-    _add_count(line, node.name, heard, acceptors, "accepted", since)
+    repeats = tracker.repeated_votes.get((node.name, number), [])
+    counted_at = [*heard.values(), *(seq for _, seq in repeats if counts_repeats)]
+    _add_count(line, node.name, counted_at, acceptors, "accepted", since)
     if heard:
+        names = _with_repeats(heard, Counter(name for name, _ in repeats))
         suffix = "" if number == node.number else f" for {number}"
-        line.notes.append(
-            _heard_note(node.name, format_nodes(heard), len(heard) == acceptors, suffix)
-        )
+        line.notes.append(_heard_note(node.name, names, len(heard) == acceptors, suffix))
+
+
+def _with_repeats(heard: Collection[str], repeats: Counter[str]) -> str:
+    """Name the acceptors, and how often those were heard that came again: "A2, A1 twice"."""
+    once = format_nodes(name for name in heard if name not in repeats)
+    again = (f"{name} {'twice' if n == 1 else f'{n + 1} times'}" for name, n in repeats.items())
+    return ", ".join(filter(None, (once, *again)))
 
 
 def _add_count(
-    line: _Line, leader: str, heard: Mapping[str, int], acceptors: int, paint: str, since: int
+    line: _Line, leader: str, heard_at: Collection[int], acceptors: int, paint: str, since: int
 ) -> None:
-    line.cells[leader] = Part(f"{len(heard)}/{acceptors}", paint if heard else "dim")
-    if any(seq > since for seq in heard.values()):
+    line.cells[leader] = Part(f"{len(heard_at)}/{acceptors}", paint if heard_at else "dim")
+    if any(seq > since for seq in heard_at):
         line.changed.add(leader)
 
 
@@ -133,14 +155,16 @@ def _heard_note(leader: str, names: str, is_everyone: bool, suffix: str = "") ->
     return LabelPart(f"{leader} heard {'all' if is_everyone else names}{suffix}", "why")
 
 
+def _has_forgotten_proposal(node: NodeView, tracker: InstanceTracker) -> bool:
+    """Return whether a leader has not proposed since its restart, even if it reuses a number."""
+    return node.name in tracker.restarted_at and (node.name, node.number) not in tracker.acted_at
+
+
 def _add_value(
     line: _Line, node: NodeView, view: ClusterView, tracker: InstanceTracker, *, single: bool
 ) -> None:
     cell = view.cell(node.name, tracker.instance)
-    # A leader that uses a number again has forgotten what it proposed under it.
-    is_forgotten = (
-        node.name in tracker.restarted_at and (node.name, node.number) not in tracker.acted_at
-    )
+    is_forgotten = _has_forgotten_proposal(node, tracker)
     has_learned = cell.state in (CellState.CHOSEN, CellState.NOOP)
     if cell.value is not None and (
         has_learned or (cell.number == node.number and not is_forgotten)

@@ -114,7 +114,7 @@ def draw_message(
     _messages(canvas, replace(row, letters=[message]), at, columns, glyphs)
     if message.fate_at(at):
         _time(canvas, message.ended, columns)
-    label = message_label(message, at)
+    label = message_label(message, at, single=row.single)
     return [*canvas.parts(), *fit_label(label, columns.width - columns.label_x - MARGIN, "dim")]
 
 

@@ -15,6 +15,7 @@ from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
 from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.trace.wording import counted
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.ladder.reading import label_text, ladder_of, row_contents
 from tests.ladder.runs import storm
@@ -90,7 +91,8 @@ def test_each_chosen_instance_appears_in_exactly_one_row() -> None:
         assert len(shown) == len({*shown}) == view.chosen_count, name
         for row in ladder.rungs:
             about = sum(high - low + 1 for low, high in row.instances)
-            some = f"[{len(row.choices)} CHOSEN]" if len(row.choices) < about else "[CHOSEN]"
+            count = len(row.choices)
+            some = f"[{counted(count, 'instance')} CHOSEN]" if count < about else "[CHOSEN]"
             assert not row.choices or some in label_text(row)
 
 
@@ -259,7 +261,7 @@ def test_an_answer_that_is_repeated_says_so():
     first = next(entry for entry in sent if isinstance(entry.event.body, Reply))
     second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
     rows = [label_text(row) for row in ladder_of([first, second]).rungs]
-    assert rows == ["answer #1 session 1", "answer again #1 session 1"]
+    assert rows == ["reply #1 session 1", "reply again #1 session 1"]
 
 
 def test_a_full_count_never_stands_above_the_row_that_says_chosen():
@@ -272,6 +274,6 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
     ladder = ladder_of(delivered(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events)))
     assert [*map(label_text, ladder.rungs)] == [
         "accepted #1 1 of 3",
-        "accepted #1 to #2 [1 CHOSEN] L1 heard A2",
+        "accepted #1 to #2 [1 instance CHOSEN] L1 heard A2",
         "accepted #1 already chosen L1 heard A3",
     ]

@@ -35,7 +35,7 @@ async def follow_the_steps() -> None:
         await console.press(*back.split())
         assert "prepare 2.L2" in console.cursor_row()
         await console.keys(f"{enter} {prepare}")
-        assert "[A2] A3 ─▶ L2 promise 2.L2: X from A2" in console.choices()[0]
+        assert "[A2] A3 ─▶ L2 promise 2.L2: #3 X from A2" in console.choices()[0]
         await console.keys(swapped)
         assert "accept #3 X 2.L2" in console.choices()[0]
         await console.keys(original)

@@ -26,7 +26,7 @@ SOLUTIONS = {
     "duplicate": (". * >", "L1 keeps waiting"),
     "restart": ("K r T > > down > >", "L2 prepares 2.L2"),
     "duel": ("T > > down > T > down down >", ""),
-    "commands": ("L . > > >", ""),
+    "commands": ("L . > > > s Y enter > > >", ""),
     "log": ("s Y enter > >", ""),
     "gap": ("L p T > > >", ""),
     "no-op": ("> . l . p L T > > > >", "L2 proposes X in #2"),

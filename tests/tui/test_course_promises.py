@@ -27,7 +27,10 @@ RELEASED_STEPS = {
     "06-highest": 3,
     "07-stale-accept": 3,
     "08-disk": 3,
+    "08a-duplicate": 3,
+    "08b-restart": 3,
     "09-duel": 2,
+    "09a-commands": 4,
     "10-log": 5,
     "11-gap": 3,
     "12-no-op": 3,
@@ -37,20 +40,23 @@ RELEASED_STEPS = {
     "16-mystery": 2,
     "17-new-disk": 4,
 }
-"""The lesson files of version 0.3.0, each with its number of steps."""
+"""The lesson files of version 0.4.0, each with its number of steps."""
+
+NEW_SINCE_0_3_0 = ("duplicate", "restart", "commands")
 
 BROWSER_KEY = re.compile(r"(?i)\bctrl[-+ ][rlwtnq]\b|\bf5\b")
 """The keys that a browser keeps for itself."""
 
 
 def test_released_progress_shows_the_same_lessons_as_solved() -> None:
-    solved = {name[3:]: "solved" for name in RELEASED_STEPS}
+    ids = [file.partition("-")[2] for file in RELEASED_STEPS]
+    solved = {name: "solved" for name in ids if name not in NEW_SINCE_0_3_0}
     path = CourseProgress(COURSE).path
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(json.dumps({"built-in": solved}))
     progress = CourseProgress(COURSE)
     statuses = {each.scenario.id: progress.status(each) for each in COURSE.lessons}
-    assert statuses == solved | dict.fromkeys(("duplicate", "restart", "commands"), "new")
+    assert statuses == solved | dict.fromkeys(NEW_SINCE_0_3_0, "new")
     assert progress.first_unfinished().scenario.id == "duplicate"
 
 

@@ -9,11 +9,12 @@ import pytest
 
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Feature
-from paxos_tui.course.session import LessonSession, Stage
+from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
+from tests.ladder.reading import label_text
 from tests.tui.driving import painted
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.tui.lessons import COURSE, SOLUTIONS, lesson
-from tests.tui.vocabulary import Vocabulary
+from tests.tui.vocabulary import Vocabulary, introduction_of
 
 DETOURS: Final = {
     "two-phases": "down . . . . . down down . . . . . . . .",
@@ -77,3 +78,15 @@ async def test_nothing_is_shown_before_it_is_introduced(
     async with open_lab(timeline) as console:
         async for screen in screens(console, timeline.session):
             vocabulary.check(screen)
+
+
+@pytest.mark.parametrize("current", COURSE.lessons, ids=lambda each: each.scenario.id)
+def test_the_full_labels_of_a_wide_terminal_show_nothing_too_early(current: Lesson) -> None:
+    session, lab = lesson(current.scenario.id).session, current.lab()
+    vocabulary = Vocabulary(session)
+    vocabulary.read(introduction_of(current))
+    for _, move in current.puzzle.solution:
+        lab.do(move)
+    timeline = LessonTimeline(lab, session)
+    rows = [row for row in timeline.cursor.rows().rungs if row.seq > timeline.startup.seq]
+    vocabulary.check("\n".join(map(label_text, rows)))

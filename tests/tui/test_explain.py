@@ -48,10 +48,10 @@ async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> No
 
 async def test_the_row_of_an_answer_is_explained_as_it_is_once_the_client_has_it() -> None:
     async with open_trace("gap") as console:
-        await console.go_up_to("answers #2 to #7")
+        await console.go_up_to("replies #2 to #7")
         assert (await console.why("enter")).startswith("C1 has its answer to ")
         await console.press("escape")
-        await console.go_up_to("answer #1 session 1")
+        await console.go_up_to("reply #1 session 1")
         assert (await console.why("enter")).startswith("C1 has had its session since #1.")
 
 

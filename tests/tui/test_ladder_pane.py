@@ -15,7 +15,7 @@ from tests.tui.driving import ConsoleDriver, open_trace
 
 LATER = "── later "
 
-ABOUT_4 = ("accept #2", "accepted #2", "answers #2", "accept #1", "accepted #1")
+ABOUT_4 = ("accept #2", "accepted #2", "replies #2", "accept #1", "accepted #1")
 """Labels of the multi-instance rows in the gap trace that include instance 4."""
 
 

@@ -55,9 +55,12 @@ def test_a_leader_counts_only_the_promises_that_it_has_heard():
     ]
 
 
-def test_a_duplicate_counts_once_and_changes_nothing():
+def test_a_duplicate_is_named_but_counts_once():
     moves = (*LOST_REPORT[:4], "double accepted A1->L1", "deliver accepted A1->L1")
-    assert state(timeline_after(Lab.single(), *moves))[2] == "accepted 1/3* - 1.L1 - - L1 heard A1"
+    assert (
+        state(timeline_after(Lab.single(), *moves))[2]
+        == "accepted 1/3* - 1.L1 - - L1 heard A1 twice"
+    )
 
 
 def test_a_leader_that_crashes_forgets_what_it_has_heard():

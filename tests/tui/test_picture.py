@@ -151,7 +151,7 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
     assert "╎    ●────▶────▶───▷│    accept #3 no-op  WRONG: must be X …" in broken
     assert "L1 gives way to 2.L2 …\n" in rows(played("S21").recording)
     lossy = rows(recorded("adversarial"))
-    assert "accepted #7… [1 CHOSEN] …" in lossy
+    assert "accepted #7… [SOME CHOSEN] …" in lossy
     assert "L1 is missing 6 instances" in lossy
     assert "asks for #1 to #12" in lossy
 
@@ -167,7 +167,7 @@ async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None
     async with open_trace("two_primaries", size=(80, 24)) as console:
         _, standing, _ = console.app.main._heads._lines
         assert text_of(standing).split() == ["state", "up", "cut", "cut", "cut", "up", "up", "up"]
-        assert "answer #3 ok" in console.ladder()[-1]
+        assert "reply #3 ok" in console.ladder()[-1]
 
 
 async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenario_tells() -> None:
@@ -178,7 +178,7 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
         seen = painted(console)
     assert "accept #4 Y" in seen
     assert "accepted #4 3/3 [CHOSEN]" in seen
-    assert "answer #4 ok" in seen
+    assert "reply #4 ok" in seen
 
 
 def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -> None:

@@ -16,16 +16,16 @@ WORDS: Final = (
     *("primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on"),
     *("instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote"),
     *("redirect", "decision message", "lab\\b", "rejoin", "admit", "joining"),
-    *("proposer", "learner", "duplicate"),
+    *("proposer", "learner", "duplicate", "(?<!-)reply", r"C\d#\d", "floor", "compacted"),
 )
-SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫"
+SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫░"
 KEYS: Final = {
     r"\bl lose": r"\bl key",
     "> row": "> delivers",
     "bksp undo": "Backspace takes",
     "T take": "T lets",
     r"\btab\b": "Tab lists",
-    r"\bs submit": "press s",
+    r"\bs (to )?submit": "press s",
     r"\bp fail": "p makes",
     "space run": "Space runs",
 }
@@ -39,18 +39,22 @@ TERMS: Final = {
     r"\([XY]\)": r"\(X\) is",
     r"\*": r"\* marks",
     " ! ": "! marks",
-    r"\breply #": "or reply",
     r"\b\d\.\d{3}\b": "time in seconds",
 }
 """Patterns on the screen, each with the pattern of the text that introduces it."""
 
 
+def introduction_of(lesson: Lesson) -> str:
+    """Return the text before a lesson's task that no student can miss."""
+    steps = lesson.scenario.steps
+    replies = [step.prediction.replies[0] for step in steps if step.prediction]
+    return " ".join([*(step.say for step in steps), *replies])
+
+
 def text_before(current: Lesson) -> str:
     """Return the text of the earlier lessons that no student can miss."""
-    earlier = [each.scenario for each in COURSE.lessons[: current.number - 1]]
-    steps = [step for scenario in earlier for step in scenario.steps]
-    replies = [step.prediction.replies[0] for step in steps if step.prediction]
-    return " ".join([*(step.say for step in steps), *replies, *(each.answer for each in earlier)])
+    earlier = COURSE.lessons[: current.number - 1]
+    return " ".join(f"{introduction_of(each)} {each.scenario.answer}" for each in earlier)
 
 
 class Vocabulary:
@@ -59,16 +63,16 @@ class Vocabulary:
     def __init__(self, session: LessonSession) -> None:
         self._session = session
         self._unknown = dict(TERMS)
-        self._read(text_before(session.lesson))
+        self.read(text_before(session.lesson))
 
-    def _read(self, text: str) -> None:
+    def read(self, text: str) -> None:
         self._unknown = {s: i for s, i in self._unknown.items() if not re.search(i, text)}
 
     def check(self, screen: str) -> None:
         """Read the present page, and assert that `screen` shows nothing too early."""
         session = self._session
         if session.stage in (Stage.INTRODUCTION, Stage.CONCLUSION):
-            self._read(" ".join(each.text for each in session.paragraphs()))
+            self.read(" ".join(each.text for each in session.paragraphs()))
         early = [shown for shown in self._unknown if re.search(shown, screen)]
         assert not early, f"not introduced yet: {early}\n{screen}"
         assert "Press Enter for more" not in screen, screen

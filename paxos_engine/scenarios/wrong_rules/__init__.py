@@ -36,6 +36,7 @@ class WrongRule:
         rules: the classes that implement the roles under this rule.
         museum: whether Robinson's toy Paxos of 2009 had this bug.
         needs_new_disks: whether it shows only in runs in which a disk is replaced.
+        counts_repeated_votes: whether a leader's count of votes includes their copies.
     """
 
     name: str
@@ -45,6 +46,7 @@ class WrongRule:
     rules: Rules
     museum: bool = False
     needs_new_disks: bool = False
+    counts_repeated_votes: bool = False
 
 
 _PMS: Final = "Paxos Made Simple"
@@ -95,6 +97,7 @@ _ALL: Final = (
         "safety",
         Rules(leader_protocol=quorums.CountsMessages),
         museum=True,
+        counts_repeated_votes=True,
     ),
     WrongRule(
         "small-quorum",

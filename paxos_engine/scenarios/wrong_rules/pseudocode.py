@@ -47,7 +47,11 @@ PSEUDOCODE: Final[dict[str, Pseudocode]] = {
     "own-value": _value_choice("ignore the reports, and propose your own value")._replace(
         right="propose a reported value instead of your own"
     ),
-    "count-messages": _quorum("go on after enough answers, even from one acceptor"),
+    "count-messages": Pseudocode(
+        "leader, when it counts votes:",
+        "count each acceptor once",
+        "count each message, even two from one acceptor",
+    ),
     "small-quorum": _quorum("go on with one acceptor fewer than a majority"),
     "half-is-enough": _quorum("go on once half of the acceptors have answered"),
     "report-promised": Pseudocode(

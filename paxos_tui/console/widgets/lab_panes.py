@@ -52,7 +52,7 @@ class AcceptorPane(_Lines):
             columns,
             since,
             single=single,
-            user_code=timeline.rules.is_user_code,
+            rules=timeline.rules,
         )
         self.refresh_changed()
 
