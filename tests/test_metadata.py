@@ -19,7 +19,7 @@ def test_every_package_that_is_required_is_imported() -> None:
         for path in (ROOT / package).rglob("*.py"):
             source = path.read_text(encoding="utf-8")
             imported |= {*re.findall(r"^ *(?:from|import) (\w+)", source, re.MULTILINE)}
-    imported = {"pyzmq" if module == "zmq" else module for module in imported}
+    imported = {{"zmq": "pyzmq", "yaml": "PyYAML"}.get(module, module) for module in imported}
     assert {re.split(r"[^\w-]", each)[0] for each in project["dependencies"]} <= imported
 
 

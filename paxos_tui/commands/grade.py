@@ -8,8 +8,9 @@ import shlex
 import signal
 import sys
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
@@ -18,10 +19,29 @@ from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options
 from paxos_tui.commands.shared.user_code import grader_failures
 
+if TYPE_CHECKING:
+    from paxos_tui.marking.gradebook import Gradebook
+
 STDOUT: Final = Path("-")
 
 TIME_LIMIT: Final = 300
 """The seconds for one file of a class. Its levels can take three searches, on a slow machine."""
+
+PACKED_SUFFIXES: Final = (".zip", ".ipynb")
+"""Files that are graded as a class even alone, since their code must be unpacked."""
+
+
+@dataclass(frozen=True, slots=True)
+class _ClassOptions:
+    """The options that make the command grade a class."""
+
+    table: Path | None = None
+    gradebook: Path | None = None
+    column: str | None = None
+    points: str | None = None
+    no_layout: bool = False
+    time_limit: float | None = None
+    jobs: int | None = None
 
 
 @click.command()
@@ -42,6 +62,21 @@ TIME_LIMIT: Final = 300
     help="For a class: write the marks to this file; - is standard output.",
 )
 @click.option(
+    "--gradebook",
+    type=click.Path(path_type=Path, readable=False),
+    metavar="FILE",
+    help="For a class: fill in a copy of this CSV export of Canvas or Moodle.",
+)
+@click.option("--column", metavar="NAME", help="The assignment, if the gradebook has several.")
+@click.option(
+    "--points", metavar="NUMBER", help="The points for level 6; by default, the gradebook's."
+)
+@click.option(
+    "--no-layout",
+    is_flag=True,
+    help="For a class: take each file or folder for one student, whatever its name is.",
+)
+@click.option(
     "--time-limit",
     type=float,
     metavar="SECONDS",
@@ -58,18 +93,16 @@ def grade(
     new: bool,
     as_json: bool,
     in_lab: bool,
-    table: Path | None,
-    time_limit: float | None,
-    jobs: int | None,
     theme: str | None,
     no_mouse: bool | None,
     plain: bool | None,
+    **for_class: Any,
 ) -> None:
     """Find the bugs in your own Paxos, or mark a class.
 
     FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
-    "paxos-tui help grade". A folder or several files are graded as a class, with a table of
-    verdicts and levels. The files run with your permissions: this is no sandbox.
+    "paxos-tui help grade". A folder, a zip, a notebook or several files are graded as a class,
+    with a row for each student. The files run with your permissions: this is no sandbox.
 
     The exit code is 0 if it passes, 1 if it is unsafe, is stuck or fails, 2 if it cannot be loaded,
     3 if nothing was found but the search is incomplete, and 70 if the grader itself fails. For a
@@ -77,12 +110,12 @@ def grade(
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
-    path = file[0]
-    has_class_option = (table, time_limit, jobs) != (None, None, None)
-    if has_class_option or len(file) > 1 or (os.path.isdir(path) and not new):
+    path, options = file[0], _ClassOptions(**for_class)
+    holds_files = os.path.isdir(path) or path.suffix.lower() in PACKED_SUFFIXES
+    if options != _ClassOptions() or len(file) > 1 or (holds_files and not new):
         if new or in_lab:
-            fail(f"--{'new' if new else 'lab'} takes one file, and no option for a class")
-        _grade_class(file, as_json, table, TIME_LIMIT if time_limit is None else time_limit, jobs)
+            fail(f"--{'new' if new else 'lab'} takes one file of Python, and no option for a class")
+        _grade_class(file, as_json, options)
         return
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
@@ -123,43 +156,93 @@ def _grade_file(
     sys.exit(EXIT_CODES[report.grade.verdict])
 
 
-def _grade_class(
-    paths: Sequence[Path], as_json: bool, table: Path | None, time_limit: float, jobs: int | None
-) -> None:
+def _grade_class(paths: Sequence[Path], as_json: bool, options: _ClassOptions) -> None:
     from paxos_engine.simulation.executors import processors
     from paxos_tui.commands.reports.grade_class import ClassReport
+    from paxos_tui.commands.reports.gradebook import GradebookReport
+    from paxos_tui.marking.layouts import LAYOUTS
     from paxos_tui.marking.submissions import FolderError, find_submissions
+    from paxos_tui.marking.transfer import transfer_marks
     from paxos_tui.signals import handle_signals
     from paxos_tui.text import visible
 
-    if not time_limit > 0:
-        fail("--time-limit must be more than 0 seconds")
-    if table == STDOUT and as_json:
-        fail("choose one of --json and --csv -, since both write to standard output")
-    if table is not None and table != STDOUT:
-        _check_table(table)
+    _check_options(options, as_json)
+    table, gradebook = options.table, _read_gradebook(options)
     try:
-        report = ClassReport(find_submissions(paths))
+        report = ClassReport(find_submissions(paths, () if options.no_layout else LAYOUTS))
     except FolderError as error:
         fail(visible(str(error), full=True))
     try:
         with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
-            report.grade(jobs or processors(), time_limit)
+            report.grade(options.jobs or processors(), options.time_limit or TIME_LIMIT)
     except KeyboardInterrupt:
-        if report.marks and not as_json and table != STDOUT:
+        if report.rows and not as_json and table != STDOUT:
             click.echo("\n".join(report.lines()))
         raise
-    if table == STDOUT:
-        click.echo(report.as_csv().decode(), nl=False)
-        sys.exit(report.exit_code)
-    try:
-        if table is not None:  # first, so that a reader such as `head` cannot cost the marks
-            table.write_bytes(report.as_csv())
-    except OSError as error:
-        fail(visible(f"cannot write {table}: {error.strerror or error}", full=True))
+    data, gradebook_lines = report.as_data(), []
+    try:  # the files come first, so that a reader such as `head` cannot cost the marks
+        if table is not None and table != STDOUT:
+            _write(table, report.as_csv())
+        if gradebook and options.gradebook:
+            transfer = transfer_marks(report.rows, gradebook)
+            filled = GradebookReport(_marked_copy(options.gradebook), gradebook, transfer)
+            _write(filled.path, gradebook.filled(transfer.scores))
+            data["gradebook"], gradebook_lines = filled.as_data(), ["", *filled.lines()]
     finally:
-        click.echo(json.dumps(report.as_data()) if as_json else "\n".join(report.lines()))
+        if table == STDOUT:
+            click.echo(report.as_csv().decode(), nl=False)
+            for line in gradebook_lines:
+                click.echo(line, err=True)
+        else:
+            click.echo(
+                json.dumps(data) if as_json else "\n".join([*report.lines(), *gradebook_lines])
+            )
     sys.exit(report.exit_code)
+
+
+def _check_options(options: _ClassOptions, as_json: bool) -> None:
+    if options.time_limit is not None and not options.time_limit > 0:
+        fail("--time-limit must be more than 0 seconds")
+    if options.table == STDOUT and as_json:
+        fail("choose one of --json and --csv -, since both write to standard output")
+    if options.table is not None and options.table != STDOUT:
+        _check_table(options.table)
+    if options.gradebook is None and (options.column, options.points) != (None, None):
+        fail("--column and --points need --gradebook")
+
+
+def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
+    """Return the gradebook, if there is one. Exit at once if it could not be filled in."""
+    from paxos_tui.marking.gradebook import GradebookError, parse_number, read_gradebook
+    from paxos_tui.text import visible
+
+    if (path := options.gradebook) is None:
+        return None
+    points = parse_number(options.points or "")
+    if options.points is not None and not points:
+        fail("--points must be a number above 0, such as 20 or 7.5")
+    try:
+        gradebook = read_gradebook(path, options.column or "", points)
+    except GradebookError as error:
+        fail(visible(f"{path}: {error}", full=True))
+    copy = _marked_copy(path)
+    _check_table(copy)
+    if options.table and options.table.resolve() in (path.resolve(), copy.resolve()):
+        fail("--csv would replace the gradebook or its copy: name another file")
+    return gradebook
+
+
+def _marked_copy(gradebook: Path) -> Path:
+    return gradebook.with_name(f"{gradebook.stem}-marked.csv")
+
+
+def _write(path: Path, data: bytes) -> None:
+    from paxos_tui.text import visible
+
+    try:
+        path.write_bytes(data)
+    except OSError as error:
+        fail(visible(f"cannot write {path}: {error.strerror or error}", full=True))
 
 
 def _check_table(table: Path) -> None:
@@ -167,8 +250,8 @@ def _check_table(table: Path) -> None:
     from paxos_tui.text import visible
 
     name = visible(str(table), full=True)
-    if table.suffix.lower() == ".py":
-        fail(f"--csv {name} would replace a Python file: name a file such as marks.csv")
+    if table.suffix.lower() in (".py", *PACKED_SUFFIXES):
+        fail(f"--csv {name} would replace a file with code: name a file such as marks.csv")
     if not os.path.isdir(table.parent):
         fail(f"cannot write {name}: its folder does not exist")
     if not os.access(table if os.path.exists(table) else table.parent, os.W_OK):

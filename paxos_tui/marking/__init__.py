@@ -1,1 +1,1 @@
-"""Grades the files of a whole class, each in a process of its own."""
+"""Marks a class: reads its download, grades each solution, and fills in a gradebook."""

@@ -47,6 +47,11 @@ class Mark(msgspec.Struct, frozen=True):
             bool(self.verdict) and self.missed == self.level + 1
         )
 
+    @property
+    def ceiling(self) -> int:
+        """The highest level that the file may still reach."""
+        return Level.PROGRESS if self.missed is None else self.missed - 1
+
     def reaches(self, level: Level) -> bool | None:
         """Return whether the file reaches a level, or None if that was not found out."""
         if level <= self.level:

@@ -1,14 +1,13 @@
-"""Runs one worker process for each submission, a few at a time and each within a time limit."""
+"""Runs one worker process for each solution, a few at a time and each within a time limit."""
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import os
 import selectors
-import shutil
 import site
-import stat
 import subprocess
 import sys
 import tempfile
@@ -20,10 +19,11 @@ from typing import Final
 import msgspec
 
 from paxos_engine.grader.levels import Level
-from paxos_engine.grader.source import MAX_FILE_BYTES, read_source
-from paxos_engine.grader.steps import CodeError
+from paxos_engine.grader.source import MAX_FILE_BYTES
+from paxos_tui.marking.files import UnreadableError
 from paxos_tui.marking.mark import Mark, as_sentence
-from paxos_tui.marking.submissions import Submission
+from paxos_tui.marking.solutions import Solution
+from paxos_tui.marking.work import Item, Kind
 
 WORKER: Final = (sys.executable, "-BPm", "paxos_tui.marking.worker")
 
@@ -32,23 +32,26 @@ STOP_SECONDS: Final = 5
 """How long a worker may take to end its processes."""
 
 MAX_DATA_BYTES: Final = 10_000_000
-"""How much is copied for one submission of the files beside it that are not Python."""
+"""How much is copied for one solution of the files beside it that are not Python."""
+
+_BAD_NAME: Final = frozenset({errno.EEXIST, errno.ENOTDIR, errno.ENAMETOOLONG, errno.EILSEQ})
+"""An archive may have names that a file system refuses, or a file and a folder of one name."""
 
 
 def mark_all(
-    submissions: Sequence[Submission], jobs: int, time_limit: float
+    solutions: Sequence[Solution], jobs: int, time_limit: float
 ) -> Generator[tuple[int, Mark], None, None]:
-    """Yield the index and the mark of each submission as it is done. Closing ends all workers."""
-    waiting = [*enumerate(submissions)][::-1]
+    """Yield the index and the mark of each solution as it is done. Closing ends all workers."""
+    waiting = [*enumerate(solutions)][::-1]
     running: dict[_Job, int] = {}
     selector = selectors.DefaultSelector()
     try:
         while waiting or running:
             if waiting and len(running) < jobs:
-                index, submission = waiting.pop()
+                index, solution = waiting.pop()
                 job = _Job(time_limit)
                 running[job] = index
-                job.start(submission, selector)
+                job.start(solution, selector)
             else:
                 for key, _ in selector.select(POLL_SECONDS):
                     key.data.read()
@@ -62,7 +65,7 @@ def mark_all(
 
 
 class _Job:
-    """One worker, in a temporary folder with a copy of the submission.
+    """One worker, in a temporary folder with a copy of the solution.
 
     So what the code writes beside itself reaches neither the original nor another student's run.
     """
@@ -73,15 +76,15 @@ class _Job:
         self._resources = contextlib.ExitStack()
         self._unread = b""
 
-    def start(self, submission: Submission, selector: selectors.BaseSelector) -> None:
-        """Start the worker, unless the submission cannot be graded."""
-        if problem := submission.problem or _unreadable(submission.path):
+    def start(self, solution: Solution, selector: selectors.BaseSelector) -> None:
+        """Start the worker, unless the solution cannot be graded."""
+        if problem := solution.problem:
             self.mark = Mark("invalid", as_sentence(problem), missed=Level.LOADS, is_done=True)
             return
         try:
             folder = tempfile.TemporaryDirectory(prefix="paxos-grade-", ignore_cleanup_errors=True)
             home = self._resources.enter_context(folder)
-            file = _copy(submission, Path(home, "files"))
+            file = _copy(solution, Path(home, "files"))
             self._worker = subprocess.Popen(
                 [*WORKER, f"./{file.name}"],
                 bufsize=0,
@@ -92,6 +95,9 @@ class _Job:
                 env={**_environment(), "HOME": home, "TMPDIR": home},
                 start_new_session=True,
             )
+        except UnreadableError as error:
+            self._end("error", f"the file has changed ({error})")
+            return
         except OSError as error:
             self._end("error", f"the grader cannot start ({error.strerror or error})")
             return
@@ -133,37 +139,32 @@ class _Job:
                 self._worker.kill()
 
 
-def _unreadable(path: Path) -> str:
-    try:
-        if not stat.S_ISREG(path.stat().st_mode):
-            return "this is not a regular file"
-        read_source(path)
-    except OSError as error:
-        return f"cannot read it: {error.strerror or error}"
-    except CodeError as error:
-        return str(error)
-    return ""
+def _copy(solution: Solution, target: Path) -> Path:
+    """Copy a solution with its neighbours, and return the copy of its file."""
+    main, *neighbours = solution.files().values()
+    copy, data_bytes = _write(main, target), 0
+    for item in neighbours:
+        if item.kind is Kind.DATA and item.file:
+            if item.file.size > MAX_FILE_BYTES or data_bytes + item.file.size > MAX_DATA_BYTES:
+                continue
+            data_bytes += item.file.size
+        try:
+            _write(item, target)
+        except UnreadableError:
+            continue  # if the code needs it, its error says so
+        except OSError as error:
+            if error.errno not in _BAD_NAME:
+                raise
+    return copy
 
 
-def _copy(submission: Submission, target: Path) -> Path:
-    """Copy a submission with its neighbours, and return the copy of its file."""
-    main = os.path.abspath(submission.path)
-    files, data_bytes = {main: None}, 0
-    for path in submission.neighbours:
-        if os.path.isfile(path) and os.access(path, os.R_OK):
-            size = path.stat().st_size
-            if path.suffix.lower() != ".py":
-                if size > MAX_FILE_BYTES or data_bytes + size > MAX_DATA_BYTES:
-                    continue
-                data_bytes += size
-            files[os.path.abspath(path)] = None
-    # The top folder keeps its name, since it may be a package.
-    root = os.path.dirname(os.path.commonpath([*map(os.path.dirname, files)]))
-    for file in files:
-        copy = target / os.path.relpath(file, root)
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(file, copy)
-    return target / os.path.relpath(main, root)
+def _write(item: Item, target: Path) -> Path:
+    copy = target.joinpath(*(part for part in item.name.parts if part not in ("/", "..")))
+    data = item.read()
+    copy.parent.mkdir(parents=True, exist_ok=True)
+    with copy.open("xb") as file:  # on macOS, Mine.py would replace mine.py
+        file.write(data)
+    return copy
 
 
 def _environment() -> dict[str, str]:

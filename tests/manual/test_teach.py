@@ -11,12 +11,12 @@ from benchmarks.paxos_variants import USUAL_BUGS, variant
 from docs.tools.reference import DOCS
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.commands.reports.grade import EXIT_CODES
-from paxos_tui.commands.reports.grade_class import VERDICTS, ClassReport
+from paxos_tui.commands.reports.grade_class import VERDICTS
 from paxos_tui.marking.mark import Mark
-from paxos_tui.marking.submissions import Submission, Submissions
 from paxos_tui.web.protocol import Answered, Finished
 from paxos_tui.web.server import Site
 from tests.manual.shell_examples import each_part, exits
+from tests.marking.downloads import report_of
 from tests.tui.lessons import COURSE, EXAMPLE, PAGE
 
 GRADE = (DOCS / "reference/grade.md").read_text(encoding="utf-8")
@@ -155,7 +155,7 @@ def test_the_reference_has_every_verdict_with_its_exit_code():
 
 
 def test_the_reference_names_every_column_of_the_marks():
-    report = ClassReport(Submissions([Submission(Path("a.py"), "a.py")]), {0: Mark()})
+    report = report_of(Mark())
     columns = report.as_csv().decode("utf-8-sig").splitlines()[0].split(",")
     section = GRADE.partition("## Marking a class")[2]
     assert [column for column in columns if f"`{column}`" not in section] == []

@@ -17,12 +17,18 @@ from rich.cells import cell_len
 
 from benchmarks.paxos_variants import USUAL_BUGS, variant
 from paxos_engine.grader.source import write_skeleton
-from paxos_tui.commands.reports.grade_class import ClassReport
 from paxos_tui.marking.mark import Mark
-from paxos_tui.marking.submissions import Submission, Submissions
+from tests.marking.downloads import notebook, report_of, write, zipped
 from tests.tui.command import PROGRAM, call
 
 HALF = variant(USUAL_BUGS["half is a quorum"])
+
+GRADEBOOK = """Student,ID,SIS Login ID,Section,Paxos (55)
+    Points Possible,,,,15.00
+"Adams, Ada",101,aa1,S,
+"Brown, Ben",102,bb2,S,
+"Diaz, Dan",104,dd4,S,
+"""
 
 STARTS_A_DAEMON = """import os, time
 if not os.fork():
@@ -45,11 +51,6 @@ os.chdir("/")
 
 def _assert_ended(pids: Path) -> None:
     assert [pid for pid in map(int, pids.read_text().split()) if psutil.pid_exists(pid)] == []
-
-
-def _report(*marks: Mark, name: str = "a.py") -> ClassReport:
-    submissions = Submissions([Submission(Path(name), name)] * len(marks))
-    return ClassReport(submissions, dict(enumerate(marks)))
 
 
 @pytest.mark.real_time
@@ -90,6 +91,40 @@ def test_each_file_gets_its_own_result_whatever_the_others_do(tmp_path: Path) ->
 
 
 @pytest.mark.real_time
+def test_a_zipped_download_is_marked_into_the_gradebook(tmp_path: Path) -> None:
+    acceptor, _, proposer = HALF.partition("class Proposer")
+    cells = notebook("%pip list", f"from acceptor import Acceptor\nclass Proposer{proposer}")
+    download = {
+        "adamsada_101_9001_mine.ipynb": cells,
+        "adamsada_101_9002_more.zip": zipped({"../../acceptor-1.py": acceptor, "x" * 300: ""}),
+        "brownben_LATE_102_9003_paxos.pdf": "",
+        "cruzcleo_103_9004_p.zip": zipped({"p/empty.ipynb": ""}),
+    }
+    write(tmp_path, {"all.zip": zipped(download), "grades.csv": GRADEBOOK})
+    options = ["--gradebook", str(tmp_path / "grades.csv"), "--csv", str(tmp_path / "marks.csv")]
+    done = call("grade", str(tmp_path / "all.zip"), *options)
+    text = " ".join(done.stdout.split())
+    assert (done.returncode, done.stderr) == (1, "")
+    assert text.startswith("student id file verdict level line adamsada 101 mine.ipynb NOT SAFE 2")
+    assert "of cell 2." in text
+    assert "Layout: Canvas." in text
+    assert text.endswith(
+        "Only in the download: cruzcleo (103) Only in the gradebook: Diaz, Dan (104)"
+        " No mark entered, since nothing could be graded: Brown, Ben (102)"
+    )
+    assert (tmp_path / "grades-marked.csv").read_text() == GRADEBOOK.replace("aa1,S,", "aa1,S,5.00")
+    rows = csv.DictReader((tmp_path / "marks.csv").read_text(encoding="utf-8-sig").splitlines())
+    assert [(row["student"], row["student_id"], row["level"]) for row in rows] == [
+        ("adamsada", "101", "2"),
+        ("brownben", "102", "0"),
+        ("cruzcleo", "103", "0"),
+    ]
+    assert "\ncruzcleo_103_9004_p.zip,invalid," in (tmp_path / "marks.csv").read_text("utf-8")
+    assert "p.zip/p/empty.ipynb DOES NOT LOAD 0 The notebook is damaged" in text
+    assert len(list(tmp_path.iterdir())) == 4
+
+
+@pytest.mark.real_time
 @pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only there")
 @pytest.mark.parametrize(
     "number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)]
@@ -123,22 +158,40 @@ def test_the_time_limit_gives_no_verdict(tmp_path: Path) -> None:
 
 def test_a_verdict_outlasts_the_time_limit_and_its_level_stays_open() -> None:
     mark = Mark("unsafe", "Why.", 7, level=2, missed=5).unfinished("incomplete", "time is up")
-    assert [" ".join(line.split()) for line in _report(mark).lines()][1:4] == [
+    assert [" ".join(line.split()) for line in report_of(mark).lines()][1:4] == [
         "a.py NOT SAFE 2+ 7",
         "Why.",
         "It may reach a higher level, but time is up.",
     ]
-    (data,) = _report(mark).as_data()["files"]
+    (data,) = report_of(mark).as_data()["files"]
     assert [data[key] for key in ("decides", "loss", "crashes")] == [True, None, False]
 
 
+def test_the_best_solution_counts_and_the_others_are_named() -> None:
+    marks = [Mark("stuck", "Idle.", level=1, missed=2), Mark("unsafe", "Why.", level=3, missed=4)]
+    report = report_of([*marks, Mark("invalid", "Typo.", missed=1)])
+    (row,) = report.as_data()["files"]
+    assert (row["name"], row["level"], row["final"]) == ("1a.py", 3, True)
+    assert [other["file"] for other in row["others"]] == ["a.py", "2a.py"]
+    assert row["note"] == "Also handed in: a.py, which has level 1. Also handed in: 2a.py. Typo."
+    assert report_of([*marks, Mark("passed", level=6)]).exit_code == 0
+
+
+@pytest.mark.parametrize(("missed", "is_final"), [(None, False), (5, False), (4, True)])
+def test_a_level_stays_open_while_another_solution_may_be_better(missed, is_final) -> None:
+    marks = [Mark("unsafe", level=3, missed=4), Mark("incomplete", level=1, missed=missed)]
+    (row,) = report_of(marks).as_data()["files"]
+    assert (row["level"], row["final"]) == (3, is_final)
+
+
+@pytest.mark.parametrize("system", ["", "Moodle"])
 @pytest.mark.parametrize("name", ["a.py", "\x1b[2J[b]\n\udce9" + "漢字 " * 30])
-def test_the_table_fits_80_columns_and_escapes_names_and_causes(name: str) -> None:
+def test_the_table_fits_80_columns_and_escapes_names_and_causes(name: str, system: str) -> None:
     mark = Mark("broken", "\x1b]0;x\x07" + "word " * 40, 12345, level=1, missed=2)
-    lines = [*_report(mark, name=name).lines()]
+    lines = [*report_of(mark, name=name, system=system).lines()]
     assert max(map(cell_len, lines)) <= 80
     assert all(line.isprintable() for line in lines)
-    assert "".join(lines).count("漢") == name.count("漢")
+    assert "".join(lines).count("漢") == name.count("漢") * (3 if system else 1)
 
 
 @pytest.mark.parametrize(
@@ -146,7 +199,7 @@ def test_the_table_fits_80_columns_and_escapes_names_and_causes(name: str) -> No
     [("passed passed", 0), ("passed invalid", 1), ("error stuck", 1), ("passed error", 3)],
 )
 def test_the_exit_code_of_a_class(verdicts: str, code: int) -> None:
-    assert _report(*map(Mark, verdicts.split())).exit_code == code
+    assert report_of(*(Mark(verdict) for verdict in verdicts.split())).exit_code == code
 
 
 @pytest.mark.parametrize(
@@ -156,10 +209,17 @@ def test_the_exit_code_of_a_class(verdicts: str, code: int) -> None:
         ("b.py c.py", "b.py does not exist"),
         (". --lab", "--lab takes one file"),
         ("a.py c.py --new", "--new takes one file"),
-        (". --csv a.py", "would replace a Python file"),
+        (". --csv a.py", "would replace a file with code"),
         (". --csv none/marks.csv", "cannot write none/marks.csv"),
         (". --csv - --json", "choose one"),
         (". --time-limit nan", "--time-limit"),
+        ("a.zip", "a.zip: the archive cannot be unpacked"),
+        ("a.zip --csv a.zip", "would replace a file with code"),
+        (". --points 3", "need --gradebook"),
+        (". --gradebook g.csv --points 0", "--points must be"),
+        (". --gradebook a.py", "a.py: this is no CSV export"),
+        (". --gradebook none.csv", "none.csv: cannot read it"),
+        (". --gradebook g.csv --csv g.csv", "would replace the gradebook"),
     ],
 )
 def test_a_mistake_is_refused_before_anything_is_graded(
@@ -167,6 +227,6 @@ def test_a_mistake_is_refused_before_anything_is_graded(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     Path("empty").mkdir()
-    Path("a.py").touch()
+    write(tmp_path, {"a.py": "", "a.zip": "", "g.csv": GRADEBOOK})
     done = call("grade", *arguments.split())
     assert (done.returncode, done.stdout, words in done.stderr) == (2, "", True)

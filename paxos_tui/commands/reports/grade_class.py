@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
@@ -17,7 +18,10 @@ from paxos_engine.trace.wording import counted, listed
 from paxos_tui.commands.reports.grade import HEADLINES, report_width, wrapped
 from paxos_tui.marking.mark import Mark
 from paxos_tui.marking.pool import mark_all
-from paxos_tui.marking.submissions import Submission, Submissions
+from paxos_tui.marking.result import Result, best_result
+from paxos_tui.marking.solutions import Solution
+from paxos_tui.marking.submissions import Submissions
+from paxos_tui.marking.work import Item
 from paxos_tui.spreadsheet import Cell, csv_bytes
 from paxos_tui.text import fit, visible
 
@@ -32,7 +36,7 @@ TOTALS: Final = {
     "incomplete": "incomplete",
     "error": "not graded",
 }
-"""The verdicts as they follow a count of files."""
+"""The verdicts as they follow a count of students."""
 
 LEVELS: Final = {
     Level.LOADS: "loads",
@@ -43,73 +47,158 @@ LEVELS: Final = {
     Level.PROGRESS: "makes progress",
 }
 
-MAX_HELPERS_NAMED: Final = 6
+MAX_FILES_NAMED: Final = 6
+
+MAX_WIDTHS: Final = {"student": 22, "id": 12}
+"""A longer name or id gets a line of its own."""
+
+_GAP: Final = "  "
 
 
 @dataclass(frozen=True, slots=True)
 class ClassReport:
-    """The marks of a class, by the index of each submission that is done."""
+    """The marks of a class, for each solution that is done."""
 
     submissions: Submissions
-    marks: dict[int, Mark] = field(default_factory=dict)
+    marks: dict[Solution, Mark] = field(default_factory=dict)
 
     def grade(self, jobs: int, time_limit: float) -> None:
-        """Grade all submissions, with a progress bar on a terminal."""
-        graded = self.submissions.graded
+        """Grade all solutions, with a progress bar on a terminal."""
+        owners = {each: row.student for row in self.submissions.graded for each in row.solutions}
+        solutions = list(owners)
         with (
-            _progress(len(graded)) as advance,
-            contextlib.closing(mark_all(graded, jobs, time_limit)) as results,
+            _progress(len(solutions)) as advance,
+            contextlib.closing(mark_all(solutions, jobs, time_limit)) as results,
         ):
             for index, mark in results:
-                self.marks[index] = mark
-                advance(f"{graded[index].name}: {VERDICTS[mark.verdict]}")
+                self.marks[solutions[index]] = mark
+                advance(f"{owners[solutions[index]].name}: {VERDICTS[mark.verdict]}")
 
     @property
-    def rows(self) -> list[tuple[Submission, Mark]]:
-        """The submissions that are done, in order."""
-        return [(self.submissions.graded[index], self.marks[index]) for index in sorted(self.marks)]
+    def rows(self) -> list[Result]:
+        """The students who are done, in order."""
+        return [
+            best_result(submission, self.marks)
+            for submission in self.submissions.graded
+            if all(solution in self.marks for solution in submission.solutions)
+        ]
 
     @property
     def exit_code(self) -> int:
-        """1 if a file fails or does not load, else 3 if one has no verdict, else 0."""
-        verdicts = {mark.verdict for mark in self.marks.values()} - {"passed"}
+        """1 if a student's file fails or does not load, else 3 if one has no verdict, else 0."""
+        verdicts = {row.mark.verdict for row in self.rows} - {"passed"}
         return 1 if verdicts - {"incomplete", "error"} else 3 if verdicts else 0
 
     def as_data(self) -> dict[str, Any]:
         """Return the report for `json.dumps`."""
-        files = [{**_fields(*row), "cut": row[1].cut} for row in self.rows]
-        return {"files": files, "helpers": [*map(str, self.submissions.helpers)]}
+        found = self.submissions
+        files = [
+            {
+                **self._fields(row, lambda item: item.path),
+                "cut": row.mark.cut,
+                "others": [_other_data(*other) for other in row.others],
+            }
+            for row in self.rows
+        ]
+        return {
+            "layouts": found.layouts,
+            "files": files,
+            "helpers": list(map(str, found.helpers)),
+            "archives": list(map(str, found.archives)),
+            "ignored": [{"file": str(path), "reason": why} for path, why in found.ignored.items()],
+            "warnings": found.warnings,
+        }
 
     def as_csv(self) -> bytes:
-        """Return a row for each file."""
-        rows = [_fields(*row) for row in self.rows]
-        return csv_bytes([[*rows[0]], *([*map(_cell, row.values())] for row in rows)])
+        """Return a row for each student. An archive with only one file stands for that file."""
+        rows = [self._fields(row, lambda item: item.wrapper or item.path) for row in self.rows]
+        for row in rows:
+            # As a number, it can be looked up. Only text keeps leading zeros and many digits.
+            if re.fullmatch(r"[1-9][0-9]{0,14}", row["student_id"] or ""):
+                row["student_id"] = int(row["student_id"])
+        return csv_bytes([list(rows[0]), *(map(_cell, row.values()) for row in rows)])
 
     def lines(self) -> Iterator[str]:
         """Yield the table, and what its levels mean. Names and causes are escaped."""
-        rows = self.rows
-        room = report_width() - len(_columns("", "", "12345"))
-        names = [visible(submission.name, full=True) for submission, _ in rows]
-        width = max(cell_len(name) for name in ["file", *names] if cell_len(name) <= room)
-        yield f"{'file':{width}}{_columns('verdict', 'level', 'line')}"
-        for name, (_, mark) in zip(names, rows, strict=True):
-            is_long = cell_len(name) > width
-            if is_long:
-                yield from wrapped("", name)
-            level = f"{mark.level}{'+' * (not mark.is_final)}"
-            line = mark.line or ""
-            yield (
-                fit("" if is_long else name, width) + _columns(VERDICTS[mark.verdict], level, line)
-            ).rstrip()
-            yield from _cause_lines(mark)
+        rows, found = self.rows, self.submissions
+        yield from self._table_lines(rows)
         yield ""
-        yield from _summary_lines([mark for _, mark in rows])
-        if helpers := self.submissions.helpers:
-            yield from wrapped("", _helper_text(helpers))
+        yield from _summary_lines([row.mark for row in rows])
+        for text in (_layout_text(found), *found.warnings, *_file_texts(found), *_story_hint(rows)):
+            yield from wrapped("", text)
+
+    def _table_lines(self, rows: Sequence[Result]) -> Iterator[str]:
+        columns = {"file": [self._label(row.solution) for row in rows]}
+        if self.submissions.layouts:
+            names, ids, _ = zip(*(row.submission.student for row in rows), strict=True)
+            columns = {"student": list(names), "id": list(ids), **columns}
+        room = report_width() - len(_columns("", "", "12345"))
+        widths = []
+        for title, cells in columns.items():
+            cells[:] = [visible(cell, full=True) if cell else "" for cell in cells]
+            limit = min(room, MAX_WIDTHS.get(title, room))
+            widths.append(max([len(title), *(n for n in map(cell_len, cells) if n <= limit)]))
+            room -= widths[-1] + len(_GAP)
+        yield _GAP.join(map(fit, columns, widths)) + _columns("verdict", "level", "line")
+        for row, *cells in zip(rows, *columns.values(), strict=True):
+            long = [n for n, cell in enumerate(cells) if cell_len(cell) > widths[n]]
+            if long:
+                yield from wrapped("", _GAP.join(cells[: long[-1] + 1]))
+                cells[: long[-1] + 1] = [""] * (long[-1] + 1)
+            mark = row.mark
+            verdict = _columns(VERDICTS[mark.verdict], _level_text(mark), mark.line or "")
+            yield (_GAP.join(map(fit, cells, widths)) + verdict).rstrip()
+            yield from _cause_lines(mark)
+            for note in self._notes(row):
+                yield from wrapped("    ", note)
+
+    def _label(self, solution: Solution) -> str:
+        """Return a solution's name in the table, where a student's name may stand beside it."""
+        if solution.label is None:
+            return self.submissions.name_of(solution.main.path)
+        return solution.label
+
+    def _notes(self, row: Result) -> Iterator[str]:
+        """Yield what a teacher should know about a row besides its verdict."""
+        script, line = row.solution.file_at(row.mark.line_file).script, row.mark.line
+        if script and line and line <= len(script.places):
+            cell, number = script.places[line - 1]
+            yield f"In the notebook, line {line} is line {number} of cell {cell}."
+        if row.solution.main.appendix:
+            yield "The two classes are in separate files, which were graded together."
+        for other, mark in row.others:
+            name = self._label(other) or other.main.path.name
+            if mark.level:
+                yield f"Also handed in: {name}, which has level {_level_text(mark)}."
+            else:
+                yield f"Also handed in: {name}. {mark.cause}"
+        yield from row.submission.notes
+
+    def _fields(self, row: Result, path_of: Callable[[Item], Path]) -> dict[str, Any]:
+        student, solution, mark = row.submission.student, row.solution, row.mark
+        return {
+            "name": self.submissions.name_of(path_of(solution.main)),
+            "verdict": mark.verdict,
+            "level": mark.level,
+            "line": mark.line,
+            "cause": mark.cause,
+            **{level.name.lower(): mark.reaches(level) for level in Level},
+            "level_cause": mark.level_cause or None,
+            "final": mark.is_final,
+            "file": str(path_of(solution.main)),
+            "line_file": str(path_of(solution.file_at(mark.line_file))) if mark.line else None,
+            "student": student.name,
+            "student_id": student.id or None,
+            "note": " ".join(self._notes(row)) or None,
+        }
 
 
 def _columns(verdict: str, level: str, line: int | str) -> str:
     return f"  {verdict:14}  {level:5}  {line}"
+
+
+def _level_text(mark: Mark) -> str:
+    return str(mark.level) if mark.is_final else f"{mark.level}+"
 
 
 def _cause_lines(mark: Mark) -> Iterator[str]:
@@ -123,42 +212,57 @@ def _cause_lines(mark: Mark) -> Iterator[str]:
 
 
 def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
-    yield "level  files at this level or higher"
+    yield "level  students at this level or higher"
     for level, meaning in LEVELS.items():
         yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""
     counts = Counter(mark.verdict for mark in marks)
     parts = [f"{counts[verdict]} {word}" for verdict, word in TOTALS.items() if counts[verdict]]
-    yield from wrapped("", f"{counted(len(marks), 'file')}: {', '.join(parts)}.")
+    yield from wrapped("", f"{counted(len(marks), 'student')}: {', '.join(parts)}.")
     if not all(mark.is_final for mark in marks):
         yield from wrapped(
             "", "A + marks a level that may be higher, since grading did not finish."
         )
-    if any(mark.missed not in (None, Level.LOADS) for mark in marks):
-        yield from wrapped("", "For the story of a fault: paxos-tui grade FILE")
 
 
-def _helper_text(helpers: Sequence[Path]) -> str:
-    names = sorted({path.name for path in helpers})
-    if len(names) > MAX_HELPERS_NAMED:
-        names[MAX_HELPERS_NAMED - 1 :] = ["others"]
-    return f"Not graded on their own: {counted(len(helpers), 'helper file')} ({listed(names)})."
+def _layout_text(found: Submissions) -> str:
+    if found.layouts:
+        return f"Layout: {listed(found.layouts)}."
+    return "Layout: no course system, so each file or folder is one student."
 
 
-def _fields(submission: Submission, mark: Mark) -> dict[str, Any]:
-    folder = submission.path.parent
-    return {
-        "name": submission.name,
-        "verdict": mark.verdict,
-        "level": mark.level,
-        "line": mark.line,
-        "cause": mark.cause,
-        **{level.name.lower(): mark.reaches(level) for level in Level},
-        "level_cause": mark.level_cause or None,
-        "final": mark.is_final,
-        "file": str(submission.path),
-        "line_file": str(folder / (mark.line_file or submission.path.name)) if mark.line else None,
-    }
+def _file_texts(found: Submissions) -> Iterator[str]:
+    if found.helpers:
+        count = counted(len(found.helpers), "helper file")
+        yield f"Not graded on their own: {count} ({_some_names(found.helpers)})."
+    if found.ignored:
+        count = counted(len(found.ignored), "file or folder", plural="files or folders")
+        yield f"Ignored: {count} ({_some_names(found.ignored)}). --json gives the reasons."
+
+
+def _some_names(paths: Iterable[Path]) -> str:
+    names = sorted(
+        {path.name for path in paths}, key=lambda name: (name.startswith((".", "_")), name)
+    )
+    if len(names) > MAX_FILES_NAMED:
+        names[MAX_FILES_NAMED - 1 :] = ["others"]
+    return listed(names)
+
+
+def _story_hint(rows: Sequence[Result]) -> Iterator[str]:
+    faulty = [row.solution.main for row in rows if row.mark.missed not in (None, Level.LOADS)]
+    if not all(item.is_plain_file for item in faulty):
+        yield (
+            "For the story of a fault, save the student's code as .py files with their original"
+            " names, and run: paxos-tui grade FILE"
+        )
+    elif faulty:
+        yield "For the story of a fault: paxos-tui grade FILE"
+
+
+def _other_data(solution: Solution, mark: Mark) -> dict[str, Any]:
+    path = str(solution.main.path)
+    return {"file": path, "verdict": mark.verdict, "level": mark.level, "cause": mark.cause}
 
 
 def _cell(value: Cell) -> Cell:

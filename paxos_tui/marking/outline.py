@@ -1,0 +1,82 @@
+"""What a Python file defines and imports, found without running it."""
+
+from __future__ import annotations
+
+import ast
+import os
+import re
+import sys
+import warnings
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+CLASSES: Final = frozenset({"Acceptor", "Proposer"})
+
+
+class Outline(NamedTuple):
+    """The facts about a file that tell a solution from a helper.
+
+    Args:
+        defines: those of `CLASSES` that it defines.
+        borrows: those of `CLASSES` that it imports.
+        imports: every name in its imports, except in those of the standard library.
+        file_names: its strings that look like the name of a file.
+    """
+
+    defines: frozenset[str] = frozenset()
+    borrows: frozenset[str] = frozenset()
+    imports: frozenset[str] = frozenset()
+    file_names: frozenset[str] = frozenset()
+
+    @property
+    def has_both(self) -> bool:
+        """Whether it defines or imports both classes."""
+        return self.defines | self.borrows == CLASSES
+
+    @property
+    def is_solution(self) -> bool:
+        """Whether it has both classes, and does not merely import them."""
+        return bool(self.defines) and self.has_both
+
+
+def parse(source: str) -> ast.Module | None:
+    """Return the syntax tree of some code, or None if it is not Python."""
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return ast.parse(source)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return None
+
+
+def outline_of(source: str) -> Outline:
+    """Return the outline of some code. For code with a syntax error, it is a guess."""
+    if (tree := parse(source)) is None:
+        defined = CLASSES & set(re.findall(r"class\s+(\w+)", source))
+        named = re.findall(r"^[ \t]*(?:from|import)[ \t]+\.*(\w+)", source, re.MULTILINE)
+        return Outline(defined, imports=frozenset(named) - sys.stdlib_module_names)
+    defines, borrows, imports, file_names = set[str](), set[str](), set[str](), set[str]()
+    for node in ast.walk(tree):
+        match node:
+            case ast.ClassDef(name=name) | ast.Name(id=name, ctx=ast.Store()):
+                defines.add(name)
+            case ast.Import() | ast.ImportFrom():
+                for alias, parts in _imported(node):
+                    imports.update(parts)
+                    borrows.add(alias)
+            case ast.Constant(value=str(text)) if re.search(r"\.\w{1,8}\Z", text):
+                file_names.add(os.path.basename(text))
+    return Outline(
+        CLASSES & defines,
+        CLASSES if "*" in borrows else CLASSES & borrows,
+        frozenset(imports),
+        frozenset(file_names),
+    )
+
+
+def _imported(node: ast.Import | ast.ImportFrom) -> Iterator[tuple[str, list[str]]]:
+    """Yield each name that an import binds, with its path, unless that is a standard module."""
+    prefix = f"{'.' * node.level}{node.module or ''}." if isinstance(node, ast.ImportFrom) else ""
+    for alias in node.names:
+        parts = f"{prefix}{alias.name}".split(".")
+        if parts[0] not in sys.stdlib_module_names:
+            yield alias.asname or alias.name, [part for part in parts if part]

@@ -1,0 +1,89 @@
+"""Recognises a download's layout, and tells a folder of students from that of one student."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import islice
+from pathlib import PurePosixPath
+from typing import Final
+
+from paxos_tui.marking.files import (
+    Entry,
+    UnreadableError,
+    as_folder,
+    is_container,
+    visible_entries,
+)
+from paxos_tui.marking.layouts import Layout, Upload, best_layout
+from paxos_tui.marking.solutions import MAX_SOLUTIONS
+from paxos_tui.marking.work import Kind, is_code, list_work, stem
+
+MAX_WRAPPERS: Final = 6
+"""How many folders and archives may be around the students' files."""
+
+_COURSE_FILE: Final = re.compile(
+    r"(?is).*\.(csv|tsv|xlsx?|ods|json|toml|ya?ml|cfg|ini|lock)"
+    r"|(readme|licen[cs]e|makefile|dockerfile|requirements)(\.(md|rst|txt))?"
+)
+
+_PROJECT_FOLDERS: Final = frozenset({"src", "lib", "build", "dist", "test", "tests", "doc", "docs"})
+
+
+def recognise(
+    folder_name: str, entries: Sequence[Entry], layouts: Sequence[Layout]
+) -> tuple[Layout, list[Upload]] | None:
+    """Return the layout of a folder with its uploads, if it fits at least half of the entries."""
+    if not (found := best_layout(folder_name, entries, layouts)):
+        return None
+    claimed = {upload.entry for upload in found[1]}
+    others = sum(entry not in claimed and not is_course_file(entry) for entry in entries)
+    return found if len(claimed) >= others else None
+
+
+def is_course_file(entry: Entry) -> bool:
+    """Return whether an entry beside the students' work is a table, a setting or a note."""
+    is_other_file = not is_container(entry) and not is_code(entry)
+    return is_other_file and bool(_COURSE_FILE.fullmatch(entry.path.name))
+
+
+def find_wrapper(entries: Sequence[Entry]) -> Entry | None:
+    """Return the only folder or archive, if no code is beside it. Its unpacked copy may be."""
+    containers = list(filter(is_container, entries))
+    is_alone = len(set(map(stem, containers))) == 1 and not any(map(is_code, entries))
+    return containers[0] if is_alone else None
+
+
+def is_class(entry: Entry, layouts: Sequence[Layout], *, is_alone: bool, depth: int) -> bool:
+    """Return whether an entry holds the work of several students.
+
+    Args:
+        entry: any file or folder.
+        layouts: those to look for.
+        is_alone: whether no student is beside it, so that little evidence is enough.
+        depth: how many folders are around it.
+    """
+    if not is_container(entry) or depth > MAX_WRAPPERS:
+        return False
+    try:
+        folder = as_folder(entry)
+    except UnreadableError:
+        return False
+    entries = visible_entries(folder)
+    if found := recognise(folder.name, entries, layouts):
+        return is_alone or len({upload.student for upload in found[1]}) > 1
+    if wrapper := find_wrapper(entries):
+        return is_class(wrapper, layouts, is_alone=is_alone, depth=depth + 1)
+    entries = [each for each in entries if each.path.name.lower() not in _PROJECT_FOLDERS]
+    if is_alone and sum(map(is_container, entries)) > 1 and not any(map(is_code, entries)):
+        return True
+    enough = 2 if is_alone else MAX_SOLUTIONS + 1
+    solved = islice(filter(_has_solution, entries), enough)
+    return len(entries) >= enough and len(list(solved)) == enough
+
+
+def _has_solution(entry: Entry) -> bool:
+    items = list_work(entry, PurePosixPath("class", entry.path.name))
+    if is_container(entry):
+        return any(item.outline.defines or item.kind is Kind.REFUSED for item in items)
+    return any(item.outline.is_solution for item in items)

@@ -1,0 +1,155 @@
+"""Marks reach the right cells of a gradebook, or the student is listed."""
+
+from __future__ import annotations
+
+import contextlib
+import csv
+import io
+import random
+from dataclasses import replace
+from decimal import Decimal
+
+import pytest
+
+from paxos_tui.commands.reports.gradebook import GradebookReport
+from paxos_tui.marking.gradebook import GradebookError, read_gradebook
+from paxos_tui.marking.layouts import Student
+from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.transfer import transfer_marks
+from tests.marking.downloads import report_of
+
+CANVAS = """\
+Student,ID,SIS User ID,SIS Login ID,Section,Paxos (55),Paxos 2 (56),Current Score
+,,,,,Manual Posting,,
+    Points Possible,,,,,10.00,5.00,(read only)
+"Díaz, Zoë",101,007,zd1@example.org,"A; B",,4.50,90.00
+"Ng, Jo",102,008,jn2,A,1.00,,
+"Ng, Jo",103,009,jn3,A,,,
+"O'Neil, Al",104,,ao4,A,EX,,
+"""
+
+WORKSHEET = """\
+Identifier,Full name,Email address,Status,Group,Grade,Maximum Grade,Grade can be changed,\
+Last modified (submission),Last modified (grade),Feedback comments
+Participant 11,Zoë Díaz,zd1@example.org,Submitted,Red,,100.00,Yes,-,-,"=Good,
+thanks"
+Participant 12,Jo Ng,jn2@example.org,Submitted,Blue,,100.00,Yes,-,-,
+Participant 13,Jo Ng,jn3@example.org,No submission,Blue,,100.00,Yes,-,-,
+"""
+
+MOODLE = """\
+First name,Last name,ID number,Email address,Assignment: Paxos (Real),Course total (Real)
+Zoë,Díaz,12,zd1@example.org,-,-
+Jo,Ng,11,jn2@example.org,-,-
+"""
+
+
+def _cells(text, delimiter=","):
+    return list(csv.reader(io.StringIO(text, newline=""), delimiter=delimiter))
+
+
+def _read(tmp_path, data, *options):
+    path = tmp_path / "grades.csv"
+    path.write_bytes(data.encode() if isinstance(data, str) else data)
+    return read_gradebook(path, *options)
+
+
+def _fill(gradebook, students, mark=None):
+    """Give the students levels 1, 2 and so on. Return the column, the report and the file."""
+    marks = [mark or Mark("unsafe", level=n + 1, missed=n + 2) for n in range(len(students))]
+    results = [
+        row._replace(submission=replace(row.submission, student=Student(*student)))
+        for row, student in zip(report_of(*marks).rows, students, strict=True)
+    ]
+    transfer = transfer_marks(results, gradebook)
+    rows = _cells(gradebook.filled(transfer.scores).decode("utf-8-sig"), gradebook.delimiter)
+    column = [rows[each.row][gradebook.column] for each in gradebook.students]
+    return column, GradebookReport("copy", gradebook, transfer).as_data(), rows
+
+
+def _names(students):
+    return [each["student"] for each in students]
+
+
+def test_canvas_matches_by_id_and_lists_the_rest(tmp_path):
+    ids = ["102", "999", "104", "101"]
+    students = [("ngjo", number, "Canvas") for number in ids]
+    column, data, _ = _fill(_read(tmp_path, CANVAS, "paxos"), students)
+    assert column == ["6.67", "1.67", "", "EX"]
+    assert data["only_in_download"] == [{"student": "ngjo", "student_id": "999"}]
+    assert data["only_in_gradebook"] == [{"student": "Ng, Jo", "student_id": "103"}]
+    assert (_names(data["left_out"]), _names(data["replaced"])) == (["O'Neil, Al"], ["Ng, Jo"])
+
+
+@pytest.mark.parametrize(
+    ("text", "students", "column"),
+    [
+        (WORKSHEET, [("Jo Ng", "13", "Moodle")], ["", "", "16.67"]),
+        (WORKSHEET, [("Zoë Díaz", "99", "Moodle")], ["", "", ""]),
+        (WORKSHEET, [("Blue", "11", "Moodle")], ["", "16.67", "16.67"]),
+        (WORKSHEET, [("zd1",), ("Jo Ng",)], ["16.67", "", ""]),
+        (WORKSHEET, [("diaz_zoe",), ("Zoe Diaz",)], ["", "", ""]),
+        (WORKSHEET, [("diazzoe", "12", "Canvas")], ["16.67", "", ""]),
+        (MOODLE.replace(",12,", ",12.0,"), [("Z", "12", "Gradescope")], ["16.67", "-"]),
+        (MOODLE, [("Zoë Díaz", "11", "Moodle")], ["16.67", "-"]),
+        (MOODLE, [("J. Ng", "011", "Gradescope"), ("Zoë Díaz", "5", "Gradescope")], ["-", "16.67"]),
+    ],
+)
+def test_a_mark_goes_only_to_a_row_that_is_certain(tmp_path, text, students, column):
+    assert _fill(_read(tmp_path, text, "", Decimal(100)), students)[0] == column
+
+
+def test_a_level_that_may_be_higher_is_not_entered(tmp_path):
+    column, data, _ = _fill(_read(tmp_path, WORKSHEET), [("zd1",)], Mark("incomplete", level=2))
+    assert (column[0], data["left_out"][0]["reason"]) == ("", "grading did not finish")
+
+
+def test_a_worksheet_in_another_language_with_decimal_commas(tmp_path):
+    header = "ID,Name,E-Mail,Status,Gruppe,Bewertung,Bestwertung,Änderbar,Abgabe,Bewertet,Feedback"
+    body = WORKSHEET.partition("\n")[2].replace("Participant ", "Teilnehmer/in")
+    gradebook = _read(tmp_path, f"{header}\n{body}".replace("100.00", '"7,50"'))
+    assert _fill(gradebook, [("Jo Ng", "12", "Moodle")])[0] == ["", "1,25", ""]
+
+
+@pytest.mark.parametrize(
+    ("text", "name", "cell", "score"),
+    [(CANVAS, "Paxos 2", (3, 6), "0.83"), (WORKSHEET, "", (1, 5), "16.67")],
+)
+def test_only_the_mark_changes_however_the_file_was_saved(tmp_path, text, name, cell, score):
+    expected = _cells(text)
+    expected[cell[0]][cell[1]] = score
+    for seed in range(60):
+        rng, rows, saved = random.Random(seed), _cells(text), io.StringIO()
+        rows.insert(rng.randrange(5), rng.choice([[], [""] * 8]))
+        title = rng.choice([[], [["Autumn, week 3"]], [["sep=;"]]])
+        quoting = rng.choice([csv.QUOTE_ALL, csv.QUOTE_MINIMAL])
+        csv.writer(saved, delimiter=rng.choice(",;\t"), quoting=quoting).writerows(title + rows)
+        data = saved.getvalue().encode(rng.choice(["utf-8", "utf-8-sig", "utf-16", "cp1252"]))
+        assert _fill(_read(tmp_path, data, name), [("zd1",)])[2] == expected, seed
+
+
+@pytest.mark.parametrize("text", [CANVAS, WORKSHEET, MOODLE])
+def test_a_damaged_gradebook_is_read_or_refused(tmp_path, text):
+    for seed in range(100):
+        rng, start = random.Random(seed), seed * len(text) // 100
+        damaged = text[:start] + rng.choice('",;\n\0') + text[start + rng.choice([0, 9, 999]) :]
+        with contextlib.suppress(GradebookError):
+            _fill(_read(tmp_path, damaged, "(55)" if text == CANVAS else ""), [("zd1",)])
+
+
+@pytest.mark.parametrize(
+    ("text", "column", "words"),
+    [
+        (CANVAS, "", r'--column; it has "Paxos \(55\)" and "Paxos 2 \(56\)"'),
+        (CANVAS, "Raft", 'no assignment is called "Raft"'),
+        (CANVAS.replace("10.00", "0.00"), "55", "has 0.00 points: give them with --points"),
+        (CANVAS.replace("10.00", '"1,000"'), "55", "has 1,000 points"),
+        (CANVAS.replace('Al"', "Al"), "55", "quotation marks"),
+        (MOODLE, "", "does not say how many points"),
+        (MOODLE.partition("\n")[0], "", "lists no students"),
+        ("name,level\nada,6", "", "no CSV export"),
+    ],
+)
+def test_an_unclear_gradebook_is_refused_with_the_cause(tmp_path, text, column, words):
+    with pytest.raises(GradebookError, match=words):
+        _read(tmp_path, text, column)
