@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from paxos_engine.grader.levels import Level
 from paxos_tui.marking.files import folded
 from paxos_tui.marking.gradebook import Enrolled, Gradebook, parse_number
 from paxos_tui.marking.layouts import Student
@@ -70,10 +71,13 @@ def transfer_marks(results: Sequence[Result], gradebook: Gradebook) -> Transfer:
 
 def _enter(transfer: Transfer, gradebook: Gradebook, result: Result, enrolled: Enrolled) -> None:
     student, before = _student(enrolled), gradebook.cell(enrolled)
+    solutions = result.submission.solutions
     if before.casefold() in _EXEMPT:
         transfer.left_out.append((student, f"the gradebook says {before}"))
-    elif result.solution.problem:
+    elif all(each.problem for each in solutions):
         transfer.left_out.append((student, "nothing could be graded"))
+    elif any(each.problem for each in solutions) and result.mark.level < Level.PROGRESS:
+        transfer.left_out.append((student, "a file that could not be read may be better"))
     elif not result.mark.is_final:
         transfer.left_out.append((student, "grading did not finish"))
     else:

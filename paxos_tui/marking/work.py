@@ -29,6 +29,8 @@ MAX_FILES: Final = 20_000
 MAX_DEPTH: Final = 40
 MAX_NESTED_ARCHIVES: Final = 3
 
+_OTHER_ARCHIVES: Final = frozenset({".7z", ".bz2", ".gz", ".rar", ".tar", ".tgz", ".xz"})
+
 _CODE_NAME: Final = re.compile(r"(?is)(.+)\.(py|ipynb)(?:(?:-\d+| ?\(\d+\))?\.(?:txt|json))?")
 """Editors and browsers add a second suffix, and course systems put a number before it."""
 
@@ -169,6 +171,8 @@ class _Walk:
             self._count_bytes(entry)
             if entry.is_archive:
                 return self._archive(entry, name)
+            if entry.path.suffix.lower() in _OTHER_ARCHIVES:
+                raise UnreadableError("only zip archives can be opened")
         except UnreadableError as error:
             return [Item(Kind.REFUSED, entry.path, name, str(error))]
         return [Item(Kind.CODE if is_code(entry) else Kind.DATA, entry.path, name, file=entry)]

@@ -15,8 +15,10 @@ from paxos_tui.commands.reports.gradebook import GradebookReport
 from paxos_tui.marking.gradebook import GradebookError, read_gradebook
 from paxos_tui.marking.layouts import Student
 from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.result import best_result
+from paxos_tui.marking.submissions import find_submissions
 from paxos_tui.marking.transfer import transfer_marks
-from tests.marking.downloads import report_of
+from tests.marking.downloads import BOTH, report_of, write
 
 CANVAS = """\
 Student,ID,SIS User ID,SIS Login ID,Section,Paxos (55),Paxos 2 (56),Current Score
@@ -102,6 +104,15 @@ def test_a_mark_goes_only_to_a_row_that_is_certain(tmp_path, text, students, col
 def test_a_level_that_may_be_higher_is_not_entered(tmp_path):
     column, data, _ = _fill(_read(tmp_path, WORKSHEET), [("zd1",)], Mark("incomplete", level=2))
     assert (column[0], data["left_out"][0]["reason"]) == ("", "grading did not finish")
+
+
+@pytest.mark.parametrize(("level", "scores"), [(1, {}), (6, {1: "100.00"})])
+def test_a_skeleton_does_not_stand_in_for_work_that_was_refused(tmp_path, level, scores):
+    write(tmp_path, {"class/zd1/skeleton.py": BOTH, "class/zd1/paxos.7z": ""})
+    (row,) = find_submissions([tmp_path / "class"]).graded
+    marks = [Mark("stuck", level=level, missed=level + 1), Mark("invalid", missed=1)]
+    result = best_result(row, dict(zip(row.solutions, marks, strict=True)))
+    assert transfer_marks([result], _read(tmp_path, WORKSHEET)).scores == scores
 
 
 def test_a_worksheet_in_another_language_with_decimal_commas(tmp_path):

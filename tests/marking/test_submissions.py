@@ -68,7 +68,7 @@ def _rows(*paths: Path) -> list[str]:
                 "b/x.py",
                 "c/v1.py + c/v2.py",
                 "d: there is no Python file",
-                "e: there is no Python file, only paxos.rar",
+                "e/paxos.rar: only zip archives can be opened",
             ],
             id="every student gets a row",
         ),
@@ -235,6 +235,6 @@ def test_a_folder_with_only_helpers_is_refused(tmp_path: Path) -> None:
 
 
 def test_a_folder_without_python_files_is_refused_with_what_it_has(tmp_path: Path) -> None:
-    write(tmp_path, {"all.rar": "", "empty": None})
-    with pytest.raises(FolderError, match=r"no Python file in .*, only all\.rar"):
+    write(tmp_path, {"all.pdf": "", "empty": None})
+    with pytest.raises(FolderError, match=r"no Python file in .*, only all\.pdf"):
         find_submissions([tmp_path])
