@@ -60,7 +60,7 @@ def _prefixes(layout, rng, name, number):
             user, days = f"{number}_smith", sorted(rng.sample(range(1, 29), rng.randint(1, 3)))
             return user, [f"Lab_2_{user}_attempt_2026-12-{day:02}-10-00-00_" for day in days]
         case "gradescope":
-            folders = [number, number * 100][: rng.randint(1, 2)]
+            folders = [number, number + 10_000][: rng.randint(1, 2)]
             return f"0{number}", [f"assignment_5_export/submission_{each}/" for each in folders]
         case "classroom":
             return f"x-{number}", [f"lab-2-submissions/lab-2-x-{number}/"]
