@@ -248,6 +248,38 @@ def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> Lo
     return contents
 
 
+def salvage_log(data: bytes, cluster: str) -> Iterator[bytes | memoryview]:
+    """Yield the bodies that match their checksums, if the file is a WAL of `cluster`.
+
+    It steps over a damaged frame whose length is intact, and otherwise ends there. It never
+    searches for the next frame, because a stored value may look like one.
+    """
+    try:
+        header, offset = read_header(data, "")
+        is_ours = header.cluster == cluster
+    except StorageError:
+        offset, is_ours = data.find(FRAME_MAGIC), _names_cluster(data, cluster)
+    number = 1
+    while is_ours and 0 <= offset <= len(data) - _FRAME_HEADER_BYTES:
+        frame = _parse_frame(data, offset)
+        if frame is None:
+            length = _FRAME.unpack_from(data, offset)[1]
+            frame = _parse_frame(data, offset + _FRAME_HEADER_BYTES + length + len(END_MARK))
+            number += 1
+        if frame is None or frame.number != number:
+            return
+        if frame.valid:
+            yield frame.body
+        offset, number = frame.end, number + 1
+
+
+def _names_cluster(data: bytes, cluster: str) -> bool:
+    """Return whether a damaged header has the random id `cluster`, but for one byte at most."""
+    expected = json.dumps({"cluster": cluster}).encode().removesuffix(b"}")
+    found = data[_FILE.size : _FILE.size + len(expected)].ljust(len(expected))
+    return sum(one != other for one, other in zip(found, expected, strict=True)) <= 1
+
+
 def _classify_tail(
     data: bytes, offset: int, path: str, contents: LogContents, valid_frames: int, accept: bool
 ) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
+from pathlib import Path
 
 from paxos_engine.roles.effects import (
     AcceptRecord,
@@ -15,6 +16,7 @@ from paxos_engine.roles.effects import (
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, ProposalNumber
+from paxos_engine.storage.record_codec import pack
 
 LAST = 6
 NUMBER = ProposalNumber(1, 1)
@@ -35,6 +37,14 @@ def votes(compacted: int = 0) -> list[Record]:
     """Return the log of an acceptor that has voted in every instance."""
     kept = [AcceptRecord(NUMBER, entry.instance, entry.value) for entry in ENTRIES[compacted:]]
     return [CompactedRecord(compacted), *kept] if compacted else kept
+
+
+def damage(directory: Path, record: Record) -> None:
+    """Flip one bit of `record` in a node's log."""
+    (log,) = directory.glob("log-*")
+    data = bytearray(log.read_bytes())
+    data[data.index(pack(record))] ^= 1
+    log.write_bytes(data)
 
 
 def play_rounds(rng: random.Random, quorums: Quorums) -> tuple[dict, dict]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import errno
+import io
 import itertools
 import random
 import shutil
@@ -13,13 +15,16 @@ from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.init.salvage import Loss, recover_prefix
 from paxos_engine.distributed.node_store import NodeStore
+from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.config import node_names
 from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP
+from paxos_engine.storage.record_codec import pack
+from paxos_engine.storage.wal_format import FileHeader, pack_batch, salvage_log
 from tests.distributed.commands import mistake, run
-from tests.distributed.disks import ENTRIES, LAST, NUMBER, learned, play_rounds, votes
+from tests.distributed.disks import ENTRIES, LAST, NUMBER, damage, learned, play_rounds, votes
 from tests.distributed.inspection import stored
 
 pytestmark = pytest.mark.usefixtures("no_syncs")
@@ -58,7 +63,8 @@ def test_the_refusal_names_the_flag_and_the_flag_says_what_is_certain(
 ) -> None:
     command = ("init", tmp_path / "new", "--from", survivors(tmp_path, **logs).directory)
     assert mistake(*command).endswith(
-        f"give --accept-loss to go on with a history that is certain up to instance {certain}"
+        f"give --accept-loss to go on with a history that reaches instance {last}, and is certain"
+        f" up to instance {certain}"
     )
     assert not (tmp_path / "old/retired").exists()
     output = run(*command, "--accept-loss").output
@@ -103,6 +109,71 @@ def test_a_log_that_no_node_may_start_from_still_tells_the_truth(
         log.write_bytes(log.read_bytes()[:-1] + b"?")
     run("init", tmp_path / "new", "--from", spec.directory, "--accept-loss")
     assert stored(tmp_path / "new") == LAST - 1
+
+
+@pytest.mark.parametrize(
+    ("logs", "flips", "last", "certain"),
+    [
+        (
+            {"L2": learned(LAST, snapshot=4), **dict.fromkeys(THREE.acceptors, votes(compacted=4))},
+            {"L2": ENTRIES[4]},
+            LAST,
+            LAST,
+        ),
+        ({"L1": learned(LAST)}, {"L1": ENTRIES[3]}, 3, 3),
+        (
+            {"L1": learned(LAST), "L2": learned(LAST)},
+            {"L1": ENTRIES[1], "L2": ENTRIES[3]},
+            LAST,
+            LAST,
+        ),
+        ({"A1": votes(), "A2": votes()[:2]}, {"A1": votes()[4]}, 4, 0),
+    ],
+    ids=["behind a snapshot", "the only log", "two that complete each other", "an acceptor"],
+)
+def test_a_damaged_log_is_read_but_never_counts_as_complete(
+    tmp_path: Path, logs: dict, flips: dict, last: int, certain: int
+) -> None:
+    spec = survivors(tmp_path, **logs)
+    for node, record in flips.items():
+        damage(spec.data_dir(node), record)
+    command = ("init", tmp_path / "new", "--from", spec.directory)
+    assert mistake(*command).endswith(f"instance {last}, and is certain up to instance {certain}")
+    output = run(*command, "--accept-loss").output
+    assert ("no answered command is missing" in output) == ("A3" in logs)
+    assert stored(tmp_path / "new") == last - 1
+
+
+def test_no_flipped_bit_costs_what_lies_before_it_or_invents_a_record() -> None:
+    bodies = [b"first", pack_batch([b"a value that looks like a frame"], 2, 1), b"third", b"last"]
+    header = FileHeader("0123456789abcdef", "L1", 0, 0).pack()
+    data, whole = header + pack_batch(bodies, 0, 1) + bytes(100), 0
+    ends = [len(header + pack_batch(bodies[:n], 0, 1)) for n in range(1, len(bodies) + 1)]
+    for offset, bit in itertools.product(range(len(data)), range(8)):
+        flipped = bytearray(data)
+        flipped[offset] ^= 1 << bit
+        found = list(salvage_log(bytes(flipped), "0123456789abcdef"))
+        before = len(bodies) if offset < len(header) else sum(end <= offset for end in ends)
+        assert found[:before] == bodies[:before]
+        assert found == [body for body in bodies if body in found]
+        assert not list(salvage_log(bytes(flipped), "fedcba9876543210"))
+        whole += len(found) >= len(bodies) - 1
+    assert whole >= 8 * (len(data) - 4 * len(bodies))  # all but the flips in a length
+
+
+def test_a_log_is_read_up_to_a_bad_sector(tmp_path: Path, monkeypatch) -> None:
+    data = FileHeader("c", "L1", 0, 0).pack() + pack_batch([pack(ENTRIES[0])] * 200, 0, 1)
+
+    class BadDisk(io.BytesIO):
+        def read(self, size: int) -> bytes:
+            if self.tell() + size > 8192:
+                raise OSError(errno.EIO, "Input/output error")
+            return super().read(size)
+
+    (tmp_path / "log-00000001").touch()
+    monkeypatch.setattr(Path, "open", lambda *_, **__: BadDisk(data))
+    remains = read_remains("c", tmp_path)
+    assert 100 < len(remains.whole + remains.damaged) < 200
 
 
 def test_a_state_machine_in_the_old_directory_comes_along(

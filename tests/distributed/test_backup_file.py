@@ -7,6 +7,7 @@ import gzip
 import io
 import os
 import random
+import re
 import socket
 import stat
 import sys
@@ -191,7 +192,7 @@ def test_an_interrupted_restore_can_be_repeated(
     init = ("init", tmp_path / "new", "--from", saved(tmp_path, written()))
     with monkeypatch.context() as patch:
         patch.setattr(restore, "activate", Mock(side_effect=OSError(errno.ENOSPC, "No space")))
-        assert "No space" in mistake(*init)
+        assert re.search("No space.* repeat this command$", mistake(*init))
     assert not (tmp_path / "new/cluster.toml").exists()
     assert run(*init).exception is None
 

@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.distributed.disk_ids import known_disk
-from paxos_engine.distributed.init.salvage import StoredWal, read_remains, read_wal, void_disks
+from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
+from paxos_engine.distributed.remains import Remains, read_remains
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, load_spec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
@@ -84,10 +85,9 @@ class Predecessor(ABC):
         usable = {node: records for node, records in wals.items() if node not in reasons}
         return usable, {node: reasons[node] for node in self.nodes if node in reasons}
 
-    def read_remains(self) -> list[Record]:
+    def read_remains(self) -> Remains:
         """Return every record that can be read, also from disks that cannot be trusted."""
-        logs = (read_remains(self._data_dir(node), self.id, node) for node in self.nodes)
-        return [record for log in logs for record in log]
+        return read_remains(self.id, *map(self._data_dir, self.nodes))
 
     def retire(self, successor: ClusterSpec) -> None:
         """Make sure that no node starts from this directory again; idempotent."""

@@ -23,6 +23,7 @@ from paxos_engine.distributed.init.successor import (
     given_options,
     inherited_options,
     plan_after,
+    repeatable,
     resume,
     write_pending,
 )
@@ -68,8 +69,9 @@ def restore_cluster(directory: Path, backup: Backup, **options: Any) -> Successo
             history.apply(spec.load_machine())
         except StateMachineError as error:
             raise ConfigError(f"{error}; use the code that the original cluster ran") from error
-        write_pending(spec, history)
-        activate(spec)
+        with repeatable(directory):
+            write_pending(spec, history)
+            activate(spec)
     return Successor(spec, history.last, warnings)
 
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import reduce
 from pathlib import Path
@@ -104,22 +103,9 @@ def read_wal(directory: Path, cluster: str, node: str) -> StoredWal:
         files = log_files(directory) if directory.is_dir() else []
     if not files:
         raise StorageError(f"{directory} holds no log")
-    return _read_file(files[-1], cluster, node, accept_damaged_tail=False)
-
-
-def read_remains(directory: Path, cluster: str, node: str) -> list[Record]:
-    """Return what can still be read of a node's logs, also of those that were set aside."""
-    records: list[Record] = []
-    with suppress(OSError):
-        for path in sorted(directory.glob("*log-*")):
-            with suppress(StorageError):
-                records += _read_file(path, cluster, node, accept_damaged_tail=True).records
-    return records
-
-
-def _read_file(path: Path, cluster: str, node: str, *, accept_damaged_tail: bool) -> StoredWal:
+    path = files[-1]
     with storage_errors(path):
-        contents = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
+        contents = read_log(path.read_bytes(), str(path))
     header = contents.header
     if (header.cluster, header.node) != (cluster, node):
         raise StorageError(f"{path} belongs to {header.node} of cluster {header.cluster}")

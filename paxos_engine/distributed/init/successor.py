@@ -13,8 +13,8 @@ So the two clusters can never both run, and a repetition simply starts again at 
 from __future__ import annotations
 
 import shutil
-from collections.abc import Sequence
-from contextlib import ExitStack
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
@@ -99,11 +99,12 @@ def create_successor(
             history.apply(home.load_machine())
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
-        with handing_over(directory, owner, [path.name for path in modules]):
-            write_pending(spec, history, modules)
-        with storage_errors(old.directory):
-            old.retire(spec)
-        activate(spec)
+        with repeatable(directory):
+            with handing_over(directory, owner, [path.name for path in modules]):
+                write_pending(spec, history, modules)
+            with storage_errors(old.directory):
+                old.retire(spec)
+            activate(spec)
     return Successor(spec, history.last, tuple(old.warnings), history.loss)
 
 
@@ -176,21 +177,34 @@ def _recover(old: Predecessor, *, accept_loss: bool) -> History:
     try:
         history = recover_history(wals, old.quorums)
     except IncompleteHistory as error:
-        history = recover_prefix(wals, old.quorums, old.read_remains())
-        if history.loss and not (accept_loss and history.last):
-            remedy = (
-                "add the missing disks, or give --accept-loss to go on with a history that is"
-                f" certain up to instance {history.loss.certain}"
-                if history.last
-                else "no disk has the beginning of the history, so without the missing ones only a"
-                " backup is left"
-            )
-            raise StorageError("; ".join([str(error), *left_out.values(), remedy])) from error
+        remains = old.read_remains()
+        history = recover_prefix(wals, old.quorums, remains.whole)
+        if history.loss:  # only the user may decide to go on from a damaged log
+            history = recover_prefix(wals, old.quorums, remains.whole + remains.damaged)
+            if not (accept_loss and history.last):
+                problems = [str(error), *left_out.values(), _remedy(history)]
+                raise StorageError("; ".join(problems)) from error
         verb = "cannot count on"
     else:
         verb = "left out"
     old.warnings += [f"{verb} {node}: {reason}" for node, reason in left_out.items()]
     return history
+
+
+def _remedy(history: History) -> str:
+    """Say what the user can do with too few disks, which hold `history`."""
+    if not history.last:
+        return (
+            "no disk has the beginning of the history, so without the very disks that are missing"
+            " only a backup is left"
+        )
+    certain = history.loss.certain if history.loss else history.last
+    return (
+        "add the very disks that are missing (never older copies, which would hide a loss), or"
+        " restore a backup if paxos-tui backup --check FILE shows a later instance, or give"
+        f" --accept-loss to go on with a history that reaches instance {history.last}, and is"
+        f" certain up to instance {certain}"
+    )
 
 
 def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
@@ -205,6 +219,18 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     # It may import its neighbours. It comes last, so that an interrupted copy is repeated.
     others = {*old.glob("*.py"), *(path.parent for path in old.glob("*/__init__.py"))} - {*own}
     return [path for path in (*sorted(others), *own) if not (spec.directory / path.name).exists()]
+
+
+@contextmanager
+def repeatable(directory: Path) -> Iterator[None]:
+    """Add to the error of a failed write that the command can be repeated."""
+    try:
+        with storage_errors(directory):
+            yield
+    except StorageError as error:
+        raise StorageError(
+            f"{error}; nothing is lost: make room or mend the cause, and repeat this command"
+        ) from error
 
 
 def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] = ()) -> None:
