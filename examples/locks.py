@@ -7,16 +7,17 @@ python examples/locks.py locks release printer 1
 
 Send the token with each write to the resource, which must refuse one that is lower than the highest
 it has seen. Then it is safe to release the lock of a holder that seems dead ("holder printer").
-"""
 
-from __future__ import annotations
+A restored backup or --accept-loss forgets the latest tokens, and would give them out again. Before
+programs reconnect, run "skip TOKEN" with a number above any that the old cluster can have given.
+"""
 
 import json
 import sys
 import time
 import uuid
 
-from paxos_engine import Cluster, Connection, OutcomeUnknown, connect
+from paxos_engine import Cluster, Connection, NotSent, OutcomeUnknown, connect
 
 REMEMBERED = 100_000  # requests; a retry must come before this many others
 ATTEMPTS = 5
@@ -60,7 +61,10 @@ class Locks:
                 return "not held"
             case ["holder", lock]:
                 return " ".join(self.held.get(lock, ["free"]))
-        return "error: write acquire LOCK OWNER, release LOCK TOKEN or holder LOCK"
+            case ["skip", token] if token.isdecimal() and len(token) < 19:
+                self.last_token = max(self.last_token, int(token))
+                return str(self.last_token)
+        return "error: write acquire LOCK OWNER, release LOCK TOKEN, holder LOCK or skip TOKEN"
 
     def snapshot(self) -> bytes:
         """Return the state. The results belong to it, or a retry after a restart would run."""
@@ -74,12 +78,15 @@ class Locks:
 def call(cluster: Cluster | Connection, *command: str, pause: float = 1.0) -> str:
     """Return the result of a command. It takes effect once, however often it has to be sent."""
     value = json.dumps([uuid.uuid4().hex, *command])  # every attempt has the same request id
-    for _ in range(ATTEMPTS - 1):
+    errors: list[OutcomeUnknown] = []
+    while len(errors) < ATTEMPTS:
         try:
             return cluster.submit(value).result().result
-        except OutcomeUnknown:
+        except OutcomeUnknown as error:
+            errors.append(error)
             time.sleep(pause)
-    return cluster.submit(value).result().result
+    # NotSent speaks of one attempt. If any other was sent, the command may have taken effect.
+    raise next((error for error in errors if not isinstance(error, NotSent)), errors[-1])
 
 
 if __name__ == "__main__":
