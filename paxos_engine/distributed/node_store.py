@@ -111,7 +111,7 @@ class MissingDisk(LostDisk):
 
 
 @contextlib.contextmanager
-def storage_errors(path: Path) -> Iterator[None]:
+def storage_errors(path: Path | str) -> Iterator[None]:
     """Turn an OSError into a one-line StorageError about `path`."""
     try:
         yield

@@ -14,35 +14,84 @@ from typing import TYPE_CHECKING
 
 import click
 
-from paxos_tui.commands.shared.cluster_dir import (
-    directory_argument,
-    json_option,
-    one_line_errors,
-    timeout_option,
-)
+from paxos_tui.commands.shared.backup_file import NO_QUORUM_NOTE, load_backup, print_origin
+from paxos_tui.commands.shared.cluster_dir import json_option, one_line_errors, timeout_option
 
 if TYPE_CHECKING:
-    from paxos_engine.distributed.backup.download import OnProgress
+    from paxos_engine.distributed.backup.download import Downloaded, OnProgress
     from paxos_engine.distributed.client.remote_subscription import FetchProgress
 
 
 @click.command()
-@directory_argument
-@click.argument("file", type=click.Path(allow_dash=True, readable=False))
+@click.argument("directory", metavar="DIR", required=False, type=click.Path(path_type=Path))
+@click.argument(
+    "file", metavar="FILE", required=False, type=click.Path(allow_dash=True, readable=False)
+)
 @click.option("--force", is_flag=True, help="Replace FILE if it exists, once the new one is whole.")
+@click.option(
+    "--without-quorum",
+    is_flag=True,
+    help="In an emergency: save what the most advanced leader that answers has, even if its disk"
+    " is gone. Later answers may be missing.",
+)
+@click.option(
+    "--check",
+    metavar="FILE",
+    type=click.Path(allow_dash=True, path_type=Path),
+    help="Take no backup, but read this one whole, and print its time, last instance and size.",
+)
 @timeout_option(30.0, "Give up when there is no progress for this long.")
 @json_option
-def backup(directory: Path, file: str, force: bool, timeout: float, as_json: bool) -> None:
+def backup(
+    directory: Path | None,
+    file: str | None,
+    force: bool,
+    without_quorum: bool,
+    check: Path | None,
+    timeout: float,
+    as_json: bool,
+) -> None:
     """Save the history of a running cluster to a file.
 
     FILE holds every command that was answered before the start, and no key. With - it goes to
     standard output, and the report to standard error. To restore it: paxos-tui init NEW --from FILE
 
     The exit code is 0 if the backup is whole, 1 if the cluster did not deliver it, and 2 if it
-    cannot be written.
+    cannot be written or fails --check.
     """
+    if check is not None:
+        if directory is not None or force or without_quorum:
+            raise click.UsageError("--check only reads a file: paxos-tui backup --check FILE")
+        _check(check, as_json=as_json)
+    elif directory is None or file is None:
+        raise click.UsageError("name the cluster and the file: paxos-tui backup DIR FILE")
+    else:
+        _take(directory, file, timeout, force=force, without_quorum=without_quorum, as_json=as_json)
+
+
+def _check(file: Path, *, as_json: bool) -> None:
+    with one_line_errors():
+        found = load_backup(file, "--check")
+    if as_json:
+        fields = {
+            "instance": found.instance,
+            "bytes": found.size,
+            "taken_at": found.taken_at.isoformat(),
+            "cluster": found.spec.id,
+            "without_quorum": found.without_quorum,
+        }
+        click.echo(json.dumps(fields))
+        return
+    click.echo(f"The backup is whole, up to instance {found.instance} ({found.size:,} bytes).")
+    print_origin(found)
+
+
+def _take(
+    directory: Path, file: str, timeout: float, *, force: bool, without_quorum: bool, as_json: bool
+) -> None:
     from paxos_engine.distributed.backup.download import download
     from paxos_engine.distributed.backup.output_file import output_file
+    from paxos_engine.distributed.backup.output_stream import OutputStream
     from paxos_engine.distributed.backup.read_index import Unavailable
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable
@@ -57,20 +106,52 @@ def backup(directory: Path, file: str, force: bool, timeout: float, as_json: boo
                 raise click.UsageError("the cluster comes first: paxos-tui backup DIR FILE")
             spec = load_spec(directory)
             key = load_key(spec.directory)
-            if not to_stdout:
+            if to_stdout:
+                stdout, stream = OutputStream(sys.stdout, sys.stderr), sys.stdout.buffer
+            else:
+                _refuse_directory(file)
                 _refuse_cluster_file(Path(file), spec.directory)
-            output = output_file(Path(file), overwrite=force)
-            stream = sys.stdout.buffer if to_stdout else stack.enter_context(output)
-            show = stack.enter_context(_progress_bar())
-            instance, size = download(spec, key, stream, timeout, show, may_rewind=not to_stdout)
+                stdout, stream = None, stack.enter_context(output_file(Path(file), overwrite=force))
+            show = stack.enter_context(_progress_bar("a leader" if without_quorum else "a quorum"))
+            saved = download(
+                spec,
+                key,
+                stream,
+                timeout,
+                show,
+                may_rewind=not to_stdout,
+                without_quorum=without_quorum,
+            )
+            if stdout is not None:
+                stdout.finish(saved.size)
     except Unavailable as error:
-        click.echo(f"paxos-tui: the backup failed: {printable(str(error))}", err=True)
+        hint = "" if without_quorum else "; --without-quorum saves what a running leader has"
+        click.echo(f"paxos-tui: the backup failed: {printable(str(error))}{hint}", err=True)
         sys.exit(1)
-    where = "standard output" if to_stdout else printable(file)
-    report = f"Wrote the history up to instance {instance} to {where} ({size:,} bytes)."
+    if stdout is None or not stdout.is_shared:
+        where = "standard output" if to_stdout else printable(file)
+        report = _report(saved, where, without_quorum=without_quorum, as_json=as_json)
+        click.echo(report, err=to_stdout)
+
+
+def _report(saved: Downloaded, where: str, *, without_quorum: bool, as_json: bool) -> str:
     if as_json:
-        report = json.dumps({"instance": instance, "bytes": size})
-    click.echo(report, err=to_stdout)
+        doubts = {"without_quorum": True, "silent": saved.silent} if without_quorum else {}
+        return json.dumps({"instance": saved.instance, "bytes": saved.size, **doubts})
+    lines = [
+        f"Wrote the history up to instance {saved.instance} to {where} ({saved.size:,} bytes)."
+    ]
+    if without_quorum:
+        lines.append(NO_QUORUM_NOTE)
+    if saved.silent:
+        lines.append(f"{' and '.join(saved.silent)} did not answer, and may have more.")
+    return "\n".join(lines)
+
+
+def _refuse_directory(file: str) -> None:
+    """Refuse a name such as `backups/`, which `Path` would turn into that of a file."""
+    if os.path.basename(file) in ("", ".", ".."):
+        raise click.UsageError(f"{file!r} names a directory: add a file name")
 
 
 def _refuse_cluster_file(file: Path, directory: Path) -> None:
@@ -95,7 +176,7 @@ def _unwinding_on_signals() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _progress_bar() -> Iterator[OnProgress]:
+def _progress_bar(awaited: str) -> Iterator[OnProgress]:
     """Show the progress on standard error, if that is a terminal."""
     if not sys.stderr.isatty():
         yield lambda progress, target: None
@@ -106,7 +187,7 @@ def _progress_bar() -> Iterator[OnProgress]:
     columns = (BarColumn(30), TimeElapsedColumn(), TextColumn("{task.description}"))
     console = Console(stderr=True)
     with Progress(*columns, console=console, transient=True, redirect_stdout=False) as bar:
-        task = bar.add_task("waiting for a quorum", total=None)
+        task = bar.add_task(f"waiting for {awaited}", total=None)
 
         def show(progress: FetchProgress, target: int) -> None:
             done, total = min(progress.instance, target), target

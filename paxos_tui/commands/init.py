@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import shlex
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -13,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from paxos_engine.trace.wording import counted
+from paxos_tui.commands.shared.backup_file import load_backup, print_origin
 from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
 from paxos_tui.commands.shared.options import quorum_options
 from paxos_tui.commands.shared.repeats import merge_lists
@@ -106,25 +105,16 @@ def _is_backup(source: Path) -> bool:
 
 
 def _restore(directory: Path, source: Path, **options: Any) -> None:
-    from paxos_engine.distributed.backup.file_format import read_backup
     from paxos_engine.distributed.init.restore import restore_cluster
-    from paxos_engine.distributed.node_store import storage_errors
 
-    is_stdin = str(source) == "-"
-    if is_stdin and sys.stdin.isatty():
-        raise click.UsageError("--from - reads a backup from standard input: redirect it")
     with one_line_errors():
-        with (
-            storage_errors(source),
-            contextlib.nullcontext(sys.stdin.buffer) if is_stdin else source.open("rb") as stream,
-        ):
-            backup = read_backup(stream, "standard input" if is_stdin else str(source))
+        backup = load_backup(source, "--from")
         restored = restore_cluster(directory, backup, **options)
     for warning in restored.warnings:
         click.echo(f"paxos-tui: {warning}", err=True)
     _print_summary(restored.spec)
     click.echo(f"The new disks hold the history up to instance {restored.instances}.")
-    click.echo(f"It is from cluster {backup.spec.id}, at {backup.taken_at:%Y-%m-%d %H:%M:%S} UTC.")
+    print_origin(backup)
     click.echo("Unless this is a drill, keep the original cluster stopped.")
     _print_next_steps(restored.spec)
 

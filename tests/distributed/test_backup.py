@@ -14,15 +14,16 @@ import sys
 import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, nullcontext, redirect_stderr, redirect_stdout
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import Mock, patch
 
 import pytest
+from click import ClickException
 
-from paxos_engine import ConfigError, OutcomeUnknown, StateReached, connect
-from paxos_engine.distributed.backup import read_index
+from paxos_engine import ClusterFailed, ConfigError, NotSent, OutcomeUnknown, StateReached, connect
+from paxos_engine.distributed.backup import best_leader, read_index
 from paxos_engine.distributed.backup.download import download
 from paxos_engine.distributed.backup.file_format import read_backup
 from paxos_engine.distributed.backup.read_index import ReadIndex
@@ -30,6 +31,7 @@ from paxos_engine.distributed.client import remote_subscription
 from paxos_engine.distributed.init.restore import history_of
 from paxos_engine.distributed.spec import Options
 from paxos_engine.roles.machine import KeyValueStore
+from paxos_tui.commands.backup import backup as backup_command
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.machines import Program
@@ -75,7 +77,7 @@ def test_a_backup_is_private_and_adds_nothing_to_the_history(
 def test_a_newer_state_takes_the_backup_beyond_its_target(cluster: LocalCluster) -> None:
     stream = io.BytesIO()
     with patch(f"{download.__module__}.find_read_index", return_value=2):
-        instance, size = download(cluster.spec, cluster.key, stream, TIMEOUT, may_rewind=True)
+        instance, size, _ = download(cluster.spec, cluster.key, stream, TIMEOUT, may_rewind=True)
     assert (store_in(stream.getvalue())[0], stream.tell()) == (instance, size)
     assert instance >= cluster.spec.options.snapshot_every
 
@@ -90,6 +92,10 @@ def test_a_target_that_cannot_work_is_refused(cluster: LocalCluster, tmp_path: P
     assert "the cluster comes first" in mistake("backup", tmp_path / "new", cluster.directory)
     assert "not a regular file" in mistake(*backup, tmp_path, "--force")
     assert "No such file or directory" in mistake(*backup, tmp_path / "missing/file")
+    for folder in ("backups/", "backups/.", "old/"):
+        assert "names a directory" in mistake(*backup, f"{tmp_path}/{folder}", "--force")
+    assert "name the cluster and the file" in mistake(*backup)
+    assert "only reads" in mistake(*backup, "--check", tmp_path / "old")
     with patch("paxos_tui.commands.backup.sys", Mock(**{"stdout.isatty.return_value": True})):
         assert "redirect the output" in mistake(*backup, "-")
 
@@ -137,6 +143,42 @@ def test_without_a_quorum_or_a_leader_that_sends_there_is_no_file(
     assert not [*tmp_path.iterdir()]
 
 
+def test_without_a_quorum_the_most_advanced_leader_is_saved(
+    cluster: LocalCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    wait_for(lambda: cluster.status("L1").applied == cluster.status("L2").applied)
+    cluster.control("L1", "fail")  # it still answers, but falls behind
+    cluster.wait_until_ready()
+    last = json.loads(run("submit", cluster.directory, "set b 2", "--json").output)["instance"]
+    cluster.control("A1", "pause")
+    output = run("backup", cluster.directory, tmp_path / "both", "--without-quorum").output
+    cluster.control("L2", "kill")
+    monkeypatch.setattr(best_leader, "STRAGGLER_SECONDS", 0.0)
+    behind = run("backup", cluster.directory, tmp_path / "behind", "--without-quorum").output
+    for name in ("L1", "L2", "A1"):
+        cluster.control(name, "recover")
+    instance, items = store_in((tmp_path / "both").read_bytes())
+    assert (instance, items["b"]) == (last, "2")
+    assert output.endswith("later answers may be missing.\n")
+    assert behind.endswith("L2 did not answer, and may have more.\n")
+    assert "b" not in store_in((tmp_path / "behind").read_bytes())[1]
+    assert "without a quorum" in run("backup", "--check", tmp_path / "both").output
+
+
+@pytest.mark.parametrize(
+    ("mode", "before", "problem"), [("w", b"", ""), ("a", b"nohup: ignoring input\n", "not empty")]
+)
+def test_a_file_that_also_gets_the_messages_restores_or_the_backup_fails(
+    cluster: LocalCluster, tmp_path: Path, mode: str, before: bytes, problem: str
+) -> None:
+    file = tmp_path / "backup"
+    file.write_bytes(before)
+    outcome = pytest.raises(ClickException, match=problem) if problem else nullcontext()
+    with outcome, file.open(mode) as both, redirect_stdout(both), redirect_stderr(both):
+        backup_command.main([str(cluster.directory), "-"], standalone_mode=False)
+    assert problem or "k0" in store_in(file.read_bytes())[1]
+
+
 def test_sigterm_leaves_no_file(cluster: LocalCluster, tmp_path: Path) -> None:
     def terminate(*arguments: object) -> None:
         assert [*tmp_path.iterdir()]
@@ -180,6 +222,8 @@ def test_a_drill_of_the_lock_example_runs_beside_the_original(
             assert locks(drill, "acquire printer bob") == "busy"
             assert locks(drill, "release printer 1") == "released"
             assert locks(drill, "acquire printer bob") == "2"
+            assert [locks(drill, f"skip {token}") for token in (1000, 5)] == ["1000", "1000"]
+            assert locks(drill, "acquire scanner bob") == "1001"
         assert (first.spec.id, first.key) != (second.spec.id, second.key)
         assert locks(original, "holder printer") == "1 alice"
 
@@ -202,9 +246,19 @@ def test_the_lock_example_repeats_a_request_without_a_second_effect() -> None:
     service = Mock(submit=submit)
     assert example["call"](service, "acquire", "printer", "alice", pause=0) == "1"
     assert example["call"](service, "release", "printer", "0") == "not held"
-    for bad in ("", "[]", "[1]", '["id"]', "[" * 50_000, b"\xff"):
+    for bad in ("", "[]", "[1]", '["id"]', "[" * 50_000, b"\xff", '["a", "skip", "\u00b2"]'):
         assert machine.apply(bad).startswith("error")
     assert len(LOCKS.read_text().splitlines()) < 100
+
+
+@pytest.mark.parametrize("doubt", [None, OutcomeUnknown("lost"), ClusterFailed("broken")])
+@pytest.mark.parametrize("attempt", [0, 2, 4])
+def test_the_lock_example_says_not_sent_only_if_no_attempt_was_sent(doubt, attempt: int) -> None:
+    errors = [doubt if doubt and n == attempt else NotSent("down") for n in range(5)]
+    service = Mock(**{"submit.return_value.result.side_effect": errors})
+    with pytest.raises(OutcomeUnknown) as raised:
+        runpy.run_path(str(LOCKS))["call"](service, "acquire", "printer", "alice", pause=0)
+    assert isinstance(raised.value, NotSent) == (doubt is None)
 
 
 @pytest.mark.soak

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import gzip
 import io
+import json
 import os
 import random
 import re
@@ -21,6 +22,7 @@ from paxos_engine import ChosenCommand, StateReached, StorageError
 from paxos_engine.distributed.backup import file_format
 from paxos_engine.distributed.backup.file_format import BackupWriter, InvalidBackup, read_backup
 from paxos_engine.distributed.backup.output_file import output_file
+from paxos_engine.distributed.backup.output_stream import OutputStream
 from paxos_engine.distributed.init import restore
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.init.restore import history_of
@@ -226,3 +228,49 @@ def test_a_file_appears_whole_or_not_at_all(
     assert (path.read_bytes(), stat.S_IMODE(path.stat().st_mode)) == (b"old", 0o600)
     write(b"new", overwrite=True)
     assert (path.read_bytes(), [*tmp_path.iterdir()]) == (b"new", [path])
+
+
+def test_the_next_backup_removes_what_a_killed_one_left(tmp_path: Path) -> None:
+    left = {".monday.abcd1234.partial": written()[:30], ".sunday.abcd1234.partial": b""}
+    foreign = tmp_path / ".film.abcd1234.partial"
+    foreign.write_bytes(b"of another program")
+    with output_file(tmp_path / "slow"):
+        for name, data in left.items():
+            (tmp_path / name).write_bytes(data)
+        with output_file(tmp_path / "tuesday"):
+            pass
+    assert {path.name for path in tmp_path.iterdir()} == {foreign.name, "slow", "tuesday"}
+
+
+def test_an_output_that_would_lose_or_damage_the_backup_is_refused(tmp_path: Path) -> None:
+    reader, writer = os.pipe()
+    with open(reader), open(writer, "w") as pipe, open(os.devnull, "w") as null:
+        assert not OutputStream(pipe, null).is_shared
+        with pytest.raises(StorageError, match="leave out 2>&1"):
+            OutputStream(pipe, pipe)
+        with pytest.raises(StorageError, match="closed"):
+            OutputStream(null, pipe)
+    with (tmp_path / "backup").open("wb", buffering=0) as file:
+        output = OutputStream(file, file)
+        file.write(b"backup, and a warning")
+        with pytest.raises(StorageError, match="something else wrote"):
+            output.finish(len(b"backup"))
+
+
+def test_check_reads_a_backup_whole_and_restores_nothing(tmp_path: Path) -> None:
+    data = written()
+    backup, file = read_backup(io.BytesIO(data), ""), saved(tmp_path, data)
+    assert run("backup", "--check", file).output == (
+        f"The backup is whole, up to instance {backup.instance} ({len(data):,} bytes).\n"
+        f"It is from cluster {backup.spec.id}, at {backup.taken_at:%Y-%m-%d %H:%M:%S} UTC.\n"
+    )
+    assert json.loads(run("backup", "--check", "-", "--json", stdin=data).output) == {
+        "instance": backup.instance,
+        "bytes": len(data),
+        "taken_at": backup.taken_at.isoformat(),
+        "cluster": backup.spec.id,
+        "without_quorum": False,
+    }
+    assert list(tmp_path.iterdir()) == [file]
+    assert "is cut off" in mistake("backup", "--check", saved(tmp_path, data[:-1]))
+    assert "No such file" in mistake("backup", "--check", tmp_path / "missing")

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import IO, Final, NamedTuple, TypeAlias
 
+from paxos_engine.distributed.backup.best_leader import ask_leaders
 from paxos_engine.distributed.backup.file_format import BackupWriter
 from paxos_engine.distributed.backup.read_index import Unavailable, find_read_index
 from paxos_engine.distributed.client.background_loop import BackgroundLoop
@@ -24,10 +25,14 @@ OnProgress: TypeAlias = Callable[[FetchProgress, int], None]
 
 
 class Downloaded(NamedTuple):
-    """The last instance that a backup covers, and its size in bytes."""
+    """The last instance that a backup covers, and its size in bytes.
+
+    `silent` has the leaders that may know more than a backup without a quorum.
+    """
 
     instance: int
     size: int
+    silent: tuple[str, ...] = ()
 
 
 def download(
@@ -38,21 +43,37 @@ def download(
     on_progress: OnProgress = lambda progress, target: None,
     *,
     may_rewind: bool = False,
+    without_quorum: bool = False,
 ) -> Downloaded:
     """Write a backup with every command that was answered before this call.
 
     With `may_rewind`, a state replaces what `stream` got before it, instead of following it.
+    With `without_quorum`, it has only what the most advanced leader that answers has applied.
 
     Raises:
         Unavailable: the cluster has failed, or there was no progress for `timeout` seconds.
         ConfigError: it runs with a different file, or is too old.
     """
     taken_at = int(time.time())
-    instance = find_read_index(spec, key, timeout)
-    writer = BackupWriter(stream, spec, taken_at)
+    leaders, silent = list(spec.leaders), []
+    if without_quorum:
+        applied = ask_leaders(spec, key, timeout)
+        instance = max(applied.values())
+        silent = [name for name in leaders if name not in applied]
+        leaders = [name for name in leaders if applied.get(name) == instance]
+    else:
+        instance = find_read_index(spec, key, timeout)
+    writer = BackupWriter(stream, spec, taken_at, without_quorum=without_quorum)
     with contextlib.closing(FailureMonitor(spec, key)) as monitor:
         subscription = RemoteSubscription(
-            spec, key, 1, None, monitor, BackgroundLoop(), is_exempt=True
+            spec,
+            key,
+            1,
+            None,
+            None if without_quorum else monitor,  # that cluster has usually failed already
+            BackgroundLoop(),
+            is_exempt=True,
+            leaders=leaders,
         )
         try:
             for item in _read_up_to(subscription, instance, timeout, on_progress):
@@ -66,7 +87,7 @@ def download(
             subscription.close()
             subscription.join()
     writer.finish(instance)
-    return Downloaded(instance, writer.size)
+    return Downloaded(instance, writer.size, tuple(silent))
 
 
 def _read_up_to(

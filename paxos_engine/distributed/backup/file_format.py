@@ -27,6 +27,9 @@ TEXT: Final = b"T"
 BYTES: Final = b"B"
 END: Final = b"E"
 
+_NO_QUORUM: Final = b"# without a quorum\n"
+"""Begins the cluster file in a backup that no quorum confirmed. Version 0.4.0 sees a comment."""
+
 _MAX_LENGTHS: Final = {
     CLUSTER: MAX_FILE_BYTES,
     STATE: MAX_SNAPSHOT_BYTES,
@@ -57,6 +60,8 @@ class Backup:
         state: the state before `commands`; None if those begin at the start.
         commands: the commands in order.
         instance: the last instance that it covers.
+        size: the bytes of the file.
+        without_quorum: whether it may lack commands that were answered before `taken_at`.
     """
 
     spec: ClusterSpec
@@ -64,13 +69,18 @@ class Backup:
     state: StateReached | None
     commands: list[ChosenCommand]
     instance: int
+    size: int = 0
+    without_quorum: bool = False
 
 
 class BackupWriter:
     """Writes a backup to a stream. `size` counts the bytes so far."""
 
-    def __init__(self, stream: IO[bytes], spec: ClusterSpec, taken_at: int) -> None:
-        self._stream, self._spec, self._taken_at = stream, spec, taken_at
+    def __init__(
+        self, stream: IO[bytes], spec: ClusterSpec, taken_at: int, *, without_quorum: bool = False
+    ) -> None:
+        self._stream, self._taken_at = stream, taken_at
+        self._cluster_file = (_NO_QUORUM if without_quorum else b"") + spec.to_toml().encode()
         self._begin()
 
     def rewind(self) -> None:
@@ -97,7 +107,7 @@ class BackupWriter:
     def _begin(self) -> None:
         self.size, self._hash = 0, hashlib.sha256()
         self._write(b"%b%d\n" % (MAGIC, VERSION))
-        self._write_record(CLUSTER, self._taken_at, self._spec.to_toml().encode())
+        self._write_record(CLUSTER, self._taken_at, self._cluster_file)
 
     def _write_record(self, kind: bytes, number: int, body: bytes) -> None:
         self._write(_head(kind, number, len(body)))
@@ -111,9 +121,10 @@ class BackupWriter:
 
 def read_backup(stream: IO[bytes], name: str) -> Backup:
     """Read and verify a whole backup; InvalidBackup if it is none. `name` is for messages."""
-    records = _Reader(stream, name).read_records()
+    reader = _Reader(stream, name)
+    records = reader.read_records()
     try:
-        return _interpret(records)
+        return _interpret(records, reader.offset)
     except (ValueError, OverflowError, OSError) as error:  # the last two for a date
         raise InvalidBackup(
             f"{name} has a valid checksum, but this version cannot use it: {error}"
@@ -131,13 +142,13 @@ class _Reader:
 
     def __init__(self, stream: IO[bytes], name: str) -> None:
         self._stream, self._name = stream, name
-        self._offset, self._hash = 0, hashlib.sha256()
+        self.offset, self._hash = 0, hashlib.sha256()
 
     def read_records(self) -> list[_Record]:
         self._read_first_line()
         records: list[_Record] = []
         while not records or records[-1].kind != END:
-            start, head = self._offset, self._read(_FIELDS.size + _CRC_BYTES)
+            start, head = self.offset, self._read(_FIELDS.size + _CRC_BYTES)
             kind, number, length = _FIELDS.unpack_from(head)
             if head != _head(kind, number, length) or length > _MAX_LENGTHS.get(kind, -1):
                 raise self._error(f"is damaged: the record at byte {start:,} cannot be read")
@@ -146,12 +157,12 @@ class _Reader:
         if records[-1].body != digest:
             raise self._error("is damaged: its contents do not match its checksum")
         if self._stream.read(1):
-            raise self._error(f"is damaged: more data follows its end at byte {self._offset:,}")
+            raise self._error(f"is damaged: more data follows its end at byte {self.offset:,}")
         return records
 
     def _read_first_line(self) -> None:
         line = self._stream.readline(len(MAGIC) + 10)
-        self._offset = len(line)
+        self.offset = len(line)
         self._hash.update(line)
         if not line:
             raise self._error("is empty")
@@ -177,12 +188,12 @@ class _Reader:
         while missing := size - data.tell():
             if not (piece := self._stream.read(min(missing, _PIECE_BYTES))):
                 raise self._cut()
-            self._offset += data.write(piece)
+            self.offset += data.write(piece)
             self._hash.update(piece)
         return data.getvalue()
 
     def _cut(self) -> InvalidBackup:
-        return self._error(f"is cut off after {self._offset:,} bytes: its end is missing")
+        return self._error(f"is cut off after {self.offset:,} bytes: its end is missing")
 
     def _error(self, problem: str) -> InvalidBackup:
         return InvalidBackup(f"{self._name} {problem}")
@@ -194,7 +205,7 @@ def _head(kind: bytes, number: int, length: int) -> bytes:
     return fields + zlib.crc32(fields).to_bytes(_CRC_BYTES)
 
 
-def _interpret(records: list[_Record]) -> Backup:
+def _interpret(records: list[_Record], size: int) -> Backup:
     """Return the backup in verified records; ValueError if no cluster can have given them."""
     first, end = records[0], records[-1]
     if first.kind != CLUSTER or end.number >= MAX_INSTANCE:
@@ -212,4 +223,6 @@ def _interpret(records: list[_Record]) -> Backup:
             value = body.decode(errors="surrogatepass") if kind == TEXT else body
             commands.append(ChosenCommand(instance, value))
     spec = parse_spec(first.body.decode(), Path())
-    return Backup(spec, datetime.fromtimestamp(first.number, UTC), state, commands, end.number)
+    taken_at = datetime.fromtimestamp(first.number, UTC)
+    without_quorum = first.body.startswith(_NO_QUORUM)
+    return Backup(spec, taken_at, state, commands, end.number, size, without_quorum)

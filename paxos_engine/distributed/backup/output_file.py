@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
+from paxos_engine.distributed.backup.file_format import MAGIC
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import StorageError
 
@@ -27,20 +29,43 @@ def output_file(path: Path, *, overwrite: bool = False) -> Iterator[IO[bytes]]:
         target = Path(os.path.realpath(path))
         if not overwrite:
             _refuse_existing(path)
-        prefix = f".{target.name[:40]}."
-        descriptor, name = tempfile.mkstemp(".partial", prefix, target.parent)
-        try:
-            with open(descriptor, "wb") as stream:
-                yield stream
-                stream.flush()
-                device.sync(descriptor)
-            if overwrite or not _link(Path(name), target):
-                device.rename(Path(name), target)
-        finally:
-            Path(name).unlink(missing_ok=True)
+        _remove_abandoned(target.parent)
+        with _partial_file(target) as (partial, stream):
+            yield stream
+            stream.flush()
+            device.sync(stream.fileno())
+            if overwrite or not _link(partial, target):
+                device.rename(partial, target)
         device.sync_directory(target.parent)
     except OSError as error:
         raise StorageError(f"{path} cannot be written: {error.strerror or error}") from error
+
+
+@contextlib.contextmanager
+def _partial_file(target: Path) -> Iterator[tuple[Path, IO[bytes]]]:
+    """Yield a temporary file beside `target`. Its lock shows that it is not abandoned."""
+    while True:
+        descriptor, name = tempfile.mkstemp(".partial", f".{target.name[:40]}.", target.parent)
+        try:
+            with open(descriptor, "wb") as stream:
+                with contextlib.suppress(OSError):  # without locks, nobody removes it either
+                    fcntl.flock(descriptor, fcntl.LOCK_EX)
+                if os.path.exists(name):  # another backup may have removed it before the lock
+                    yield Path(name), stream
+                    return
+        finally:
+            Path(name).unlink(missing_ok=True)
+
+
+def _remove_abandoned(directory: Path) -> None:
+    """Remove the temporary files of backups that were killed."""
+    for path in directory.glob(".*.????????.partial"):
+        with contextlib.suppress(OSError):
+            if path.is_file() and not path.is_symlink():
+                with path.open("r+b") as file:
+                    fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    if MAGIC.startswith(file.read(len(MAGIC))):
+                        path.unlink()
 
 
 def _link(source: Path, target: Path) -> bool:

@@ -12,7 +12,7 @@ import threading
 import time
 import weakref
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -61,9 +61,11 @@ class RemoteSubscription(BaseSubscription):
     Its sockets are released when it is closed, or when nothing refers to it any more.
 
     Args:
+        monitor: ends it once the cluster has failed. Without one, it keeps asking.
         loop: where it fetches.
         answered: the instance of the connection's last reply, which lies before "now".
         is_exempt: whether leaders serve it even beyond their limit.
+        leaders: those to ask; by default, all.
     """
 
     def __init__(
@@ -72,17 +74,18 @@ class RemoteSubscription(BaseSubscription):
         key: ClusterKey,
         from_instance: FromInstance,
         callback: Callable[[ChosenCommand | StateReached], None] | None,
-        monitor: FailureMonitor,
+        monitor: FailureMonitor | None,
         loop: BackgroundLoop,
         answered: int = 0,
         *,
         is_exempt: bool = False,
+        leaders: Sequence[str] = (),
     ) -> None:
         super().__init__(from_instance)
         first = PRESENT if from_instance == "now" else from_instance
         self._fetcher = _Fetcher(first, answered, monitor, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
-        loop.start(partial(self._fetcher.run, spec, key))
+        loop.start(partial(self._fetcher.run, spec, key, leaders or spec.leaders))
         self._start_callback(callback)
 
     @property
@@ -145,7 +148,7 @@ class _Fetcher:
         self,
         first: int,
         answered: int,
-        monitor: FailureMonitor,
+        monitor: FailureMonitor | None,
         changed: AsyncCondition,
         is_exempt: bool,
     ) -> None:
@@ -166,11 +169,11 @@ class _Fetcher:
             self._deadline = time.monotonic() + timeout
             self._changed.notify_all()
 
-    async def run(self, spec: ClusterSpec, key: ClusterKey) -> None:
+    async def run(self, spec: ClusterSpec, key: ClusterKey, leaders: Sequence[str]) -> None:
         try:
             with contextlib.ExitStack() as sockets:
                 connect = partial(RpcClient, spec, key, port="service")
-                await self._fetch(deque(sockets.enter_context(connect(n)) for n in spec.leaders))
+                await self._fetch(deque(sockets.enter_context(connect(n)) for n in leaders))
         except Exception as error:
             start = "now" if self.position[0] == PRESENT else f"instance {self.position[0]}"
             self.failure = f"the history cannot be read from {start} on: {error}"
@@ -208,7 +211,8 @@ class _Fetcher:
                 continue
             misses += 1
             # Try every leader first: one of them may still have commands to send.
-            if misses >= len(leaders) and (failure := self._monitor.check(waiting_since)):
+            monitor = self._monitor if misses >= len(leaders) else None
+            if monitor and (failure := monitor.check(waiting_since)):
                 raise ClusterFailed(failure)
             leaders.rotate()
             await asyncio.sleep(POLL_MILLISECONDS / 1000)
