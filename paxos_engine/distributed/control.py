@@ -70,6 +70,9 @@ class NodeStatus(Struct, frozen=True):
         free_bytes: the room that is left on that file system.
         version: that of its supervisor's package. It is empty up to 0.3.0, and only for display.
         wire_version: the format of its datagrams, on which all nodes must agree; 0 up to 0.3.0.
+        kept: how many instances a leader has not compacted. Version 0.4.0 does not say.
+        earlier_hashes: what `state_hash` was after some earlier instances.
+        lease_owner: who holds its `Lease`; empty for nobody. Version 0.4.0 has no leases.
     """
 
     name: str
@@ -104,6 +107,9 @@ class NodeStatus(Struct, frozen=True):
     free_bytes: int | None = None
     version: str = ""
     wire_version: int = 0
+    kept: int | None = None
+    earlier_hashes: dict[int, str] = {}
+    lease_owner: str | None = None
 
     @property
     def takes_part(self) -> bool:
@@ -121,8 +127,17 @@ class NodeStatus(Struct, frozen=True):
         return self.status == "broken" or (self.disk_lost and not self.is_running)
 
 
+class Lease(Struct, frozen=True):
+    """The sole right of the command `owner` to restart a node or rely on it; 0 seconds end it."""
+
+    owner: str
+    seconds: Annotated[float, Meta(ge=0, le=3600)]
+
+
 class GetStatus(Struct, tag=True):
-    """Asks for the `NodeStatus`."""
+    """Asks for the `NodeStatus`, and first for `lease` if there is one."""
+
+    lease: Lease | None = None
 
 
 class GetSettings(Struct, tag=True):
@@ -139,10 +154,12 @@ class Restart(Struct, tag=True):
     """Stops the node's process, if it has one, and starts another; the reply is a `NodeStatus`.
 
     Only a supervisor that reports its version knows this. Without `force`, it refuses if the disk
-    has too little room for the start.
+    has too little room for the start. It always refuses unless `owner` holds the `Lease`, or
+    nobody does and `owner` is empty.
     """
 
     force: bool = False
+    owner: str = ""
 
 
 class Stop(Struct, tag=True):

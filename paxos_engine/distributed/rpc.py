@@ -223,7 +223,7 @@ def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:
     difference = describe_difference(spec.settings, settings) or "another node has its address"
     return (
         f"{node} runs with a different cluster.toml ({difference}): use the same file everywhere,"
-        " and restart after a change"
+        " and restart paxos-tui up after a change"
     )
 
 

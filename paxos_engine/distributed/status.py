@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -17,10 +17,12 @@ import zmq
 
 from paxos_engine.distributed.address import unresolved_names
 from paxos_engine.distributed.advice import Advice, compaction_point, lacks_history
-from paxos_engine.distributed.control import GetSettings, GetStatus, NodeStatus
+from paxos_engine.distributed.control import GetSettings, GetStatus, Lease, NodeStatus
 from paxos_engine.distributed.dead_ends import stuck_phase_one
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice
+from paxos_engine.distributed.redundancy import are_connected, takes_commands
+from paxos_engine.distributed.risks import Risk, find_risks, find_unchecked, lost_nodes
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.versions import is_starved, version_conflict
@@ -35,6 +37,9 @@ RETRY_SECONDS: Final = 0.1
 CONFIRM_SECONDS: Final = 1.5
 """How long new contacts may take to show in the reports, beyond one heartbeat interval."""
 
+SETTLE_SECONDS: Final = 2.0
+"""How long a warning that may pass must last. The reports of busy nodes do not fit together."""
+
 
 @dataclass(frozen=True, slots=True)
 class ClusterStatus:
@@ -44,14 +49,16 @@ class ClusterStatus:
         nodes: every node, in the order of the cluster file.
         primary: the leader that a quorum answers, if any.
         reason: why the cluster cannot choose; empty if it can.
-        warning: a difference between the cluster files or the versions, or another risk.
+        warnings: what endangers it.
+        unchecked: the warnings that can be neither given nor ruled out.
         advice: what helps.
     """
 
     nodes: Sequence[NodeStatus]
     primary: str | None
     reason: str
-    warning: str = ""
+    warnings: Sequence[Risk] = ()
+    unchecked: Sequence[Risk] = ()
     advice: Advice = field(default_factory=lambda: Advice("none"))
 
     @property
@@ -73,7 +80,7 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
         for client in self._clients:
             client.close()
 
-    def poll(self, timeout: float) -> list[NodeStatus]:
+    def poll(self, timeout: float, lease: Lease | None = None) -> list[NodeStatus]:
         """Return each node's status; it is unreachable if it is silent for `timeout` seconds."""
         deadline = time.monotonic() + timeout
         asked: dict[RpcClient, tuple[int | None, int]] = {}
@@ -84,7 +91,7 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
             for client in waiting:
                 if client not in asked:
                     settings_id = client.send(GetSettings())
-                    if status_id := client.send(GetStatus()):
+                    if status_id := client.send(GetStatus(lease)):
                         asked[client] = (settings_id, status_id)
                 poller.register(client.socket, zmq.POLLIN if client in asked else zmq.POLLOUT)
             poller.poll(POLL_MILLISECONDS)
@@ -115,25 +122,52 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
 
     A cluster that looks healthy gets the time to confirm it, even if `timeout` is shorter.
     """
+    first: dict[str, NodeStatus] = {}  # the first report of each node
+    with StatusPoller(spec, key, spec.nodes) as poller:
+
+        def look() -> ClusterStatus:
+            nodes = poller.poll(min(timeout, ROUND_SECONDS))
+            first.update({n.name: n for n in nodes if n.clock and n.name not in first})
+            return assess(spec, nodes, poller.warning, first)
+
+        status = _wait_for_contact(spec, look, first, timeout)
+        deadline = time.monotonic() + SETTLE_SECONDS
+        while _is_unsettled(status) and time.monotonic() < deadline:
+            time.sleep(RETRY_SECONDS)
+            if (later := look()).can_choose:
+                status = later
+    advice = find_advice(spec, status.nodes)
+    reported = {node.name for node in status.nodes if node.disk_lost}
+    found_here = lost_nodes([node for node in advice.lost if node.name not in reported])
+    status = replace(status, advice=advice, warnings=[*status.warnings, *found_here])
+    return _with_unresolved_names(spec, status)
+
+
+def _wait_for_contact(
+    spec: ClusterSpec,
+    look: Callable[[], ClusterStatus],
+    first: Mapping[str, NodeStatus],
+    timeout: float,
+) -> ClusterStatus:
     started = time.monotonic()
     confirm_by = started + spec.options.heartbeat_every + CONFIRM_SECONDS
-    first_asked: dict[str, float] = {}  # on each node's own clock
-    with StatusPoller(spec, key, spec.nodes) as poller:
-        while True:
-            began = time.monotonic()
-            nodes = poller.poll(min(timeout, ROUND_SECONDS))
-            first_asked = {node.name: node.clock for node in nodes if node.clock} | first_asked
-            status = assess(spec, nodes, poller.warning)
-            now = time.monotonic()
-            out_of_time = now + RETRY_SECONDS + (now - began) > started + timeout  # for a poll
-            if status.can_choose and status.primary:
-                reason = _missing_contact(spec, nodes, status.primary, first_asked[status.primary])
-                status = replace(status, reason=reason)
-                out_of_time = out_of_time and began > confirm_by
-            if status.can_choose or out_of_time or all(n.status == "refused" for n in nodes):
-                status = replace(status, advice=find_advice(spec, nodes))
-                return _with_unresolved_names(spec, status)
-            time.sleep(RETRY_SECONDS)
+    while True:
+        began = time.monotonic()
+        status = look()
+        now = time.monotonic()
+        out_of_time = now + RETRY_SECONDS + (now - began) > started + timeout  # for a poll
+        if status.can_choose and status.primary:
+            since = first[status.primary].clock
+            reason = _missing_contact(spec, status.nodes, status.primary, since)
+            status = replace(status, reason=reason)
+            out_of_time = out_of_time and began > confirm_by
+        if status.can_choose or out_of_time or all(n.status == "refused" for n in status.nodes):
+            return status
+        time.sleep(RETRY_SECONDS)
+
+
+def _is_unsettled(status: ClusterStatus) -> bool:
+    return status.can_choose and any(risk.may_pass for risk in status.warnings)
 
 
 def _with_unresolved_names(spec: ClusterSpec, status: ClusterStatus) -> ClusterStatus:
@@ -211,26 +245,6 @@ def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     return f"a snapshot of {' or '.join(name for name in spec.leaders if name in counted - able)}"
 
 
-def takes_commands(client: NodeStatus, primary: NodeStatus) -> bool:
-    """Return whether programs can use a client node under this primary."""
-    return (
-        client.status == "up"
-        and not client.stopping
-        and client.ready is not False
-        and are_connected(client, primary)
-        and not is_starved(client, primary)
-    )
-
-
-def are_connected(one: NodeStatus, other: NodeStatus) -> bool:
-    """Return whether each of two nodes can send to the other."""
-    return _reaches(one, other) and _reaches(other, one)
-
-
-def _reaches(sender: NodeStatus, to: NodeStatus) -> bool:
-    return to.name not in sender.unreachable + sender.blocked
-
-
 def _why_no_primary(spec: ClusterSpec, nodes: Sequence[NodeStatus]) -> str:
     leaders = [node for node in nodes if node.name in spec.leaders and node.status == "up"]
     behind = [node.name for node in leaders if lacks_history(node, compaction_point(nodes))]
@@ -247,8 +261,16 @@ def _why_no_primary(spec: ClusterSpec, nodes: Sequence[NodeStatus]) -> str:
     return "no leader is answered by a quorum of acceptors"
 
 
-def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") -> ClusterStatus:
-    """Decide from the status of each node whether the cluster can choose."""
+def assess(
+    spec: ClusterSpec,
+    nodes: Sequence[NodeStatus],
+    difference: str = "",
+    first: Mapping[str, NodeStatus] | None = None,
+) -> ClusterStatus:
+    """Decide from the status of each node whether the cluster can choose, and what endangers it.
+
+    `difference` describes another cluster file, and `first` has earlier reports of the nodes.
+    """
     up = {node.name: node for node in nodes if node.status == "up"}
     primary = next((node for node in up.values() if node.leading), None)
     answered = [node for node in nodes if node.status != "unreachable"]
@@ -258,18 +280,10 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     acceptors = len(admitted & {*spec.acceptors})
     clients = [up[name] for name in spec.clients if name in up and not up[name].stopping]
     conflict, reason = version_conflict(spec, nodes), ""
-    warning = warning or conflict
-    if large := next((node for node in up.values() if node.size_error), None):
-        warning = warning or f"{large.name} cannot take a snapshot: {large.size_error}"
-    if primary and quorums.phase2 <= acceptors < quorums.phase1:
-        warning = warning or (
-            f"do not stop {primary.name}: a takeover needs {quorums.phase1} acceptors,"
-            f" and has {acceptors}"
-        )
     if not answered:
         reason = "no node answers; is paxos-tui up running, with the same key?"
     elif all(node.status == "refused" for node in answered):
-        reason, warning = answered[0].reason, ""
+        reason, difference = answered[0].reason, ""
     elif stuck := stuck_phase_one(spec, nodes):
         reason = stuck
     elif acceptors < needed:
@@ -283,5 +297,9 @@ def assess(spec: ClusterSpec, nodes: Sequence[NodeStatus], warning: str = "") ->
     elif not any(are_connected(client, primary) for client in clients):
         reason = f"no client node is connected to the primary, {primary.name}"
     elif all(is_starved(each, primary) for each in clients if are_connected(each, primary)):
-        reason, warning = conflict, warning * (warning != conflict)
-    return ClusterStatus(nodes, primary.name if primary else None, reason, warning)
+        reason, conflict = conflict, ""
+    setup = (Risk("cluster_file", difference), Risk("versions", conflict))
+    warnings = [risk for risk in setup if risk.text]
+    warnings += find_risks(spec, nodes, primary, first or {})
+    unchecked = list(find_unchecked(spec, nodes, primary))
+    return ClusterStatus(nodes, primary.name if primary else None, reason, warnings, unchecked)

@@ -31,6 +31,7 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
 
     Run it on any machine with the cluster's two files. Each of NAMES, such as A1 L1, or all,
     must count again before the next one stops. Nodes that are down go first, and the primary last.
+    A second restart waits until this one has ended.
 
     It also starts a broken node, once you have mended the cause. To load a new version of
     paxos-tui or an edited cluster.toml, restart up instead.
@@ -38,7 +39,6 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
     The exit code is 0 if all are back, 1 if one is not, and 2 if a step was refused.
     """
     from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor.restart import NotBack, Restarter, RestartRefused
 
@@ -47,11 +47,12 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
     with one_line_errors(RestartRefused):
         spec = load_spec(directory)
         nodes = (*spec.nodes,) if nodes == ("ALL",) else nodes
-        with Restarter(spec, load_key(spec.directory), timeout, force=force) as restarter:
+        key = load_key(spec.directory)
+        with Restarter(spec, key, timeout, force=force, notify=_warn) as restarter:
             try:
                 _restart_each(restarter, restarter.plan(nodes), directory)
             except NotBack as error:
-                click.echo(f"paxos-tui: {printable(str(error))}", err=True)
+                _warn(str(error))
                 sys.exit(1)
 
 
@@ -73,4 +74,10 @@ def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> No
             command = shlex.join(["paxos-tui", "restart", str(directory), *left])
             click.echo(f"For the remaining nodes, run: {printable(command)}")
     if problem:
-        click.echo(f"paxos-tui: the cluster cannot choose: {printable(problem)}", err=True)
+        _warn(f"the cluster cannot choose: {problem}")
+
+
+def _warn(text: str) -> None:
+    from paxos_engine.distributed.log_format import printable
+
+    click.echo(f"paxos-tui: {printable(text)}", err=True)

@@ -23,6 +23,7 @@ from paxos_tui.commands.shared.cluster_dir import (
 if TYPE_CHECKING:
     from paxos_engine.distributed.advice_text import Step
     from paxos_engine.distributed.control import NodeStatus
+    from paxos_engine.distributed.risks import Risk
     from paxos_engine.distributed.spec import ClusterSpec
     from paxos_engine.distributed.status import ClusterStatus
 
@@ -34,12 +35,16 @@ TOO_OLD: Final = "old"
 @click.command()
 @directory_argument
 @timeout_option(3.0, "How long to wait for the cluster to be able to choose.")
+@click.option("--strict", is_flag=True, help="Exit with 1 after any warning too, for monitoring.")
 @json_option
-def status(directory: Path, timeout: float, as_json: bool) -> None:
+def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None:
     """Show every node of a running cluster.
 
     The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
     client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
+
+    Warnings go to standard error: a lost disk, leaders whose states differ, a log that nears
+    retain, or a cluster that one more failure would stop.
     """
     from paxos_engine.distributed.advice_text import advice_steps, one_line
     from paxos_engine.distributed.keys import load_key
@@ -61,7 +66,11 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
             is_lost = any(each.name == node["name"] for each in found.advice.lost)
             if advice and (is_lost or node["status"] == "joining"):
                 node["reason"] += f": {advice}"
-        click.echo(json.dumps({**summary, "advice": advice, "nodes": nodes}))
+        risks = {
+            "warnings": _risk_fields(found.warnings),
+            "unchecked": _risk_fields(found.unchecked),
+        }
+        click.echo(json.dumps({**summary, "advice": advice, **risks, "nodes": nodes}))
     else:
         width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
         click.echo("\n".join(table_lines(nodes, width)))
@@ -71,9 +80,15 @@ def status(directory: Path, timeout: float, as_json: bool) -> None:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
         else:
             click.echo(f"\nThe cluster cannot choose: {found.reason}")
-    if found.warning:
-        click.echo(f"paxos-tui: {found.warning}", err=True)
-    sys.exit(0 if found.can_choose else 1)
+        for risk in found.unchecked if strict else ():
+            click.echo(f"Not checked: {risk.text}.")
+    for risk in found.warnings:
+        click.echo(f"paxos-tui: warning: {printable(risk.text)}", err=True)
+    sys.exit(0 if found.can_choose and not (strict and found.warnings) else 1)
+
+
+def _risk_fields(risks: Iterable[Risk]) -> list[dict[str, Any]]:
+    return [{"kind": risk.kind, "text": risk.text, "nodes": risk.nodes} for risk in risks]
 
 
 def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) -> dict[str, Any]:
@@ -97,6 +112,7 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
         "fetching": node.fetching and node.fetching._asdict(),
         "version": node.version or None,
         "state_hash": node.state_hash,
+        "kept": node.kept,
         "disk_bytes": node.disk_bytes,
         "free_bytes": node.free_bytes,
     }

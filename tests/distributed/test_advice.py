@@ -186,10 +186,10 @@ def test_status_warns_that_no_takeover_is_possible(tmp_path: Path) -> None:
     spec = plan_cluster(tmp_path, base_port=7400, acceptors=5, phase1=4, phase2=2)
     nodes = [NodeStatus(name, "up", leading=name == "L1") for name in spec.nodes]
     warnings = [
-        assess(spec, [node for node in nodes if node.name not in down]).warning
+        [risk.text for risk in assess(spec, [n for n in nodes if n.name not in down]).warnings]
         for down in (["A1"], ["A1", "A2"])
     ]
-    assert warnings == ["", "do not stop L1: a takeover needs 4 acceptors, and has 3"]
+    assert warnings == [[], ["do not stop L1: a takeover needs 4 acceptors, and has 3"]]
 
 
 def test_a_leader_that_has_not_synced_the_history_is_no_copy(tmp_path, monkeypatch) -> None:

@@ -229,7 +229,8 @@ def test_a_state_beyond_the_limit_is_reported_and_commands_continue(tmp_path: Pa
         for _ in range(12):
             program.submit("x").result(TIMEOUT)
         wait_for(lambda: report in cluster.log_file.read_text())
-        assert report in cluster_status(cluster.spec, cluster.key, TIMEOUT).warning
+        warning = cluster_status(cluster.spec, cluster.key, TIMEOUT).warnings[0]
+        assert (warning.kind, report in warning.text) == ("state_too_large", True)
 
 
 def test_tasks_await_a_connection_and_cannot_begin_now_without_a_primary(tmp_path: Path) -> None:

@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import time
 from pathlib import Path
 from unittest.mock import MagicMock
 
 import pytest
 from msgspec.structs import replace as changed
 
-from paxos_engine.distributed.control import Control, NodeStatus, Restart
+from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
-from paxos_engine.distributed.rpc import Unreachable
+from paxos_engine.distributed.rpc import RpcError, Unreachable
 from paxos_engine.distributed.spec import load_spec
 from paxos_engine.distributed.status import assess
-from paxos_engine.distributed.supervisor import restart
+from paxos_engine.distributed.supervisor import restart, restart_lease
+from paxos_engine.distributed.supervisor.restart_lease import RestartLease
 from paxos_tui.commands.status import table_lines
 from tests.distributed.commands import mistake, run
 
@@ -35,18 +37,27 @@ class Supervisors:
         self.orders: list[tuple[str, object]] = []
         self.after_restart: dict[str, dict] = {}
         self.error: BaseException | None = None  # for the next order
+        self.leases = {name: RestartLease() for name in self.spec.nodes}
+        self.settings = {"L1": self.spec.settings}
 
     def change(self, **changes: dict) -> None:
         for name, fields in changes.items():
             self.nodes[name] = changed(self.nodes[name], **fields)
 
-    def poll(self, timeout: float) -> list[NodeStatus]:
+    def poll(self, timeout: float, lease: Lease | None = None) -> list[NodeStatus]:
+        for name, held in self.leases.items() if lease else ():
+            held.request(lease)
+            self.change(**{name: {"lease_owner": held.owner}})
         clock = self.nodes["L2"].clock + 1
         self.change(L2={"clock": clock, "heard_at": dict.fromkeys(self.nodes, clock)})
         return [*self.nodes.values()]
 
     def client(self, spec, key, name: str) -> MagicMock:
         def call(order, reply_type, timeout):
+            if isinstance(order, Restart):
+                if name in self.leases:
+                    self.leases[name].check(order.owner)
+                order = Restart(order.force)
             self.orders.append((name, order))
             back = {"status": "up", "pid": 2, "incarnation": self.nodes[name].incarnation + 1}
             self.change(**{name: back | self.after_restart.get(name, {})})
@@ -62,7 +73,9 @@ class Supervisors:
 @pytest.fixture
 def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, no_syncs: None) -> Supervisors:
     cluster = Supervisors(tmp_path / "c")
-    monkeypatch.setattr(restart, "StatusPoller", lambda *_: MagicMock(poll=cluster.poll))
+    poller = MagicMock(poll=cluster.poll, settings=cluster.settings)
+    monkeypatch.setattr(restart, "StatusPoller", lambda *_: poller)
+    monkeypatch.setattr(restart, "MAX_BACKOFF_SECONDS", 0.01)
     monkeypatch.setattr(restart, "RpcClient", cluster.client)
     monkeypatch.setattr(restart, "SETTLE_SECONDS", 0.0)
     monkeypatch.setattr(restart, "RETRY_SECONDS", 0.01)
@@ -142,6 +155,56 @@ def test_an_order_without_a_reply_is_not_called_refused(cluster) -> None:
     assert (result.exit_code, "may or may not restart" in result.stderr) == (1, True)
 
 
+@pytest.mark.parametrize("flags", [[], ["--force"]])
+def test_a_restart_waits_for_another_that_holds_any_node(cluster, flags: list[str]) -> None:
+    cluster.leases["C2"].request(Lease("other", 600))
+    result = run("restart", cluster.directory, "L1", "--timeout=0.1", *flags)
+    assert "another paxos-tui restart still runs" in result.exception.message
+    assert result.stderr == "paxos-tui: waiting for another paxos-tui restart to end\n"
+    assert not cluster.orders
+    assert {lease.owner for lease in cluster.leases.values()} == {"", "other"}
+
+
+def test_a_restart_that_has_waited_checks_what_the_other_one_left(cluster, monkeypatch) -> None:
+    def other_breaks_l1(seconds: float) -> None:
+        cluster.change(L1=DOWN)
+        cluster.leases["L1"].request(Lease("other", 0))
+
+    cluster.leases["L1"].request(Lease("other", 600))
+    monkeypatch.setattr(restart, "time", MagicMock(sleep=other_breaks_l1, monotonic=time.monotonic))
+    assert (
+        "without L2, no leader is up" in run("restart", cluster.directory, "L2").exception.message
+    )
+    assert not any(lease.owner for lease in cluster.leases.values())
+
+
+def test_a_lease_expires_and_then_allows_no_order(monkeypatch) -> None:
+    lease, clock = RestartLease(), MagicMock(**{"monotonic.return_value": 100})
+    monkeypatch.setattr(restart_lease, "time", clock)
+    for request in (Lease("first", 10), Lease("second", 10), Lease("second", 0)):
+        lease.request(request)
+    lease.check("first")
+    for other in ("second", ""):
+        with pytest.raises(RpcError, match="another"):
+            lease.check(other)
+    clock.monotonic.return_value = 110
+    lease.check("")  # version 0.4.0
+    with pytest.raises(RpcError, match="out of date"):
+        lease.check("first")
+
+
+def test_restart_says_what_it_cannot_do(cluster) -> None:
+    assert not run("restart", cluster.directory, "A1").stderr
+    cluster.settings["L1"] = cluster.spec.settings | {"batch": "8"}
+    said = run("restart", cluster.directory, "A1").stderr
+    assert "does not load cluster.toml" in said
+    assert "(batch: 1 here, 8 there)" in said
+    cluster.leases.clear()
+    cluster.change(**{name: {"lease_owner": None} for name in cluster.nodes})
+    result = run("restart", cluster.directory, "A1")
+    assert (result.exit_code, "too old to keep restarts apart" in result.stderr) == (0, True)
+
+
 def test_ctrl_c_does_not_leave_the_node_of_an_old_supervisor_down(cluster) -> None:
     cluster.change(A1=V030)
     cluster.error = KeyboardInterrupt()
@@ -165,7 +228,8 @@ def test_ctrl_c_does_not_leave_the_node_of_an_old_supervisor_down(cluster) -> No
 def test_status_says_which_versions_cannot_work_together(cluster, changes, can_choose, text):
     cluster.change(**changes)
     status = assess(cluster.spec, cluster.poll(0))
-    said = status.warning if can_choose else status.reason
+    warning = "".join(risk.text for risk in status.warnings if risk.kind == "versions")
+    said = warning if can_choose else status.reason
     assert (status.can_choose, bool(said), text in said) == (can_choose, bool(text), True)
 
 

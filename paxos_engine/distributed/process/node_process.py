@@ -28,6 +28,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import MissingDisk, NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.process.hash_checkpoints import CheckpointedLog
 from paxos_engine.distributed.process.history_service import (
     MAX_QUEUED_PAGES,
     HistoryService,
@@ -130,7 +131,9 @@ class NodeProcess:
             spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
         )
         if name in spec.leaders:
-            protocol = replace(protocol, rules=Rules(machine=spec.load_machine()))
+            protocol = replace(
+                protocol, rules=Rules(machine=spec.load_machine(), log=CheckpointedLog)
+            )
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
         self._reserve = listeners.reserve
@@ -305,6 +308,8 @@ class NodeProcess:
             stopping=self.stop_request.is_set,
             ready=self._contact() == "primary" if self._name in self._spec.clients else None,
             state_hash=None if log is None else log.state,
+            kept=None if log is None else log.kept,
+            earlier_hashes=log.earlier_hashes if isinstance(log, CheckpointedLog) else {},
         )
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)

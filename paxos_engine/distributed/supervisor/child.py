@@ -33,6 +33,7 @@ from paxos_engine.distributed.process.drain import DRAIN_SECONDS, FAREWELL_SECON
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher
+from paxos_engine.distributed.supervisor.restart_lease import RestartLease
 from paxos_engine.distributed.versions import package_version
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.storage.disk import DamagedLog, StorageError
@@ -73,6 +74,7 @@ class Child:
     ) -> None:
         self.name = store.name
         self.channel: Connection | None = None
+        self.lease = RestartLease()
         self._spec, self._key, self._store = spec, key, store
         self._accept_damaged_tail = accept_damaged_tail
         self._launcher = launcher
@@ -110,6 +112,7 @@ class Child:
             stopping=report.stopping or self._kill_at < math.inf or self._starts_again,
             version=self._version,
             wire_version=codec.VERSION,
+            lease_owner=self.lease.owner,
         )
 
     def status_with_disks(self) -> NodeStatus:

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import contextlib
+import random
+import secrets
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
 from paxos_engine.distributed.advice import Nodes, compaction_point, lacks_history
-from paxos_engine.distributed.control import Control, NodeStatus, Restart
+from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
-from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import StatusPoller, are_connected, assess, takes_commands
+from paxos_engine.distributed.spec import ClusterSpec, describe_difference
+from paxos_engine.distributed.status import StatusPoller, assess
 from paxos_engine.distributed.versions import has_answered
 from paxos_engine.runtime.config import ConfigError
 
@@ -27,6 +30,12 @@ SETTLE_SECONDS: Final = 2.0
 """How long an obstacle must last before a step is refused. A takeover is over sooner."""
 
 ORDER_SECONDS: Final = 10.0
+
+LEASE_SECONDS: Final = 10.0
+"""How long a command that was killed holds up the next one. Every poll renews the leases."""
+
+RELEASE_SECONDS: Final = 0.2
+MAX_BACKOFF_SECONDS: Final = 0.5
 
 
 class RestartRefused(Exception):
@@ -43,17 +52,29 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
     Args:
         spec: the cluster.
         key: the cluster key.
-        timeout: seconds for each node to count again.
+        timeout: seconds for each node to count again, and for another restart to end.
         force: restart a node even if the cluster cannot do without it.
+        notify: called with each line that the user should know.
     """
 
-    def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float, *, force: bool) -> None:
+    def __init__(
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        timeout: float,
+        *,
+        force: bool,
+        notify: Callable[[str], None],
+    ) -> None:
         self._spec, self._key = spec, key
         self._timeout, self._force = timeout, force
         self._poller = StatusPoller(spec, key, spec.nodes)
+        self._notify = notify
+        self._lease = Lease(secrets.token_hex(8), LEASE_SECONDS)
 
     def __exit__(self, *error: object) -> None:
-        self._poller.__exit__()
+        with self._poller:
+            self._release()
 
     def plan(self, names: Sequence[str]) -> list[str]:
         """Return `names` in a good order: nodes that are down first, and the primary last.
@@ -68,8 +89,9 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
                 choices = ", ".join(self._spec.nodes)
                 raise ConfigError(f"there is no node {name!r}: choose from {choices}")
         nodes = {node.name: node for node in self._check(names, is_plan=True)}
+        self._tell_limits(nodes)
         return sorted(
-            dict.fromkeys(names), key=lambda name: (_counts(nodes[name]), nodes[name].leading)
+            dict.fromkeys(names), key=lambda name: (counts(nodes[name]), nodes[name].leading)
         )
 
     def begin(self, name: str) -> NodeStatus:
@@ -83,7 +105,7 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
         try:
             with RpcClient(self._spec, self._key, name) as client:
                 if node.version:
-                    client.call(Restart(self._force), NodeStatus, ORDER_SECONDS)
+                    client.call(Restart(self._force, self._lease.owner), NodeStatus, ORDER_SECONDS)
                     return node
                 try:  # up to version 0.3.0, a supervisor can only kill a node and start it
                     client.call(Control("kill"), NodeStatus, ORDER_SECONDS)
@@ -104,7 +126,7 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
         name, deadline = before.name, time.monotonic() + self._timeout
         first_reports: dict[str, NodeStatus] = {}  # of each primary, since the node is up
         while True:
-            nodes = self._poller.poll(POLL_SECONDS)
+            nodes = self._poller.poll(POLL_SECONDS, self._lease)
             node = _find(nodes, name)
             is_new = has_answered(node) and node.incarnation != before.incarnation
             # A start can fail before it is counted.
@@ -123,22 +145,54 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
     def _check(self, names: Sequence[str], *, is_plan: bool = False) -> Nodes:
         """Return the status of every node, once nothing speaks against restarting `names`."""
+        nodes = self._poll_alone()
         deadline = time.monotonic() + SETTLE_SECONDS
         while True:
-            nodes = self._poller.poll(POLL_SECONDS)
             targets = [_find(nodes, name) for name in names]
             refusal = next(filter(None, map(self._why_silent, targets)), "")
-            may_improve = is_plan and not all(map(_counts, targets))
+            may_improve = is_plan and not all(map(counts, targets))
             if not (refusal or self._force or may_improve):
-                risks = (why_needed(self._spec, nodes, each) for each in targets)
-                refusal = next(
-                    (f"{risk}; --force restarts it anyway" for risk in risks if risk), ""
-                )
+                refusals = (why_needed(self._spec, nodes, each) for each in targets)
+                refusal = next(filter(None, refusals), "")
             if not refusal:
                 return nodes
             if time.monotonic() >= deadline:
                 raise RestartRefused(refusal)
             time.sleep(RETRY_SECONDS)
+            nodes = self._poll_alone()
+
+    def _poll_alone(self) -> Nodes:
+        """Return the status of every node, once no other restart holds any of them."""
+        deadline, has_told = time.monotonic() + self._timeout, False
+        while True:
+            nodes = self._poller.poll(POLL_SECONDS, self._lease)
+            if all(node.lease_owner in (None, self._lease.owner) for node in nodes):
+                return nodes
+            self._release()  # or two commands that each got some would wait for each other
+            if time.monotonic() >= deadline:
+                raise RestartRefused(
+                    f"another paxos-tui restart still runs after {self._timeout:g} s: repeat this"
+                    " one after it"
+                )
+            if not has_told:
+                self._notify("waiting for another paxos-tui restart to end")
+                has_told = True
+            time.sleep(random.uniform(0, MAX_BACKOFF_SECONDS))
+
+    def _release(self) -> None:
+        self._poller.poll(RELEASE_SECONDS, Lease(self._lease.owner, 0))
+
+    def _tell_limits(self, nodes: Mapping[str, NodeStatus]) -> None:
+        """Say what this command cannot do, although the user may expect it."""
+        for name, settings in self._poller.settings.items():
+            if difference := describe_difference(self._spec.settings, settings):
+                self._notify(
+                    f"restart does not load cluster.toml, and {name} keeps running with another"
+                    f" ({difference}): to load it, restart paxos-tui up"
+                )
+                break
+        if all(node.lease_owner is None for node in nodes.values()):
+            self._notify("every paxos-tui up is too old to keep restarts apart: run one at a time")
 
     def _why_silent(self, node: NodeStatus) -> str:
         if node.status == "unreachable":
@@ -151,16 +205,24 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
 def why_needed(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
     """Say what is lost if `node` stops now; empty if the cluster can do without it."""
-    name = node.name
     if node.is_running and node.disk_lost:
-        return f"{name} has lost its disk, and would not come back"
-    if not _counts(node):
+        return (
+            f"{node.name} has lost its disk, and would not come back; its memory may be the last"
+            " copy, so do what paxos-tui status says"
+        )
+    outage = _outage_without(spec, nodes, node)
+    return outage and f"{outage}; --force restarts it anyway"
+
+
+def _outage_without(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
+    name = node.name
+    if not counts(node):
         return ""
-    others = [each for each in nodes if each is not node and _counts(each)]
+    others = [each for each in nodes if each is not node and counts(each)]
     primary = next((each for each in others if each.leading), None)
     if name not in spec.clients:
-        shortage = _shortage(spec, others, compaction_point(nodes), primary)
-        return shortage and f"without {name}, {shortage}"
+        lack = shortage(spec, others, compaction_point(nodes), primary)
+        return lack and f"without {name}, {lack}"
     clients = [each for each in others if each.name in spec.clients]
     if not any(primary is None or takes_commands(each, primary) for each in clients):
         return f"without {name}, no client node takes commands"
@@ -176,13 +238,13 @@ def what_it_lacks(
 
     `first_reports` has the first status of each primary since the node is up.
     """
-    running = [each for each in nodes if _counts(each)]
+    running = [each for each in nodes if counts(each)]
     primary = next((each for each in running if each.leading), None)
     compacted = compaction_point(nodes)
     if primary is None:
         # Nodes that are down may be the next to be restarted. Links come back by themselves.
         linked = [replace(each, unreachable=()) for each in running]
-        return "" if _shortage(spec, linked, compacted, None) else "there is no primary"
+        return "" if shortage(spec, linked, compacted, None) else "there is no primary"
     first = first_reports[primary.name]
     if node.joining:
         return "its new disk waits to be admitted"
@@ -197,26 +259,6 @@ def what_it_lacks(
         return "" if takes_commands(node, primary) else f"it does not hear from {primary.name}"
     is_heard = primary.heard_at.get(node.name, first.clock) > first.clock
     return "" if is_heard else f"{primary.name} does not hear from it"
-
-
-def _shortage(spec: ClusterSpec, nodes: Nodes, compacted: int, primary: NodeStatus | None) -> str:
-    """Say why `nodes` cannot choose, under `primary` or after a takeover; empty if they can."""
-    leaders = [node for node in nodes if node.name in spec.leaders]
-    able = [primary] if primary else [n for n in leaders if not lacks_history(n, compacted)]
-    if not able:
-        return "no leader that is up has the history" if leaders else "no leader is up"
-    acceptors = [node for node in nodes if node.name in spec.acceptors]
-    found = max(sum(are_connected(leader, each) for each in acceptors) for leader in able)
-    quorums = spec.protocol.quorums
-    needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
-    if found < needed:
-        who = "the primary" if primary else "a takeover"
-        return f"{who} needs {needed} of {len(spec.acceptors)} acceptors, and has {found}"
-    return ""
-
-
-def _counts(node: NodeStatus) -> bool:
-    return node.takes_part and not node.stopping
 
 
 def _find(nodes: Nodes, name: str) -> NodeStatus:

@@ -194,10 +194,13 @@ class Supervisor:
             case GetSettings():
                 return self._spec.settings
             case GetStatus():
+                if request.lease is not None:
+                    child.lease.request(request.lease)
                 return child.status_with_disks()
             case Restart() | Control("recover") if self._stop.is_set:
                 raise RpcError(f"the paxos-tui up of {child.name} is stopping")
             case Restart():
+                child.lease.check(request.owner)
                 child.restart(force=request.force)
             case ReplaceDisk():
                 child.replace_disk(request.number)

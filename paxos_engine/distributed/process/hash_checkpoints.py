@@ -1,0 +1,39 @@
+"""Keeps earlier state hashes, so that busy leaders can be compared at the same instance."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from paxos_engine.roles.events import Applied
+from paxos_engine.roles.log import ReplicatedLog
+from paxos_engine.roles.machine import KeyValueStore, StateMachine
+from paxos_engine.roles.snapshot import Snapshot
+from paxos_engine.roles.values import Value
+
+
+class CheckpointedLog(ReplicatedLog):
+    """Remembers the hash at the last odd multiple of each power of two.
+
+    That is a few dozen at most, and two leaders usually share one that is about as far back as
+    they are apart.
+    """
+
+    def __init__(self, machine: Callable[[], StateMachine] = KeyValueStore) -> None:
+        super().__init__(machine)
+        self._checkpoints: dict[int, tuple[int, bytes]] = {}  # by the instance's lowest set bit
+
+    @property
+    def earlier_hashes(self) -> dict[int, str]:
+        """What `state` was after some instances."""
+        return {instance: digest.hex() for instance, digest in self._checkpoints.values()}
+
+    def install(self, snapshot: Snapshot) -> bool:
+        """Replace the state, and forget the hashes of the one that it had."""
+        if is_installed := super().install(snapshot):
+            self._checkpoints.clear()
+        return is_installed
+
+    def _apply(self, instance: int, value: Value) -> list[Applied]:
+        applied = super()._apply(instance, value)
+        self._checkpoints[instance & -instance] = (instance, self._digest)
+        return applied

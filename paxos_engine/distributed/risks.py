@@ -1,0 +1,191 @@
+"""Finds the warnings of `status`: what endangers a cluster, although it may still choose."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from itertools import combinations
+from typing import Final, Literal, NamedTuple, TypeAlias
+
+from paxos_engine.distributed.advice import Nodes, compaction_point
+from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.roles.quorum import majority
+
+Kind: TypeAlias = Literal[
+    "cluster_file",
+    "versions",
+    "disk_lost",
+    "broken",
+    "diverged",
+    "state_too_large",
+    "log_filling",
+    "no_takeover",
+    "no_spare",
+]
+
+_ALIVE: Final = ("up", "starting", "unresponsive")
+"""A node in these states may only be slow."""
+
+_MAX_PAIRS_SHOWN: Final = 3
+
+
+class Risk(NamedTuple):
+    """A warning. With `may_pass`, a busy or starting cluster can show it for a moment."""
+
+    kind: Kind
+    text: str
+    nodes: tuple[str, ...] = ()
+    may_pass: bool = False
+
+
+def find_risks(
+    spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None, first: Mapping[str, NodeStatus]
+) -> Iterator[Risk]:
+    """Yield the risks that the reports show. `first` has an earlier report of each node, if any."""
+    yield from lost_nodes(nodes)
+    yield from _divergence(nodes)
+    for node in nodes:
+        if node.size_error:
+            text = f"{node.name} cannot take a snapshot: {node.size_error}"
+            yield Risk("state_too_large", text, (node.name,))
+    if primary is not None:
+        yield from _filling_log(spec, nodes, primary, first.get(primary.name, primary))
+        yield from _lack_of_spares(spec, nodes, primary)
+
+
+def find_unchecked(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None) -> Iterator[Risk]:
+    """Yield the risks about which the running leaders tell too little."""
+    leaders = [node for node in nodes if node.name in spec.leaders and node.status == "up"]
+    pairs = [pair for pair in combinations(leaders, 2) if _last_common_instance(*pair) is None]
+    if names := _names([node for node in leaders if any(node in pair for pair in pairs)]):
+        text = f"the results of {' '.join(names)}, which report no common instance"
+        yield Risk("diverged", text, names)
+    if primary is not None and primary.kept is None:
+        text = f"the length of the log of {primary.name}, whose version does not report it"
+        yield Risk("log_filling", text, (primary.name,))
+
+
+def lost_nodes(nodes: Nodes) -> Iterator[Risk]:
+    """Yield the warnings about nodes that are without a disk or broken."""
+    lost = [node for node in nodes if node.disk_lost]
+    if running := _names([node for node in lost if node.is_running]):
+        text = f"no disk is left under {' '.join(running)}: a stop loses what is in memory"
+        yield Risk("disk_lost", text, running)
+    if stopped := _names([node for node in lost if not node.is_running]):
+        yield Risk("disk_lost", f"there is no usable disk for {' '.join(stopped)}", stopped)
+    if broken := _names([n for n in nodes if n.status == "broken" and not n.disk_lost]):
+        yield Risk("broken", f"nothing restarts {' '.join(broken)} until it is mended", broken)
+
+
+def _divergence(nodes: Nodes) -> Iterator[Risk]:
+    differing = [
+        (one, other, instance)
+        for one, other in combinations(nodes, 2)
+        if (instance := _last_common_instance(one, other)) is not None
+        and _hashes(one)[instance] != _hashes(other)[instance]
+    ]
+    if not differing:
+        return
+    pairs = (f"{a.name} and {b.name} at instance {at}" for a, b, at in differing[:_MAX_PAIRS_SHOWN])
+    yield Risk(
+        "diverged",
+        f"the leaders' states differ ({', '.join(pairs)}), so a takeover may change the answers:"
+        " the state machine is not deterministic, or its code is not the same everywhere",
+        _names([node for node in nodes if any(node in pair for pair in differing)]),
+    )
+
+
+def _hashes(node: NodeStatus) -> dict[int, str]:
+    if node.applied is None or node.state_hash is None:
+        return {}
+    return node.earlier_hashes | {node.applied: node.state_hash}
+
+
+def _last_common_instance(one: NodeStatus, other: NodeStatus) -> int | None:
+    return max(_hashes(one).keys() & _hashes(other).keys(), default=None)
+
+
+def _filling_log(
+    spec: ClusterSpec, nodes: Nodes, primary: NodeStatus, before: NodeStatus
+) -> Iterator[Risk]:
+    """Warn of a log that is half full, unless compaction keeps up as it does under load."""
+    options = spec.options
+    if primary.kept is None or 2 * primary.kept < options.retain:
+        return
+    counted = {*spec.leaders} - {*options.written_off} | {primary.name}
+    leaders = [node for node in nodes if node.name in counted]
+    unable = [
+        n for n in leaders if n.status != "up" or n.size_error or not are_connected(n, primary)
+    ]
+    text = (
+        f"the log of {primary.name} has {primary.kept:,} instances, and commands wait beyond"
+        f" {options.retain:,} (retain)"
+    )
+    if len(leaders) - len(unable) < majority(len(leaders)) or primary.size_error:
+        names = _names(unable)
+        may_pass = any(node.status in _ALIVE and not node.size_error for node in unable)
+        yield Risk(
+            "log_filling", f"{text}: it needs snapshots of {' '.join(names)}", names, may_pass
+        )
+    elif primary.kept > options.snapshot_every and _compacted(primary) == _compacted(before):
+        yield Risk("log_filling", f"{text}: snapshots are overdue", (primary.name,), may_pass=True)
+
+
+def _compacted(leader: NodeStatus) -> int:
+    return (leader.applied or 0) - (leader.kept or 0)
+
+
+def _lack_of_spares(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> Iterator[Risk]:
+    """Warn of each failure that the whole cluster would survive, and this one would not."""
+    quorums, shown = spec.protocol.quorums, set()
+    voters = sum(node.name in spec.acceptors and node.takes_part for node in nodes)
+    if quorums.phase2 <= voters < quorums.phase1:
+        text = f"a takeover needs {quorums.phase1} acceptors, and has {voters}"
+        may_pass = sum(n.name in spec.acceptors and _is_alive(n) for n in nodes) >= quorums.phase1
+        yield Risk("no_takeover", f"do not stop {primary.name}: {text}", (primary.name,), may_pass)
+        shown = {primary.name}
+    if not _can_choose(spec, nodes):
+        return
+    whole = [_at_its_best(name, primary) for name in spec.nodes]
+    settled = [_at_its_best(n.name, primary) if _is_alive(n) else n for n in nodes]
+    fatal: dict[str, set[str]] = {}
+    for label, failing in _failures(spec):
+        is_new = shown.isdisjoint(failing) and _can_choose(spec, whole, failing)
+        if is_new and not _can_choose(spec, nodes, failing):
+            fatal[label] = failing
+            shown |= failing
+    if fatal:
+        yield Risk(
+            "no_spare",
+            f"one more failure would stop the cluster: that of {' or '.join(fatal)}",
+            tuple(name for name in spec.nodes if any(name in each for each in fatal.values())),
+            may_pass=all(_can_choose(spec, settled, failing) for failing in fatal.values()),
+        )
+
+
+def _failures(spec: ClusterSpec) -> Iterator[tuple[str, set[str]]]:
+    """Yield each node and then each machine, with the nodes that its failure stops."""
+    yield from ((name, {name}) for name in spec.nodes)
+    for host in dict.fromkeys(address.host for address in spec.nodes.values()):
+        yield f"machine {host}", {name for name, at in spec.nodes.items() if at.host == host}
+
+
+def _can_choose(spec: ClusterSpec, nodes: Nodes, without: Collection[str] = ()) -> bool:
+    left = [node for node in nodes if counts(node) and node.name not in without]
+    primary = next((node for node in left if node.leading), None)
+    clients = [node for node in left if node.name in spec.clients]
+    has_client = any(primary is None or takes_commands(client, primary) for client in clients)
+    return has_client and not shortage(spec, left, compaction_point(nodes), primary)
+
+
+def _is_alive(node: NodeStatus) -> bool:
+    return node.status in _ALIVE and not node.joining
+
+
+def _at_its_best(name: str, primary: NodeStatus) -> NodeStatus:
+    return NodeStatus(name, "up", leading=name == primary.name)
+
+
+def _names(nodes: Nodes) -> tuple[str, ...]:
+    return tuple(node.name for node in nodes)

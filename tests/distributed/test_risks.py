@@ -1,0 +1,181 @@
+"""`status` warns of what endangers a cluster, and of nothing in a healthy one."""
+
+from __future__ import annotations
+
+import json
+import random
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace as changed
+
+from paxos_engine.distributed import status
+from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.extent import Extent
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
+from paxos_engine.distributed.process.hash_checkpoints import CheckpointedLog
+from paxos_engine.distributed.spec import ClusterSpec, Options
+from paxos_engine.distributed.status import assess
+from paxos_engine.roles.values import NOOP
+from tests.distributed.commands import run
+from tests.distributed.disks import COMMANDS, NUMBER
+
+DOWN = {"status": "unreachable", "applied": None, "state_hash": None}
+V040 = {"kept": None, "earlier_hashes": {}}
+V030 = {**V040, "state_hash": None}
+OPTIONS = Options(snapshot_every=20, retain=100)
+
+
+def plan(directory: Path = Path("c"), options: Options = OPTIONS, **sizes) -> ClusterSpec:
+    return plan_cluster(directory, base_port=7400, options=options, **sizes)
+
+
+def reports(spec: ClusterSpec, clock: float = 1, **changes: dict) -> list[NodeStatus]:
+    """Return the reports of a healthy cluster that L1 leads, with `changes`."""
+    heard_at = dict.fromkeys(spec.nodes, clock)
+    nodes = {
+        name: NodeStatus(name, "up", pid=7, clock=clock, heard_at=heard_at) for name in spec.nodes
+    }
+    log = {"applied": 200, "kept": 5, "state_hash": "a", "earlier_hashes": {192: "x", 200: "a"}}
+    nodes |= {name: changed(nodes[name], leading=name == "L1", **log) for name in spec.leaders}
+    return [changed(node, **changes.get(name, {})) for name, node in nodes.items()]
+
+
+def at(applied: int, state_hash: str, earlier: dict[int, str]) -> dict:
+    return {"applied": applied, "state_hash": state_hash, "earlier_hashes": earlier}
+
+
+@pytest.mark.parametrize(
+    ("sizes", "changes", "expected"),
+    [
+        ({}, {}, ""),
+        ({"leaders": 1, "acceptors": 1, "clients": 1}, {}, ""),
+        ({"hosts": ["h1", "h2"]}, {}, ""),
+        ({"acceptors": 5}, {"A1": DOWN}, ""),
+        ({}, {"A1": DOWN}, "no_spare A2 A3"),
+        ({"leaders": 1}, {"A1": {"joining": True}}, "no_spare A2 A3"),
+        ({}, {"A1": {"blocked": ("L1", "L2")}}, "no_spare A2 A3"),
+        ({}, {"L2": DOWN, "C1": {"ready": False}}, "no_spare L1 C2"),
+        (
+            {"hosts": ["h1", "h2", "h3"], "acceptors": 5},
+            {"A3": DOWN},
+            "no_spare L1 L2 A1 A2 A4 A5 C1 C2",
+        ),
+        ({"acceptors": 5, "phase1": 4, "phase2": 2}, {"A1": DOWN, "A2": DOWN}, "no_takeover L1"),
+        ({"acceptors": 5}, {"A1": {"status": "broken"}}, "broken A1"),
+        ({}, {"L1": {"disk_lost": True}, "A2": {"disk_lost": True}}, "disk_lost L1 A2"),
+        ({"acceptors": 5}, {"A1": {"status": "broken", "disk_lost": True}}, "disk_lost A1"),
+        ({}, {"L2": at(200, "b", {})}, "diverged L1 L2"),
+        ({}, {"L2": at(195, "b", {192: "y"})}, "diverged L1 L2"),
+        ({}, {"L2": at(195, "b", {192: "x"})}, ""),
+        (
+            {},
+            {"L1": V040, "L2": V040 | {"state_hash": "b"}},
+            "diverged L1 L2, unchecked log_filling",
+        ),
+        ({}, {"L2": at(195, "b", {})}, "unchecked diverged"),
+        ({}, {"L1": V030}, "unchecked diverged, unchecked log_filling"),
+        ({}, {"L1": {"kept": 49}, "L2": DOWN}, "no_spare L1"),
+        ({}, {"L1": {"kept": 90}, "L2": DOWN}, "log_filling L2, no_spare L1"),
+        ({}, {"L1": {"kept": 90}}, "log_filling L1"),
+        (
+            {},
+            {"L1": {"kept": 90}, "L2": {"size_error": "1 GB"}},
+            "state_too_large L2, log_filling L2",
+        ),
+        ({"options": Options(snapshot_every=100, retain=100)}, {"L1": {"kept": 99}}, ""),
+        (
+            {"options": Options(snapshot_every=100, retain=100, written_off=("L2",))},
+            {"L1": {"kept": 99}, "L2": DOWN},
+            "no_spare L1",
+        ),
+    ],
+)
+def test_each_risk_has_its_kind_and_its_nodes(sizes: dict, changes: dict, expected: str) -> None:
+    spec = plan(**sizes)
+    found = assess(spec, reports(spec, **changes))
+    said = [" ".join([risk.kind, *risk.nodes]) for risk in found.warnings]
+    said += [f"unchecked {risk.kind}" for risk in found.unchecked]
+    assert (found.can_choose, ", ".join(said)) == (True, expected)
+
+
+@pytest.fixture
+def show(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, no_syncs: None):
+    """Run `status` on a cluster that reports with `changes(n)` in its poll number n."""
+    spec = plan(tmp_path / "c")
+    write_cluster(spec)
+
+    class Clock:
+        now = 0.0
+
+        def monotonic(self) -> float:
+            return self.now
+
+        def sleep(self, seconds: float) -> None:
+            self.now += seconds
+
+    def run_status(changes, *flags: str):
+        polls = (reports(spec, n + 1, **changes(n)) for n in range(100))
+        monkeypatch.setattr(status.StatusPoller, "poll", lambda poller, timeout: next(polls))
+        return run("status", spec.directory, *flags)
+
+    real_init = status.StatusPoller.__init__
+    monkeypatch.setattr(
+        status.StatusPoller, "__init__", lambda p, s, key, _: real_init(p, s, key, [])
+    )
+    monkeypatch.setattr(status, "time", Clock())
+    return run_status
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        lambda n: {"A1": {"status": "starting"}} if n < 9 else {},
+        lambda n: {"C2": {"ready": n > 5}},
+        lambda n: {"L2": {"applied": 100 + 20 * n}, "A1": {"extent": Extent(compacted=195)}},
+        lambda n: {"L1": {"applied": 200 + 30 * (n // 4), "kept": 70}},
+    ],
+    ids=["a late node", "a late beacon", "an older report", "a long log that is compacted"],
+)
+def test_a_busy_or_starting_cluster_gives_no_warning(show, changes) -> None:
+    result = show(changes, "--strict")
+    assert (result.exit_code, result.stderr) == (0, "")
+
+
+def test_only_strict_fails_on_a_warning_that_lasts(show) -> None:
+    def stalled(n: int) -> dict:
+        return {"L1": {"applied": 200 + n, "kept": 60 + n}}
+
+    assert [show(stalled, *flags).exit_code for flags in ([], ["--strict"])] == [0, 1]
+    result = show(stalled, "--json")
+    (warning,) = json.loads(result.stdout)["warnings"]
+    assert (warning["kind"], warning["nodes"]) == ("log_filling", ["L1"])
+    assert result.stderr == f"paxos-tui: warning: {warning['text']}\n"
+
+
+def test_what_an_older_version_cannot_tell_is_neither_a_warning_nor_a_fact(show) -> None:
+    result = show(lambda n: {"L1": V040}, "--strict")
+    assert (result.exit_code, result.stderr) == (0, "")
+    assert "Not checked: the length of the log of L1" in result.stdout
+    found = json.loads(show(lambda n: {"L1": V040}, "--json").stdout)
+    assert (found["unchecked"][0]["kind"], found["nodes"][0]["kept"]) == ("log_filling", None)
+
+
+def test_leaders_that_are_apart_share_a_recent_hash() -> None:
+    log, states, kept = CheckpointedLog(), {}, {}
+    for instance in range(1, 1000):
+        log.learn(instance, NUMBER, NOOP)
+        list(log.apply_ready())
+        states[instance], kept[instance] = log.state, log.earlier_hashes
+        assert kept[instance].items() <= states.items()
+    assert len(kept[999]) == 10
+    rng = random.Random(0)
+    for behind in (rng.randrange(300, 900) for _ in range(100)):
+        gap = rng.randrange(1, 50)
+        assert max(kept[behind].keys() & kept[behind + gap].keys()) > behind - 4 * gap
+
+    other = CheckpointedLog()
+    other.learn(1, NUMBER, COMMANDS[0])
+    list(other.apply_ready())
+    assert other.install(log.take_snapshot())
+    assert not other.earlier_hashes
