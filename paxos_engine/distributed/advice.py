@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, TypeAlias
 
 from paxos_engine.distributed.control import NodeStatus
@@ -13,6 +13,7 @@ from paxos_engine.roles.quorum import majority
 
 Nodes: TypeAlias = Sequence[NodeStatus]
 Kind: TypeAlias = Literal["none", "wait", "replace", "start", "successor", "accept loss", "backup"]
+Rescue: TypeAlias = Literal["with quorum", "without quorum"]
 
 
 class Obstacle(NamedTuple):
@@ -38,6 +39,8 @@ class Advice:
         is_final: whether only the lost disks could remove the obstacle. "start" then serves to
             find out what is left.
         otherwise: what helps if the nodes to start have lost their disks too.
+        clients: the client nodes to start with them.
+        rescue: how to take a backup before anything else, if that is advisable and possible.
     """
 
     kind: Kind
@@ -46,16 +49,47 @@ class Advice:
     obstacle: Obstacle | None = None
     is_final: bool = False
     otherwise: Advice | None = None
+    clients: Nodes = ()
+    rescue: Rescue | None = None
+
+    @property
+    def way_out(self) -> Advice | None:
+        """The part that gives the cluster up, if there is one."""
+        return self if self.kind in ("successor", "accept loss", "backup") else self.otherwise
 
 
-def advise(spec: ClusterSpec, nodes: Nodes) -> Advice:
-    """Return what helps, given the status of every node. It never counts on an unknown disk."""
-    advice = _advise_servers(spec, nodes)
-    broken = [node for node in nodes if node.status == "broken"]
-    return Advice("start", broken) if broken and advice.kind == "none" else advice
+def advise(spec: ClusterSpec, nodes: Nodes, remains: Mapping[str, bool] | None = None) -> Advice:
+    """Return what helps, given the status of every node. It never counts on an unknown disk.
+
+    `remains` says for each node whose files were searched whether they begin the history.
+    """
+    advice = _advise_servers(spec, nodes, remains or {})
+    if advice.kind == "none":
+        broken = [node for node in nodes if node.status == "broken"]
+        return Advice("start", broken) if broken else advice
+    if advice.kind == "start":
+        clients = [n for n in nodes if n.name in spec.clients and n.status == "unreachable"]
+        advice = replace(advice, clients=clients)
+    relies_on_memory = advice.kind == "wait" and any(node.is_running for node in advice.lost)
+    if advice.way_out or relies_on_memory:
+        advice = replace(advice, rescue=_rescue(spec, nodes))
+    return advice
 
 
-def _advise_servers(spec: ClusterSpec, nodes: Nodes) -> Advice:
+def _rescue(spec: ClusterSpec, nodes: Nodes) -> Rescue | None:
+    """Return the best backup that can be taken now, as `backup/read_index.py` will find."""
+    leaders = [node for node in nodes if node.name in spec.leaders and node.is_running]
+    if not any(node.applied or node.status == "unresponsive" for node in leaders):
+        return None
+    # Version 0.3.0 reports no position, and then only the key-value store can be asked.
+    able = [node for node in nodes if node.takes_part and (node.position or not spec.machine)]
+    voters = sum(node.name in spec.acceptors for node in able)
+    if any(node.leading for node in able) and voters >= spec.protocol.quorums.phase2:
+        return "with quorum"
+    return "without quorum"
+
+
+def _advise_servers(spec: ClusterSpec, nodes: Nodes, remains: Mapping[str, bool]) -> Advice:
     servers = [node for node in nodes if node.name not in spec.clients]
     lost = [node for node in servers if node.disk_lost]
     kept = [node for node in servers if not node.disk_lost]
@@ -71,14 +105,14 @@ def _advise_servers(spec: ClusterSpec, nodes: Nodes) -> Advice:
     if _passes_by_itself(spec, servers, compacted):
         return _wait(spec, servers, compacted, obstacle)
     known = [node for node in kept if _is_known(node)]
-    way_out = _way_out(spec, known, lost, _obstacle(spec, known, compacted))
+    way_out = _way_out(spec, known, lost, _obstacle(spec, known, compacted), remains)
     if (final := _obstacle(spec, kept, compacted)) is None:
         absent = [node for node in kept if node.status != "up"]
         return Advice("start", absent, lost, obstacle, False, way_out if way_out.obstacle else None)
     unknown = [node for node in kept if not _is_known(node)]
     if unknown and way_out.kind != "successor":
         return Advice("start", unknown, lost, final, True, way_out)
-    return _way_out(spec, known, lost, final)
+    return _way_out(spec, known, lost, final, remains)
 
 
 def compaction_point(nodes: Nodes) -> int:
@@ -156,7 +190,13 @@ def _wait(
     return Advice("wait", behind, lost, obstacle) if behind else Advice("none")
 
 
-def _way_out(spec: ClusterSpec, known: Nodes, lost: Nodes, obstacle: Obstacle | None) -> Advice:
+def _way_out(
+    spec: ClusterSpec,
+    known: Nodes,
+    lost: Nodes,
+    obstacle: Obstacle | None,
+    remains: Mapping[str, bool],
+) -> Advice:
     """Return the best successor that the disks allow, as `init/salvage.py` will find."""
     quorums = spec.protocol.quorums
     # A log that no node may start from can still be read.
@@ -167,9 +207,12 @@ def _way_out(spec: ClusterSpec, known: Nodes, lost: Nodes, obstacle: Obstacle | 
     acceptors = {node.name: node.extent or guess for node in disks if node.name in spec.acceptors}
     admitted = [acceptors[n.name] for n in known if n.name in acceptors and not n.joining]
     dropped = dropped_up_to((extent.compacted for extent in admitted), quorums)
+    # Files that nobody has searched yet may hold anything.
+    damaged = [n for n in lost if n.extent is None and (n.disk_bytes or remains.get(n.name))]
+    may_begin = any(remains.values()) or any(node.name not in remains for node in damaged)
     kind: Kind = "backup"
     if len(admitted) >= witnesses_needed(quorums) and history >= dropped:
         kind = "successor"
-    elif history or any(extent.has_first_vote for extent in acceptors.values()):
+    elif history or may_begin or any(extent.has_first_vote for extent in acceptors.values()):
         kind = "accept loss"
-    return Advice(kind, disks, lost, obstacle, is_final=True)
+    return Advice(kind, [*disks, *damaged], lost, obstacle, is_final=True)

@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from paxos_engine.distributed.advice import Advice, Nodes, Obstacle
+from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.spec import ClusterSpec
 
@@ -21,7 +21,7 @@ _BRING_BACK: Final = {
     "paused": _RECOVER,
     "failed": _RECOVER,
     "broken": ("mend what broke {}, and run", "restart"),
-    "refused": ("restart {} with the same cluster.toml", ""),
+    "refused": ("give {} the same cluster.toml, and restart up there", ""),
 }
 """The words and the command for each status. `up` refuses a node that a supervisor has."""
 
@@ -67,30 +67,48 @@ def _obstacle_text(obstacle: Obstacle, is_final: bool) -> str:
 
 def advice_steps(spec: ClusterSpec, advice: Advice, *, put_back: bool = True) -> list[Step]:
     """Return what to do, in order. Without `put_back`, the lost disks are no option."""
+    steps = _repair(spec, advice, put_back=put_back and bool(advice.lost))
+    return [_rescue_step(spec, advice.rescue), *steps] if advice.rescue else steps
+
+
+def _rescue_step(spec: ClusterSpec, rescue: Rescue) -> Step:
+    """Return the step that saves what the running leaders have."""
+    command = f"paxos-tui backup {_directory(spec)} FILE"
+    return Step(
+        "before you stop anything, save the leaders' memory to a safe disk with",
+        command if rescue == "with quorum" else f"{command} --without-quorum",
+    )
+
+
+def _repair(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> list[Step]:
     running = [node for node in advice.lost if node.is_running]
-    restore = f"put the old log and state of {_names(advice.lost)} back"
-    put_back = put_back and bool(advice.lost)
     match advice.kind:
         case "none":
             return []
         case "replace":
             first, *rest = _replace(spec, advice.lost)
-            first = first.after("put the disk back, or") if put_back and not running else first
+            if put_back and not running:
+                first = first.after(f"{_put_back(advice.lost)}, or")
             return [first, *_then(rest)]
         case "wait":
             first = Step(f"wait until status shows {_names(advice.nodes)} as up and caught up")
             first = first.after(f"keep {_names(running)} running, and") if running else first
             return [first, *_then(_replace(spec, advice.lost))]
         case "start":
-            return [*_start(spec, advice, f" {restore}, or else" * put_back)]
-    way_out = _way_out(spec, advice)
-    steps = [Step(f"{restore} if you can"), way_out.after("otherwise")] if put_back else [way_out]
-    leaders = [node for node in running if node.name in spec.leaders and node.applied]
-    if leaders and advice.kind != "successor":
-        # It cannot admit a peer instead: it breaks when it next needs its directory.
-        warning = f"read out your data now: it is complete only in the memory of {_names(leaders)}"
-        steps.insert(0, Step(warning))
-    return steps
+            return list(_start(spec, advice, put_back=put_back))
+    first, *rest = _way_out(spec, advice, advice.rescue)
+    if put_back:
+        return [Step(f"if you can, {_put_back(advice.lost)}"), first.after("otherwise"), *rest]
+    return [first, *rest]
+
+
+def _put_back(lost: Nodes) -> str:
+    """Ask for the disks themselves: an older log with its state would pass every check."""
+    disks = "disk" if len(lost) == 1 else "disks"
+    return (
+        f"put back the very {disks} of {_names(lost)} (never an older copy, which would lose"
+        " answered commands)"
+    )
 
 
 def end_process(spec: ClusterSpec, node: NodeStatus) -> Step:
@@ -104,9 +122,10 @@ def restart_command(spec: ClusterSpec, nodes: Nodes) -> str:
     return f"paxos-tui restart {_directory(spec)} {_names(nodes)}"
 
 
-def _start(spec: ClusterSpec, advice: Advice, restore: str) -> Iterator[Step]:
-    for status in dict.fromkeys(node.status for node in advice.nodes):
-        nodes = [node for node in advice.nodes if node.status == status]
+def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:
+    absent = [*advice.nodes, *advice.clients]
+    for status in dict.fromkeys(node.status for node in absent):
+        nodes = [node for node in absent if node.status == status]
         text, verb = _BRING_BACK[status]
         if verb == "up":
             yield from _on_their_machines(spec, nodes, text, verb)
@@ -122,8 +141,12 @@ def _start(spec: ClusterSpec, advice: Advice, restore: str) -> Iterator[Step]:
         yield from _then(_replace(spec, advice.lost))
     if advice.otherwise is not None:
         which = "that disk is" if len(advice.nodes) == 1 else "those disks are"
-        condition = f"if {which} lost{' too' * bool(advice.lost)},{restore}"
-        yield _way_out(spec, advice.otherwise).after(condition)
+        condition = f"if {which} lost too," if advice.lost else f"if {which} lost,"
+        if put_back:
+            condition += f" {_put_back(advice.lost)}, or else"
+        first, *rest = _way_out(spec, advice.otherwise, advice.rescue)
+        yield first.after(condition)
+        yield from (step.after("in that case,") for step in rest)
 
 
 def _replace(spec: ClusterSpec, lost: Nodes) -> Iterator[Step]:
@@ -131,16 +154,34 @@ def _replace(spec: ClusterSpec, lost: Nodes) -> Iterator[Step]:
     yield from _on_their_machines(spec, lost, "run", "replace")
 
 
-def _way_out(spec: ClusterSpec, advice: Advice) -> Step:
-    if advice.kind == "backup":
-        return Step("only a backup is left")
+def _way_out(spec: ClusterSpec, advice: Advice, rescue: Rescue | None) -> list[Step]:
+    """Return the steps to a new cluster, from the disks or the backup, whichever has more."""
     directory, gather = _directory(spec), ""
     if any(_directory(spec, node) != directory or _on_host(spec, node) for node in advice.nodes):
-        gather = f", copy data and state of {_names(advice.nodes)} into {directory},"
-    text, command = f"stop every up{gather} and run", f"paxos-tui init NEW --from {directory}"
+        gather = f", copy the present data and state of {_names(advice.nodes)} into {directory},"
+    stop = "once the backup is written, stop every up" if rescue else "stop every up"
+    successor, restore = f"paxos-tui init NEW --from {directory}", "paxos-tui init NEW --from FILE"
     if advice.kind == "successor":
-        return Step(text, command)
-    return Step(f"accept that answered commands may be missing: {text}", f"{command} --accept-loss")
+        return [Step(f"{stop}{gather} and run", successor)]
+    if rescue == "with quorum":
+        again = f"paxos-tui backup {directory} FILE --force"
+        return [
+            Step("stop your programs, and save their last commands with", again),
+            Step(f"{stop} and run", restore),
+        ]
+    accept = "accept that answered commands may be missing"
+    if advice.kind == "backup" and rescue:
+        return [Step(f"{accept}: {stop} and run", restore)]
+    if advice.kind == "backup":
+        return [Step("only a backup is left")]
+    if rescue is None:
+        text = f"{accept}: unless a backup reaches further, {stop}{gather} and run"
+        return [Step(text, f"{successor} --accept-loss")]
+    return [
+        Step(f"{accept}: {stop}{gather} and see how far the disks reach with", successor),
+        Step("if they reach further than the backup, run", f"{successor} --accept-loss"),
+        Step("if they do not, run", restore),
+    ]
 
 
 def _on_their_machines(spec: ClusterSpec, nodes: Nodes, text: str, verb: str) -> Iterator[Step]:

@@ -11,6 +11,7 @@ from paxos_engine.distributed.advice import Advice, Nodes, advise
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import known_disk
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
+from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import StorageError
 
@@ -25,7 +26,13 @@ def find_advice(spec: ClusterSpec, nodes: Nodes, lost: Collection[str] = ()) -> 
     nodes = [replace(node, disk_lost=True) if node.name in lost else node for node in nodes]
     if (advice := advise(spec, nodes)).obstacle is None:
         return advice
-    return advise(spec, [_inspected(spec, n, nodes) if n.name in here else n for n in nodes])
+    nodes = [_inspected(spec, n, nodes) if n.name in here else n for n in nodes]
+    if (advice := advise(spec, nodes)).way_out is None or advice.way_out.kind == "successor":
+        return advice
+    # Damaged logs, and those that a new disk has set aside, may still save something.
+    unread = [n for n in nodes if _is_here(spec, n) and _may_have_remains(spec, n)]
+    remains = {n.name: read_remains(spec.id, spec.data_dir(n.name)).has_beginning for n in unread}
+    return advise(spec, nodes, remains)
 
 
 def is_sound(name: str, disk: StoredDisk, nodes: Nodes) -> bool:
@@ -35,10 +42,18 @@ def is_sound(name: str, disk: StoredDisk, nodes: Nodes) -> bool:
 
 
 def _is_stopped_here(spec: ClusterSpec, node: NodeStatus) -> bool:
-    """Return whether a leader or acceptor has no process, and has files in this directory."""
+    return node.pid is None and _is_here(spec, node)
+
+
+def _may_have_remains(spec: ClusterSpec, node: NodeStatus) -> bool:
+    is_damaged = node.disk_lost and node.extent is None
+    return is_damaged or any(spec.data_dir(node.name).glob("?*log-*"))
+
+
+def _is_here(spec: ClusterSpec, node: NodeStatus) -> bool:
+    """Return whether a leader or acceptor has files in this directory."""
     return (
         node.name not in spec.clients
-        and node.pid is None
         and node.directory in (b"", bytes(spec.directory.resolve()))
         and NodeStore(spec, node.name).has_files
         and is_local(spec.nodes[node.name].host)

@@ -213,7 +213,7 @@ class NodeStore:
         if difference := describe_difference(self._spec.identity, state.identity):
             raise StorageError(
                 f"{self._spec.directory / CLUSTER_FILE} differs from the disk of {self.name}"
-                f" ({difference}): restore the file; only init --from can change this"
+                f" ({difference}): undo that edit; only init --from can change this"
             )
         return state
 
@@ -234,7 +234,8 @@ class NodeStore:
             with contextlib.closing(disk):
                 if disk.mark and disk.records() != [*records]:
                     raise StorageError(
-                        f"{self._data_dir} already holds records: restore {self._state_file}"
+                        f"{self._data_dir} already holds records: put back the very"
+                        f" {self._state_file} that belongs to them, never an older copy"
                     )
                 if not disk.mark:
                     disk.append(records)

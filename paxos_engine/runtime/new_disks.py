@@ -173,7 +173,7 @@ class NewDisks:
         if running.status != "broken" and not running.is_wiped:
             raise ValueError(f"{name} is not wiped, so it needs no new disk")
         if isinstance(running.role, PaxosLeader) and (last := self._copies.missing_without(name)):
-            advice = "" if running.is_wiped else f", so repair or restore the disk of {name}"
+            advice = "" if running.is_wiped else f", so repair the very disk of {name}"
             raise ValueError(f"no other leader has the history up to #{last}{advice}")
         obstacle = self._failures.why_no_admission(without=name) or self._why_no_snapshots(name)
         if obstacle:

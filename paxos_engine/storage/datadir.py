@@ -330,7 +330,7 @@ class DataDir:
         if (found := disk_of(record.disks, node)) < newest:
             raise DamagedLog(
                 f"{path} is from disk {found} of {node}, which disk {newest} has replaced:"
-                f" put the newest log in its place, or give {node} a new disk"
+                f" put back the very log that it wrote last, or give {node} a new disk"
             )
         return record.is_joining
 

@@ -135,8 +135,8 @@ def lock_directory(directory: Path, node: str) -> int:
     except FileNotFoundError as error:
         raise StorageError(
             f"{directory} is missing, and {node} is known in this cluster: it may have voted"
-            " or led before and forgotten it, so it does neither; restore the directory, give"
-            f" {node} a new disk, or use the unsafe --allow-empty-disk"
+            " or led before and forgotten it, so it does neither; put back its very disk (never"
+            f" an older copy), give {node} a new disk, or use the unsafe --allow-empty-disk"
         ) from error
     except OSError as error:
         raise StorageError(f"{directory} cannot be used: {error.strerror}") from error

@@ -31,7 +31,7 @@ def stale_log_message(location: str, node: str, found: int, expected: int) -> st
         f"{location} holds {found:,} records of {node}, and {expected:,} were on disk:"
         " it was put back from an older copy, or lost its end."
         " It may have voted or led with what is missing, so it does"
-        f" neither; put the newest log back, or give {node} a new disk"
+        f" neither; put back the very log that it wrote last, or give {node} a new disk"
     )
 
 

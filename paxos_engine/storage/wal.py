@@ -115,8 +115,9 @@ class DurableDisk:
             else:
                 raise StorageError(
                     f"{directory} holds no log, and {node} is known in this cluster: it may"
-                    " have voted or led before and forgotten it, so it does neither; restore the"
-                    f" directory, give {node} a new disk, or use the unsafe --allow-empty-disk"
+                    " have voted or led before and forgotten it, so it does neither; put back its"
+                    f" very disk (never an older copy), give {node} a new disk, or use the unsafe"
+                    " --allow-empty-disk"
                 )
         except BaseException:
             self._release()

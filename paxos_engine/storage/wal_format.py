@@ -300,7 +300,8 @@ def _classify_tail(
     else:
         raise DamagedLog(
             f"{path} is damaged at offset {offset}, in its last batch: a power cut may have torn"
-            " it, or it rotted; give --accept-damaged-tail to go on without that batch"
+            " it, or it rotted; give the node a new disk, or use the unsafe --accept-damaged-tail"
+            " to go on without that batch, on which answers may rest"
         )
 
 

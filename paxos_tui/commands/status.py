@@ -43,7 +43,7 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
     client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
 
-    Warnings go to standard error: a lost disk, leaders whose states differ, a log that nears
+    Warnings go to standard error, or into the JSON: a lost disk, leaders whose states differ, a log that nears
     retain, or a cluster that one more failure would stop.
     """
     from paxos_engine.distributed.advice_text import advice_steps, one_line
@@ -82,8 +82,8 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
             click.echo(f"\nThe cluster cannot choose: {found.reason}")
         for risk in found.unchecked if strict else ():
             click.echo(f"Not checked: {risk.text}.")
-    for risk in found.warnings:
-        click.echo(f"paxos-tui: warning: {printable(risk.text)}", err=True)
+        for risk in found.warnings:
+            click.echo(f"paxos-tui: warning: {printable(risk.text)}", err=True)
     sys.exit(0 if found.can_choose and not (strict and found.warnings) else 1)
 
 

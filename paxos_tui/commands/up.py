@@ -20,7 +20,7 @@ from paxos_tui.signals import handle_signals
 @click.option(
     "--accept-damaged-tail",
     is_flag=True,
-    help="Drop a last batch that does not match its checksums, and continue.",
+    help="Unsafe: drop a last batch that does not match its checksums, and continue.",
 )
 def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: bool) -> None:
     """Run this machine's nodes, each as a process with its own disk.

@@ -5,10 +5,13 @@ from __future__ import annotations
 import shutil
 from collections import deque
 from contextlib import closing
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
+from paxos_engine import ChosenCommand
+from paxos_engine.distributed.backup.file_format import Backup
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.extent import extent_of
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
@@ -18,7 +21,7 @@ from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.datadir import disk_record
-from tests.distributed.disks import LAST, learned, votes
+from tests.distributed.disks import ENTRIES, LAST, damage, learned, votes
 
 BEHIND = 2
 """The last instance that a lagging leader has."""
@@ -33,6 +36,7 @@ class StagedCluster:
     - lagging: a leader that runs, and has only the beginning.
     - waiting: it runs with a new disk, on which there is nothing yet.
     - lost: it does not run, and its log is gone.
+    - damaged: it does not run, and a bit has flipped in the last record but one of its log.
     - diskless: it runs with the whole history, but its log has been deleted.
     - stopped: it does not run, and its disk is in the directory.
     - silent: it does not run, and its disk is elsewhere until it is started.
@@ -67,6 +71,13 @@ class StagedCluster:
         return [
             self._status(n) if n in self.running else NodeStatus(n, "unreachable") for n in names
         ]
+
+    def back_up(self) -> Backup:
+        """Return what `backup --without-quorum` would save."""
+        logs = [self._wal(name).records for name in self.running if name in self.spec.leaders]
+        last = max(extent_of(records).chosen for records in logs)
+        commands = [ChosenCommand(each.instance, each.value.value) for each in ENTRIES[1:last]]
+        return Backup(self.spec, datetime.now(UTC), None, commands, last)
 
     def start(self, name: str) -> bool:
         """Start a node; False if it has no disk."""
@@ -116,6 +127,8 @@ class StagedCluster:
             store.replace_disk(2)
         else:
             store.create(records)
+        if state == "damaged":
+            damage(self.spec.data_dir(name), records[-2])
         if state == "diskless":
             self._memory[name] = self._wal(name)
         if state in ("lost", "diskless"):

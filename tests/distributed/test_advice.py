@@ -11,23 +11,25 @@ import pytest
 from msgspec.structs import replace as changed
 
 from paxos_engine.distributed.advice import advise
-from paxos_engine.distributed.advice_text import Step, advice_line
-from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.advice_text import Step, advice_line, advice_steps
+from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster
+from paxos_engine.distributed.init.restore import restore_cluster
 from paxos_engine.distributed.local_disks import find_advice
+from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.status import assess
 from paxos_engine.distributed.supervisor import preflight, replace
 from paxos_tui.commands.status import step_lines
 from tests.distributed.commands import mistake, run
-from tests.distributed.disks import LAST
+from tests.distributed.disks import LAST, NUMBER
 from tests.distributed.inspection import stored
 from tests.distributed.staged import StagedCluster
 from tests.work_budget import one_in
 
 pytestmark = pytest.mark.usefixtures("no_syncs", "short_logs")
 
-NAMES = r"((?: [LA]\d)+)"
+NAMES = r"((?: [LA]\d)+)"  # the staged cluster has no client nodes
 
 
 @pytest.fixture(autouse=True)
@@ -49,11 +51,12 @@ def follow(cluster: StagedCluster, new: Path) -> list[str]:
     directory, done = cluster.spec.directory, []
     while text := advice_for(cluster):
         assert len(done) < 4, (done, text)
-        lost = [n for n, state in cluster.states.items() if state == "lost"]
+        lost = [n for n, state in cluster.states.items() if state in ("lost", "damaged")]
         first = re.search(rf"paxos-tui (up|replace) \S+{NAMES}|wait until|init NEW|a backup", text)
         if lost and first[1] != "replace":
             assert mistake("replace", directory, *lost).endswith(text)
         if first[1] == "up":
+            assert re.search(r"paxos-tui up \S+( [LA]\d)+ C1", text)
             done.append("start")
             has_disk = [cluster.start(name) for name in first[2].split()]
             if not any(has_disk) and re.search("(disk is|disks are) lost", text):
@@ -77,8 +80,21 @@ def follow(cluster: StagedCluster, new: Path) -> list[str]:
 
 def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
     """Make the successor that `text` names, and check that there is no better way."""
+    leaders = cluster.poll(cluster.spec.leaders)
+    in_memory = max(leader.applied or 0 for leader in leaders)
+    saves = re.findall(r"paxos-tui \S+", text)[:1] == ["paxos-tui backup"]
+    assert saves == bool(in_memory)
+    assert not (saves and "only a backup" in text)
+    backup = cluster.back_up() if saves else None
     cluster.running.clear()
     command = ("init", new, "--from", cluster.spec.directory)
+    if text.endswith("paxos-tui init NEW --from FILE"):
+        reach = re.search(r"reaches instance (\d)", mistake(*command))
+        assert bool(reach) == ("see how far the disks reach" in text)
+        if not reach or int(reach[1]) <= backup.instance:
+            restore_cluster(new, backup)
+            assert stored(new) == in_memory - 1
+            return "restore"
     if text.endswith("only a backup is left"):
         assert mistake(*command, "--accept-loss").endswith("only a backup is left")
         return "backup"
@@ -86,6 +102,7 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
         assert "give --accept-loss" in mistake(*command)
         output = run(*command, "--accept-loss").output
         assert stored(new) == int(re.search(r"hold the history up to instance (\d)", output)[1]) - 1
+        assert stored(new) >= in_memory - 1
         return "accept loss"
     assert text.endswith(f"paxos-tui init NEW --from {cluster.spec.directory}")
     assert run(*command).exception is None
@@ -100,24 +117,30 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
         ("up lost", "up up lost", 4, "replace, wait"),
         ("up lagging", "up up waiting", 4, "wait"),
         ("lagging lost", "up up up", 0, "replace, wait"),
-        ("lagging lost", "up up up", 4, "accept loss"),
+        ("lagging lost", "up up up", 4, "restore"),
         ("waiting lost", "up up up", 0, "successor"),
         ("waiting lost", "up up up", 4, "backup"),
         ("waiting stopped", "up up up", 4, "start, wait"),
         ("lagging lost silent", "up up up", 4, "start, replace, wait"),
-        ("lagging lost gone", "up up up", 4, "start, accept loss"),
-        ("up up", "up lost lost", 4, "accept loss"),
-        ("up up", "up waiting lost", 0, "accept loss"),
+        ("lagging lost gone", "up up up", 4, "start, restore"),
+        ("up up", "up lost lost", 4, "restore"),
+        ("up up", "up waiting lost", 0, "restore"),
         ("up up", "up lost", 4, "successor"),
         ("lost lost", "up lost lost", 0, "accept loss"),
         ("lost lost", "silent silent silent", 0, "start, successor"),
         ("lost lost", "silent silent silent", 4, "start, backup"),
         ("stopped stopped", "stopped stopped lost", 4, "start, replace, wait"),
         ("stopped stopped", "stopped lost lost", 4, "accept loss"),
-        ("up up", "up gone gone", 4, "start, accept loss"),
+        ("up up", "up gone gone", 4, "start, restore"),
         ("up stopped", "up up waiting", 4, "start, wait"),
         ("diskless lost", "up up up", 0, "successor"),
-        ("diskless", "up up up", 4, "backup"),
+        ("diskless", "up up up", 4, "restore"),
+        ("diskless lagging", "up lost lost", 4, "restore"),
+        ("diskless", "up gone gone", 4, "start, restore"),
+        ("lost damaged", "stopped stopped stopped", 4, "accept loss"),
+        ("lost lost", "damaged lost lost", 0, "accept loss"),
+        ("lost lost", "damaged lost lost", 4, "backup"),
+        ("lagging lost", "up lost lost", 0, "accept loss"),
     ],
 )
 def test_what_helps(tmp_path, monkeypatch, leaders, acceptors, compacted, steps) -> None:
@@ -166,14 +189,14 @@ def test_replace_keeps_the_last_copy(tmp_path, monkeypatch, leaders: str, names:
     for given in (names.split(), ["L2"]):
         refusal = mistake("replace", cluster.spec.directory, *given)
         assert "no other leader has the history up to instance 4" in refusal
-        assert f"put the old log and state of {names} back" in refusal
+        assert re.search(rf"put back the very disks? of {names} \(never an older copy", refusal)
         assert not cluster.spec.data_dir("L2").exists()
 
 
 @pytest.mark.parametrize(
     ("leaders", "said"),
     [
-        ("diskless lost", "read out your data now: it is complete only in the memory of L1"),
+        ("diskless lost", "before you stop anything, save the leaders' memory"),
         ("stopped stopped", "no running leader has the history up to instance 4: start L1 L2"),
     ],
 )
@@ -234,7 +257,7 @@ def test_a_process_that_is_needed_is_waited_for_before_it_is_killed(
             away.rename(cluster.spec.data_dir(name))
         return refusal
 
-    assert f": keep {name} running, and wait until status shows {waits} " in (
+    assert f"--without-quorum; keep {name} running, and wait until status shows {waits} " in (
         refusal_without_its_log()
     )
     cluster.settle()
@@ -249,8 +272,8 @@ def test_a_process_that_is_needed_is_waited_for_before_it_is_killed(
     [
         ("up up", "stopped up up", "A1", "replace, wait"),
         ("stopped up", "up up up", "L1", "replace, wait"),
-        ("up up", "stopped lost up", "A1", "accept loss"),
-        ("up up", "up waiting up", "A1", "accept loss"),
+        ("up up", "stopped lost up", "A1", "restore"),
+        ("up up", "up waiting up", "A1", "restore"),
     ],
 )
 def test_a_disk_from_a_backup_is_to_be_moved_away(
@@ -261,7 +284,7 @@ def test_a_disk_from_a_backup_is_to_be_moved_away(
     assert "sound" not in refusal
     assert (f"away; end the process of {name} (kill 77)" in refusal) == (name in cluster.running)
     cluster.running.discard(name)
-    assert ("--accept-loss" in refusal) == (steps == "accept loss")
+    assert ("--accept-loss" in refusal) == (steps == "restore")
     shutil.rmtree(re.search(r"from a backup, it must not run: move (\S+) away", refusal)[1])
     cluster.states[name] = "lost"
     assert ", ".join(follow(cluster, tmp_path / "new")) == steps
@@ -301,10 +324,61 @@ def test_each_command_names_its_host_and_directory() -> None:
         " 'my cluster' A2",
         "recover A3 with the key r in paxos-tui attach 'my cluster'",
         "then on h1, run paxos-tui replace /srv L1",
-        "if those disks are lost too, put the old log and state of L1 back, or else accept that"
-        " answered commands may be missing: stop every up, copy data and state of L2 L3 A1 into"
-        " 'my cluster', and run paxos-tui init NEW --from 'my cluster' --accept-loss",
+        "if those disks are lost too, put back the very disk of L1 (never an older copy, which"
+        " would lose answered commands), or else accept that answered commands may be missing:"
+        " unless a backup reaches further, stop every up, copy the present data and state of"
+        " L2 L3 A1 into 'my cluster', and run paxos-tui init NEW --from 'my cluster' --accept-loss",
     ]
+
+
+def test_a_log_that_a_new_disk_has_set_aside_is_not_forgotten(tmp_path, monkeypatch) -> None:
+    cluster = StagedCluster(tmp_path, monkeypatch, "lost damaged", "up up up", 4)
+    NodeStore(cluster.spec, "L2").replace_disk(2)
+    cluster.states["L2"] = "waiting"
+    cluster.start("L2")
+    assert follow(cluster, tmp_path / "new") == ["accept loss"]
+
+
+@pytest.mark.parametrize("disk_bytes", [None, 4096])
+def test_a_damaged_log_on_another_machine_is_gathered_too(disk_bytes: int | None) -> None:
+    spec = plan_cluster(Path("c"), hosts=["h1", "h2"], leaders=1, acceptors=1)
+    nodes = [NodeStatus("L1", "broken", disk_lost=True, disk_bytes=disk_bytes)]
+    nodes.append(NodeStatus("A1", "up", extent=Extent(compacted=4)))
+    text = advice_line(spec, advise(spec, nodes))
+    assert ("state of A1 L1 into" if disk_bytes else "only a backup is left") in text
+
+
+@pytest.mark.parametrize(
+    ("machine", "leader", "acceptor", "flag"),
+    [
+        ("", {}, {}, ""),
+        ("m:M", {}, {}, ""),
+        ("", {"position": None}, {}, ""),
+        ("m:M", {"position": None}, {}, " --without-quorum"),
+        ("", {"leading": False}, {}, " --without-quorum"),
+        ("", {}, {"status": "unreachable", "disk_lost": False}, " --without-quorum"),
+        ("", {"status": "unresponsive", "applied": None}, {}, " --without-quorum"),
+    ],
+)
+def test_the_first_step_is_the_backup_that_works(machine, leader, acceptor, flag) -> None:
+    spec = plan_cluster(Path("c"), base_port=7400, leaders=1, acceptors=1, machine=machine)
+    diskless = NodeStatus("", "up", pid=7, disk_lost=True, position=ProtocolPosition(1, NUMBER))
+    nodes = [
+        changed(diskless, **{"name": "L1", "leading": True, "applied": 5} | leader),
+        changed(diskless, name="A1", **acceptor),
+    ]
+    steps = advice_steps(spec, advise(spec, nodes))
+    assert steps[0].command == f"paxos-tui backup c FILE{flag}"
+    assert steps[-1].command == "paxos-tui init NEW --from FILE"
+
+
+def test_init_and_up_do_not_give_up_a_history_in_memory(tmp_path, monkeypatch) -> None:
+    cluster = StagedCluster(tmp_path, monkeypatch, "diskless", "up up up", 4)
+    directory = cluster.spec.directory
+    assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
+    with NodeStore(cluster.spec, "L1"):  # as its supervisor does
+        assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
+        assert "FILE --without-quorum" in mistake("up", directory, "L1")
 
 
 def test_a_narrow_terminal_gets_whole_commands() -> None:

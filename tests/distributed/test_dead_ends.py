@@ -153,7 +153,7 @@ def test_the_only_leader_with_the_history_is_missed_and_kept(tmp_path: Path, fat
         assert found["L1"]["reason"].startswith("lacks the history")
 
         away = cluster.spec.data_dir("L2").rename(tmp_path / "away")
-        assert "put the old log and state of L2 back" in mistake("replace", directory, "L2")
+        assert "put back the very disk of L2 (never" in mistake("replace", directory, "L2")
         with pytest.raises(ClusterFailed):
             program.submit("one more").result(TIMEOUT)
 

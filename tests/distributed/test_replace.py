@@ -185,8 +185,11 @@ def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> Non
     [
         ({"status": "unreachable"}, "needs 2 other admitted acceptors, and has 1: start L1 A2"),
         ({"status": "broken"}, "mend what broke A2"),
-        ({"joining": True}, "and has 1: put the old log"),
-        ({"reason": "its state is damaged", "disk_lost": True}, "and has 1: put the old log"),
+        ({"joining": True}, "and has 1: if you can, put back the very"),
+        (
+            {"reason": "its state is damaged", "disk_lost": True},
+            "and has 1: if you can, put back the very",
+        ),
         ({"reason": "its state cannot be read"}, "A2 cannot tell"),
         ({"directory": b""}, "A2 runs an earlier version"),
     ],
@@ -356,9 +359,12 @@ def test_a_running_node_that_writes_meanwhile_has_a_sound_disk(
 @pytest.mark.parametrize(
     ("fields", "advice"),
     [
-        ({"status": "unreachable"}, "has none: start L2 with"),
-        ({"status": "broken", "disk_lost": True}, "has none: put the old log and state of L1 L2"),
-        ({"joining": True}, "has none: put the old log and state of L1 back"),
+        ({"status": "unreachable"}, "has none: start L2 C1 with"),
+        (
+            {"status": "broken", "disk_lost": True},
+            "has none: if you can, put back the very disks of L1 L2",
+        ),
+        ({"joining": True}, "has none: if you can, put back the very disk of L1 ("),
     ],
 )
 def test_a_new_disk_needs_another_admitted_leader_that_answers(
@@ -374,7 +380,7 @@ def test_a_new_disk_needs_another_admitted_leader_that_answers(
 def test_the_nodes_to_start_first_include_the_leaders(spec: ClusterSpec, answers: Answers) -> None:
     remove("data")(spec)
     answers.clear()
-    assert "start L2 A2 A3 with" in mistake("replace", spec.directory, "L1", "A1", "C1")
+    assert "start L2 A2 A3 C1 with" in mistake("replace", spec.directory, "L1", "A1", "C1")
 
 
 @pytest.mark.parametrize(("other", "is_dead_end"), [("A2", True), ("L2", False)])

@@ -150,7 +150,8 @@ def test_only_strict_fails_on_a_warning_that_lasts(show) -> None:
     result = show(stalled, "--json")
     (warning,) = json.loads(result.stdout)["warnings"]
     assert (warning["kind"], warning["nodes"]) == ("log_filling", ["L1"])
-    assert result.stderr == f"paxos-tui: warning: {warning['text']}\n"
+    assert not result.stderr
+    assert show(stalled).stderr == f"paxos-tui: warning: {warning['text']}\n"
 
 
 def test_what_an_older_version_cannot_tell_is_neither_a_warning_nor_a_fact(show) -> None:

@@ -165,7 +165,7 @@ def test_a_broken_leader_keeps_the_last_copy_when_one_that_was_written_off_is_ba
         until(lambda: cluster.status("L2") == "broken")
         cluster.recover("L1")
         files = sorted(tmp_path.rglob("*L2*")) + sorted((tmp_path / "L2").iterdir())
-        with pytest.raises(ValueError, match="up to #2, so repair or restore the disk of L2"):
+        with pytest.raises(ValueError, match="up to #2, so repair the very disk of L2"):
             cluster.new_disk("L2")
         assert files == sorted(tmp_path.rglob("*L2*")) + sorted((tmp_path / "L2").iterdir())
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from contextlib import ExitStack, closing, suppress
@@ -10,6 +11,7 @@ from functools import cached_property, reduce
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import known_disk
 from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
@@ -115,22 +117,38 @@ class _Processes(Predecessor):
         self.spec = spec
 
     def lock(self, stack: ExitStack) -> None:
-        super().lock(stack)
-        for name in self.spec.nodes:
-            if self.spec.state_dir(name).is_dir():
-                stack.enter_context(NodeStore(self.spec, name))
+        try:
+            super().lock(stack)
+            for name in self.spec.nodes:
+                if self.spec.state_dir(name).is_dir():
+                    stack.enter_context(NodeStore(self.spec, name))
+        except InUse:
+            self._refuse_to_lose_memory(self._running_nodes())
+            raise
+        if running := self._running_nodes():
+            self._refuse_to_lose_memory(running)
+            name = running[0].name
+            raise InUse(
+                f"{name} still runs at {self.spec.nodes[name]}: stop paxos-tui up on every"
+                " machine, and copy the disks after that"
+            )
+
+    def _running_nodes(self) -> list[NodeStatus]:
         try:
             key = load_key(self.directory)
         except ConfigError as error:  # a lost key is one reason for a successor
             self.warnings.append(f"could not ask whether old nodes still run: {error}")
-            return
+            return []
         with StatusPoller(self.spec, key, self.nodes) as poller:
-            for node in poller.poll(PROBE_SECONDS):
-                if node.status != "unreachable":
-                    raise InUse(
-                        f"{node.name} still runs at {self.spec.nodes[node.name]}: stop paxos-tui up"
-                        " on every machine, and copy the disks after that"
-                    )
+            return [node for node in poller.poll(PROBE_SECONDS) if node.status != "unreachable"]
+
+    def _refuse_to_lose_memory(self, nodes: Sequence[NodeStatus]) -> None:
+        """Do not tell the user to stop nodes that may hold the last copy of the history."""
+        if names := [node.name for node in nodes if node.disk_lost and node.is_running]:
+            raise InUse(
+                f"the cluster still runs, and no disk is left under {' '.join(names)}: before you"
+                f" stop anything, do what paxos-tui status {shlex.quote(str(self.directory))} says"
+            )
 
     def _data_dir(self, node: str) -> Path:
         return self.spec.data_dir(node)

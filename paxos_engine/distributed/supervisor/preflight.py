@@ -39,9 +39,15 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         if not (lost := {*error.names} - {*spec.clients}):
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
-        with StatusPoller(spec, key, [name for name in spec.nodes if name not in lost]) as poller:
-            answers = {node.name: node for node in poller.poll(PEER_TIMEOUT)}
-        nodes = [answers.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
+        with StatusPoller(spec, key, spec.nodes) as poller:
+            answers = poller.poll(PEER_TIMEOUT)
+        # One of them may still run without its disk. With a disk, it runs from another directory.
+        nodes = [
+            NodeStatus(node.name, "unreachable")
+            if node.name in lost and not node.disk_lost
+            else node
+            for node in answers
+        ]
         steps = advice_steps(spec, find_advice(spec, nodes, lost))
         raise StorageError(f"{error}: {one_line(steps)}") from error
 
@@ -177,15 +183,17 @@ def prepare_disks(
     no_disk = f"{spec.directory} has no disk for {' '.join(names)}"
     if missing and spec.predecessor:
         raise LostDisk(
-            f"{no_disk}, and an empty one would lack the history: before the first start, move"
-            " data/NAME and state/NAME here from where init --from ran; after a lost disk",
+            f"{no_disk}, and an empty one would lack the history: only if they have never run,"
+            " move data/NAME and state/NAME here from where init --from ran; after a lost disk",
             *names,
         )
     if new and used:
         remedy = f"use --new only for {' '.join(names)}" if missing else "leave out --new"
         raise StorageError(f"{used[0]} already has a disk in {spec.directory}: {remedy}")
     if missing and not new:
-        raise LostDisk(f"{no_disk}: add --new for the very first start; after a lost disk", *names)
+        raise LostDisk(
+            f"{no_disk}: add --new only for the very first start; after a lost disk", *names
+        )
     if missing and any(store.name in spec.leaders for store in stores):
         spec.load_machine()  # its name cannot be corrected once a disk exists
     for store in missing:
