@@ -70,7 +70,10 @@ def lost_nodes(nodes: Nodes) -> Iterator[Risk]:
     """Yield the warnings about nodes that are without a disk or broken."""
     lost = [node for node in nodes if node.disk_lost]
     if running := _names([node for node in lost if node.is_running]):
-        text = f"no disk is left under {' '.join(running)}: a stop loses what is in memory"
+        text = (
+            f"no disk is left under {' '.join(running)}: what is in memory is lost with a stop, or"
+            " at the next compaction"
+        )
         yield Risk("disk_lost", text, running)
     if stopped := _names([node for node in lost if not node.is_running]):
         yield Risk("disk_lost", f"there is no usable disk for {' '.join(stopped)}", stopped)

@@ -151,6 +151,7 @@ def test_without_a_quorum_the_most_advanced_leader_is_saved(
     cluster.wait_until_ready()
     last = json.loads(run("submit", cluster.directory, "set b 2", "--json").output)["instance"]
     cluster.control("A1", "pause")
+    monkeypatch.setattr(best_leader, "STRAGGLER_SECONDS", TIMEOUT)
     output = run("backup", cluster.directory, tmp_path / "both", "--without-quorum").output
     cluster.control("L2", "kill")
     monkeypatch.setattr(best_leader, "STRAGGLER_SECONDS", 0.0)
