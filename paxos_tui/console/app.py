@@ -158,6 +158,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             index_lag=self._index_lag,
             call_later=self._call_after_others,
             call_after=self._call_after,
+            has_queued_keys=lambda: self.keyboard.is_delivering,
         )
         self.viewer.key_waits = lambda: self._scheduler.key_waits
         self._garbage = garbage.GarbageCollector(runner.clock)
@@ -290,7 +291,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Dispatch a key or paste event; reject a paste outside an input field."""
         if isinstance(event, events.Key):
             self._frame_rate.record_key()
-            if not self.keyboard.is_delivering:  # the last of a burst stands for all
+            if self.keyboard.is_delivering:
+                self._scheduler.make_way_for_key()
+            else:  # the last key of a burst stands for all
                 self._call_when_painted(partial(self._on_key_painted, self._scheduler.keys_read))
             await self._press(event)
         elif isinstance(self.focused, Input):
@@ -468,9 +471,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         asyncio.get_running_loop().call_later(seconds, self.call_later, callback)
 
     def _is_index_behind(self) -> bool:
-        """Return whether to index between frames. A queued key would wait for that to end."""
-        home = self.viewer.home
-        return home.is_live and not home.is_indexed and not self.keyboard.is_delivering
+        return self.viewer.home.is_live and not self.viewer.home.is_indexed
 
     def _index_lag(self) -> float:
         return home.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0

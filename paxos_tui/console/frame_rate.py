@@ -159,6 +159,7 @@ class FrameScheduler:
         index_lag: returns the seconds by which the index lags the cluster.
         call_later: runs a function after the messages that are already queued.
         call_after: runs a function after so many seconds.
+        has_queued_keys: returns whether keys of a burst still wait for their turn.
     """
 
     def __init__(
@@ -171,6 +172,7 @@ class FrameScheduler:
         index_lag: Callable[[], float],
         call_later: Callable[[Callable[[], None]], object],
         call_after: Callable[[float, Callable[[], None]], object],
+        has_queued_keys: Callable[[], bool] = lambda: False,
     ) -> None:
         self._ui_priority = ui_priority
         self._run_frame = run_frame
@@ -179,6 +181,7 @@ class FrameScheduler:
         self._index_lag = index_lag
         self._call_later = call_later
         self._call_after = call_after
+        self._has_queued_keys = has_queued_keys
         self.keys_read = self._keys_painted = 0  # each is written by one thread only
         self._expects_effect = False
         self._frame_waits = False  # a frame was due while a key waited
@@ -188,7 +191,7 @@ class FrameScheduler:
     @property
     def key_waits(self) -> bool:
         """Whether a key has been read, and its effect is not painted yet."""
-        return self.keys_read > self._keys_painted
+        return self.keys_read > self._keys_painted or self._has_queued_keys()
 
     @property
     def _is_screen_busy(self) -> bool:
@@ -197,6 +200,10 @@ class FrameScheduler:
     def on_key_read(self) -> None:
         """Hold back nodes, frames and indexing; safe to call from the input thread."""
         self.keys_read += 1
+        self.make_way_for_key()
+
+    def make_way_for_key(self) -> None:
+        """Pause the nodes for a key. One pause is too short for a whole burst."""
         if self._ui_priority is not None:
             self._ui_priority.record_key()
         self._pause_nodes()

@@ -13,7 +13,7 @@ from paxos_tui.console import keyboard
 from paxos_tui.console.screens.work import Job, WorkScreen
 from paxos_tui.console.textual_private.key_parser import KeyParser
 from paxos_tui.timeline.lab import as_lab
-from tests.tui.driving import key_event, open_trace, painted
+from tests.tui.driving import key_event, open_console, open_trace, painted
 from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import lesson
 from tests.work_budget import seeds
@@ -77,10 +77,43 @@ async def results(place, bursts, pause):
 
 @seeds(1, 6)
 @pytest.mark.parametrize("place", PLACES)
-async def test_a_burst_has_the_result_of_slow_typing(place, seeds):
+async def test_a_burst_has_the_result_of_slow_typing(place, seeds, monkeypatch):
+    if place != "palette":  # its search waits for a timer
+        # Any delay on the virtual clock would by itself let all widgets finish.
+        monkeypatch.setattr(keyboard, "POLL_SECONDS", 0)
     for seed in seeds:
         bursts = random_bursts(place, seed)
         assert await results(place, bursts, 0) == await results(place, bursts, 0.15), seed
+
+
+async def test_a_prompt_is_edited_in_order():
+    async with open_lab() as console:
+        console.press_at_once("sqzax")
+        for key in ("backspace", "b", "home", "c"):
+            console.app.post_message(key_event(key))
+        console.press_at_once("\r")
+        await console.until(lambda: console.timeline.moves)
+        assert "cqzab" in console.timeline.moves[0]
+
+
+async def test_enter_does_not_pick_from_an_outdated_search():
+    async with open_lab() as console:
+        console.press_at_once(":###\r")
+        await asyncio.sleep(1)
+        assert console.app.screen.query_one(Input).value == "###"
+
+
+async def test_nodes_and_background_work_make_way_for_every_key_of_a_burst():
+    async with open_console() as console:
+        app, seen = console.app, []
+
+        def zoom():
+            seen.append((app.viewer.key_waits(), console.cluster.ui_priority.is_user_active()))
+
+        app.handlers.display.zoom = zoom
+        console.press_at_once("zzz")
+        await console.until(lambda: len(seen) == 3 and not app.viewer.key_waits())
+        assert seen[:2] == [(True, True)] * 2
 
 
 async def test_keys_wait_for_a_job_but_quitting_does_not():
@@ -106,6 +139,8 @@ async def test_a_stuck_widget_does_not_block_the_keys(monkeypatch):
         released = asyncio.Event()
         console.app.main.footer.call_later(released.wait)
         console.press_at_once(".")
+        await asyncio.sleep(0.01)
+        assert not console.timeline.moves
         await console.until(lambda: console.timeline.moves)
         released.set()
 
