@@ -5,8 +5,9 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.grader.program import NodeText
 from paxos_engine.grader.roles import Call, UserRole
@@ -20,6 +21,16 @@ Line = list[Part]
 
 INDENT: Final = 6
 
+FILE_NAME: Final = -1
+"""Stands for the number of a line in the row that names another file."""
+
+
+class Summary(NamedTuple):
+    """The rows of a low pane, and the number of lines of code that they leave out."""
+
+    rows: list[Line]
+    omitted: int
+
 
 @dataclass(frozen=True, slots=True)
 class CodeView:
@@ -32,6 +43,7 @@ class CodeView:
         node: the node that ran last, or the first one.
         call: its call, if any node has run.
         before: its state before that call.
+        blamed: the line that the grader blames in this move, or 0. It may have run earlier.
     """
 
     path: Path
@@ -40,9 +52,10 @@ class CodeView:
     node: str
     call: Call | None
     before: NodeText | None
+    blamed: int = 0
 
     @classmethod
-    def of(cls, lab: Lab) -> CodeView:
+    def of(cls, lab: Lab, blamed: int = 0) -> CodeView:
         """Read the lab's present."""
         names = (*lab.config.leader_names, *lab.config.acceptor_names)
         roles = {name: role for name in names if isinstance(role := lab.role(name), UserRole)}
@@ -57,7 +70,7 @@ class CodeView:
         node = max(calls, key=calls.__getitem__, default=names[0])
         call = calls.get(node)
         before = program.describe(call.before) if call else None
-        return cls(program.path, program.sources, nodes, node, call, before)
+        return cls(program.path, program.sources, nodes, node, call, before, blamed)
 
     @property
     def title(self) -> str:
@@ -65,45 +78,66 @@ class CodeView:
         if self.call is None:
             return "your code: no node has run yet"
         method, lines = method_name(self.call.given), self.call.step.lines
-        if not lines:
-            return f"{self.node} ran none of your lines in {method}"
-        return (
-            f"{self.node} ran {method}, line{'s' * (len(lines) > 1)} {self.sources.ranges(lines)}"
-        )
+        ran = f"ran none of your lines in {method}"
+        if lines:
+            noun = "line" if len(lines) == 1 else "lines"
+            ran = f"ran {method}, {noun} {self.sources.ranges(lines)}"
+        advice = f"; look at {self.sources.label(self.blamed)}" if self.blamed else ""
+        return f"{self.node} {ran}{advice}"
 
     def all_lines(self, width: int) -> list[Line]:
         """Return the lines that ran, then every node, beginning with the one that ran."""
-        lines = [*self._code_lines(width), *self._result_lines(width)]
+        lines = [row for _, row in self._code_rows(width)]
+        lines += self._result_lines(width)
         for name in sorted(self.nodes, key=lambda name: name != self.node):
-            lines += [[]] * bool(lines) + [*self._node_lines(name, width)]
+            if lines:
+                lines.append([])
+            lines += self._node_lines(name, width)
         return lines
 
-    def summary(self, width: int, height: int) -> list[Line]:
-        """Return at most `height` lines: the last that ran, and the attributes of that node."""
-        code = [*self._code_lines(width)]
-        rest = [*[*self._result_lines(width)][:2], *self._node_lines(self.node, width)]
-        code = code[-max(1, height - len(rest)) :]
-        return [*code, *rest][:height]
+    def summary(self, width: int, height: int) -> Summary:
+        """Return at most `height` rows: lines that ran, and the attributes of that node.
 
-    def _code_lines(self, width: int) -> Iterator[Line]:
+        If not all lines fit, they begin with the blamed or failing one, or else are the last.
+        """
+        code = list(self._code_rows(width))
+        rest = [*islice(self._result_lines(width), 2), *self._node_lines(self.node, width)]
+        room, first = max(1, height - len(rest)), self.blamed or self._error_line
+        numbers = [number for number, _ in code]
+        if len(code) > room and first in numbers:
+            start = numbers.index(first)
+            shown = code[start : start + min(height, max(room, numbers.count(first)))]
+        else:
+            shown = code[-room:]
+        omitted = set(numbers) - {number for number, _ in shown} - {FILE_NAME}
+        return Summary([*(row for _, row in shown), *rest][:height], len(omitted))
+
+    @property
+    def _error_line(self) -> int:
+        return self.call.step.error_line if self.call else 0
+
+    def _code_rows(self, width: int) -> Iterator[tuple[int, Line]]:
+        """Yield the rows of the code, each with the number of its line. Long lines have several."""
         if self.call is None:
             return
         step = self.call.step
         marked = {step.error_line, *(line for _, line in step.sent)} - {0}
-        found = ((n, self.sources.place(n)) for n in sorted({*step.lines, step.error_line}))
-        places = {number: place for number, place in found if place}
+        numbers = sorted({*step.lines, step.error_line, self.blamed})
+        places = {number: place for number in numbers if (place := self.sources.place(number))}
         texts = textwrap.dedent("\n".join(place.code.expandtabs(4) for place in places.values()))
         path = self.path
         for (number, place), text in zip(places.items(), texts.split("\n"), strict=False):
             if place.path != path:
                 path = place.path
-                yield [
-                    Part(" " * INDENT),
-                    *(Part(name, "dim") for name in _wrap(path.name, width)[:1]),
-                ]
+                names = (Part(name, "dim") for name in _wrap(path.name, width)[:1])
+                yield FILE_NAME, [Part(" " * INDENT), *names]
             paint = "plain" if number not in marked else "fault" if step.error else "strong"
-            for index, piece in enumerate(_wrap(text, width)):
-                yield [Part(f"{'' if index else place.line:4}  ", "dim"), Part(piece, paint)]
+            gutter = Part(f"{place.line:4}  ", "dim")
+            if number == self.blamed:
+                paint, gutter = "fault", Part(f"{place.line:4}> ", "fault")
+            for piece in _wrap(text, width):
+                yield number, [gutter, Part(piece, paint)]
+                gutter = Part(" " * INDENT)
 
     def _result_lines(self, width: int) -> Iterator[Line]:
         if self.call is None:

@@ -17,8 +17,11 @@ def story_timeline(program: Program, narration: Narration, summary: str) -> LabT
     """Return a lab at the step to look at; redo makes the rest."""
     story, focus = narration.story, narration.focus
     lab = play_story(program, story, narration.moves[:MAX_MOVES])
+    moves = lab.moves
     lab.rewind(min(len(story.moves) if story.alone else focus.step, len(lab.moves)))
     timeline = LabTimeline(lab)
+    if focus.step <= len(moves):
+        timeline.blamed_lines[moves[: focus.step]] = focus.line
     if story.alone:
         timeline.remark = (
             f"From here, {summary}. In step {focus.step}, {focus.detail}. Z makes the next step."

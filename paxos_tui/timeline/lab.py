@@ -76,6 +76,7 @@ class LabTimeline(Timeline):
         self.on_leave: Callable[[], None] | None = None  # replaces the return to `parent`
         self.listeners: list[Callable[[], None]] = []  # called after every change
         self.task_instances: Collection[int] = ()  # the instances that a lesson's task names
+        self.blamed_lines: dict[tuple[str, ...], int] = {}  # by the moves up to the blamed one
         self.is_busy = False  # a worker thread is changing the lab
         self.queued_moves: deque[str] = deque()
         self._choices = ChoiceList()
@@ -290,7 +291,7 @@ class LabTimeline(Timeline):
         from paxos_tui.picture.user_code import CodeView  # noqa: PLC0415 - slow to import
 
         if (lab := self._lab_at_cursor()) is not None:
-            self._code = CodeView.of(lab)
+            self._code = CodeView.of(lab, self.blamed_lines.get(lab.moves, 0))
         return self._code
 
     def _lab_at_cursor(self) -> Lab | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from functools import partial
 from pathlib import Path
 
@@ -161,12 +162,15 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
     with loaded(tmp_path, HALF) as program:
         story = grade(program, stages=STAGES[:1]).story
         assert story is not None
-        async with open_lab(story_timeline(program, narrate(program, story), "")) as console:
+        narration = narrate(program, story)
+        async with open_lab(story_timeline(program, narration, "")) as console:
             main = console.app.main
-            summary = "\n".join(lines_of(main._code_summary))
-            assert "L1 ran on_promise" in summary
-            assert "self.node.accept(number, self.proposal)" in summary
-            assert "proposal='X'" in summary
+            heading, blamed, *rest = lines_of(main._code_summary)
+            assert "L1 ran on_promise" in heading
+            assert f"look at line {narration.focus.line}" in heading
+            assert re.search(r"tab: \d+ more lines", heading)
+            assert blamed.split()[0] == f"{narration.focus.line}>"
+            assert "proposal='X'" in " ".join(rest)
             assert "YOUR CODE" in main._top.text
             assert main._top.text.endswith(" SAFE ")
             assert lines_of(main._heads)[1].split()[:2] == ["up", "up"]
@@ -176,6 +180,7 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             await console.keys("ctrl+r tab")
             listed = "\n".join(lines_of(main._code))
             assert "A1 ran on_accept" in listed
+            assert "look at" not in listed
             assert "vote='X'" in listed
 
 

@@ -4,15 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from rich.cells import cell_len
+
 from paxos_engine import ClusterView
+from paxos_engine.trace.wording import counted
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part
+from paxos_tui.text import fit
 from paxos_tui.timeline.lab import LabTimeline
 
 
 class CodeSummary(Drawn):
-    """Shows the last lines that ran, and the attributes of the node that ran them."""
+    """Shows some of the lines that ran, and the attributes of the node that ran them."""
 
     _lines: Sequence[Sequence[Part]] = ()
 
@@ -21,10 +26,11 @@ class CodeSummary(Drawn):
         if (code := timeline.code) is None:
             return
         width, height = self.size
-        title, hint = f"── {code.title} ", " tab: all nodes "
-        rule = "─" * max(0, width - len(title) - len(hint) - 1)
-        heading = (Part(title + rule, "dim"), Part(hint * bool(rule), "dim"))
-        self._lines = [heading, *code.summary(width, max(1, height - 1))]
+        rows, omitted = code.summary(width, max(1, height - 1))
+        hint = f"tab: {counted(omitted, 'more line')}" if omitted else "tab: all nodes"
+        room = max(1, heading_room("", width, hint))
+        title = fit(code.title, min(room, cell_len(code.title)))
+        self._lines = [pane_heading(title, width, hint), *rows]
         self.refresh_changed()
 
     def line(self, y: int, width: int) -> DrawnLine:
