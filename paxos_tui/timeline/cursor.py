@@ -176,6 +176,7 @@ class Cursor:
         """Return a ladder with the rows before and after the cursor."""
         newest, seq = self.index.ladder, self.place.entry.seq
         if self.follows or _covers(newest, seq):
+            self._ahead = None
             return newest
         if self._ahead is None or not (
             _covers(self._ahead[1], seq) and self.place.line <= self._ahead[0].line
@@ -365,6 +366,10 @@ class Cursor:
         _, best = max(filter(None, found), key=itemgetter(0))
         if self._place.line <= line and self._place.line >= best.place.line:
             return
+        if best.is_packed:
+            # What is unpacked shares nothing with the present state, so each copy of that state
+            # that stays would keep a whole view and ladder alive.
+            self._near, self._ahead = Checkpoints(NEAR_SPACING), None
         self._restore(best)
 
     def _restore(self, checkpoint: ViewCheckpoint) -> None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator
+import weakref
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
@@ -269,3 +270,20 @@ def test_entries_appended_to_an_open_trace_are_found(tmp_path: Path) -> None:
     assert playback.damage == ""
     playback.back()
     assert_cursor_at(playback, entries, 28)
+
+
+@pytest.mark.parametrize("jump", [Cursor.go_home, Cursor.go_to_end])
+def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None]) -> None:
+    entries, playback = entries_of("adversarial"), opened("adversarial")
+    playback.go_to_end()
+    playback.finish_seek()
+    playback.index.checkpoints.wait()
+    playback.go_to_event(entries[len(entries) // 2].seq)
+    playback.finish_seek()
+    left = [weakref.ref(playback.rows())]
+    if jump is Cursor.go_home:  # that checkpoint is packed
+        left += [weakref.ref(near.load().view) for _, near in playback._near]
+    jump(playback)
+    playback.finish_seek()
+    playback.rows()
+    assert not any(reference() for reference in left)
