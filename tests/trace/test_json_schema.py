@@ -68,3 +68,21 @@ def test_both_decoders_agree_on_changed_lines(entries: list[Entry]) -> None:
 def test_bytes_and_lone_surrogates_are_still_read(value: str | bytes) -> None:
     entry = Entry(1, 0.0, "A1", AcceptedValue(4, NUMBER, Command("C1", 9, value), 12))
     assert from_line(to_line(entry)) == entry
+
+
+def test_entries_share_their_commands_up_to_a_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    def decoded(command: Command) -> Command:
+        return from_line(
+            to_line(Entry(1, 0.0, "A1", AcceptedValue(4, NUMBER, command, 12)))
+        ).event.value
+
+    monkeypatch.setattr("paxos_engine.trace.recording.json_schema.MAX_CACHED_BYTES", 10_000)
+    decoded(Command("C1", 0, "x" * 10_000))
+    first = decoded(Command("C1", 1, "shared"))
+    batch = Accepts(NUMBER, 1, (Batch((first, COMMAND)),), 0)
+    sent = from_line(to_line(Entry(1, 0.5, "L2", Sent("L2.1", "A1", batch, 0))))
+    assert sent.event.body.values[0].commands[0] is first is decoded(first)
+    for sequence in (2, 3):
+        decoded(Command("C1", sequence, "x" * 10_000))
+    assert decoded(first) == first
+    assert decoded(first) is not first

@@ -20,13 +20,18 @@ from msgspec.structs import FieldInfo, astuple, fields
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Sent
 from paxos_engine.roles.messages import KINDS, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber, Value
-from paxos_engine.trace.recording.released_text import translate
+from paxos_engine.trace.recording.released_text import TRANSLATORS
 
 _Int: TypeAlias = Annotated[int, Meta(ge=-(2**63), le=2**63 - 1)]
 _Seconds: TypeAlias = Annotated[float, Meta(gt=-(2**53), lt=2**53)]
 _Convert: TypeAlias = Callable[[Any], Any]
 
 _ENTRY_FIELDS: Final = (("seq", _Int), ("t", _Seconds), ("node", str))
+
+MAX_CACHED_BYTES: Final = 4 << 20
+"""The approximate size of the decoded commands that are kept for reuse."""
+
+_COMMAND_OVERHEAD_BYTES: Final = 300
 
 
 class _Schema(NamedTuple):
@@ -42,6 +47,27 @@ class _NoSchema(Exception):
 
 class _SentLine(Struct, tag_field="event", tag=Sent.name):
     """Marks a line that is decoded a second time, by the kind of its message."""
+
+
+class _CommandCache(dict[Any, Command]):
+    """Maps a command as it was decoded to one shared `Command`.
+
+    A trace repeats each command in some twenty entries. Without sharing, the copies are half of
+    what views, ladders and their checkpoints hold.
+    """
+
+    _size = 0
+
+    def __missing__(self, raw: Any) -> Command:
+        if self._size > MAX_CACHED_BYTES:
+            self.clear()
+            self._size = 0
+        self[raw] = command = Command(*astuple(raw))
+        self._size += _COMMAND_OVERHEAD_BYTES + len(command.client) + len(command.value)
+        return command
+
+
+_commands: Final = _CommandCache()
 
 
 def decode_usual(line: bytes) -> Entry | None:
@@ -78,13 +104,14 @@ def _decoders() -> tuple[_Convert, _Convert, dict[type, Callable[[Any], Entry]]]
 
 def _event_line(kind: type[Any]) -> tuple[type, Callable[[Any], Entry]]:
     own = fields(kind)
-    conversions = _conversions(own)
+    conversions, translate = _conversions(own), TRANSLATORS.get(kind)
 
     def build(raw: Any) -> Entry:
         seq, t, node, *values = astuple(raw)
         for index, convert in conversions:
             values[index] = convert(values[index])
-        return Entry(seq, t, node, translate(kind(*values)))
+        event = kind(*values)
+        return Entry(seq, t, node, translate(event) if translate else event)
 
     return _struct(own, _ENTRY_FIELDS, tag_field="event", tag=kind.name), build
 
@@ -113,6 +140,7 @@ def _struct(own: Iterable[FieldInfo], first: Iterable[tuple[str, Any]] = (), **t
         rename=lambda name: name.rstrip("_"),
         forbid_unknown_fields=True,  # msgspec would skip them without checking their UTF-8
         kw_only=True,
+        frozen=True,
         gc=False,
         **tag,
     )
@@ -126,8 +154,10 @@ def _conversions(own: Iterable[FieldInfo]) -> list[tuple[int, _Convert]]:
 def _build_schema(hint: Any) -> _Schema:
     if hint in _LEAVES:
         return _LEAVES[hint]
-    if hint in (Command, Reply):  # their fields need no conversion
-        return _Schema(_struct(fields(hint)), lambda raw: hint(*astuple(raw)))
+    if hint is Command:  # the fields of commands and replies need no conversion
+        return _Schema(_struct(fields(Command)), _commands.__getitem__)
+    if hint is Reply:
+        return _Schema(_struct(fields(Reply)), lambda raw: Reply(*astuple(raw)))
     if hint == Value:
         command = _schema(Command).type
         return _Schema(command | types.GenericAlias(list, command) | None, _value)
@@ -162,10 +192,10 @@ def _value(raw: Any) -> Value:
     if raw is None:
         return NOOP
     if type(raw) is not list:
-        return Command(*astuple(raw))
+        return _commands[raw]
     if len(raw) < 2:
         raise ValueError("not a batch")
-    return Batch(tuple([Command(*astuple(command)) for command in raw]))
+    return Batch(tuple([_commands[command] for command in raw]))
 
 
 _LEAVES: Final[dict[Any, _Schema]] = {

@@ -12,7 +12,7 @@ from typing import Any, Final
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.recording.released_text import reasons, violations
 
-_TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {
+TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {
     **dict.fromkeys(reasons.EVENTS, reasons.translate),
     ev.Violation: violations.translate,
 }
@@ -21,5 +21,5 @@ _TRANSLATORS: Final[dict[type[ev.Event], Callable[[Any], ev.Event]]] = {
 
 def translate(event: ev.Event) -> ev.Event:
     """Return an event that was read from a file, with the fields that its text implies."""
-    translator = _TRANSLATORS.get(type(event))
+    translator = TRANSLATORS.get(type(event))
     return translator(event) if translator else event
