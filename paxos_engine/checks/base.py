@@ -185,7 +185,7 @@ class IntSet:
 
 def digest(value: Value) -> int:
     """Return a 64-bit hash of `value`, valid only within this process."""
-    if isinstance(value, Command):
+    if type(value) is Command:
         # Python gives a text and the bytes of that text the same hash.
         return hash((value, type(value.value) is bytes))
     return hash(tuple(map(digest, commands_of(value))))  # the no-op has no commands

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from typing import Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.disks import disk_of
@@ -16,6 +16,9 @@ class Fate(NamedTuple):
 
     state: Literal["arrived", "lost", "under way"]
     entry: ev.Entry | None = None
+
+
+_MESSAGE_EVENTS: Final = frozenset({ev.Sent, ev.Delivered, ev.Duplicated, ev.Lost})
 
 
 class Arrivals:
@@ -34,6 +37,8 @@ class Arrivals:
         """Take note of the next entry."""
         if self._first_seq is None:
             self._first_seq = entry.seq
+        if type(entry.event) not in _MESSAGE_EVENTS:  # much quicker than the patterns below
+            return
         match entry.event:
             case ev.Sent(message, _, body):
                 self._has_messages = True

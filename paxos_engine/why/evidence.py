@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cached_property
-from typing import NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
@@ -20,6 +20,8 @@ E = TypeVar("E", bound=ev.Event)
 
 Proposal: TypeAlias = tuple[ev.Entry, ev.Proposed]
 """A `Proposed` event with its entry."""
+
+_NOT_INDEXED: Final = frozenset({ev.Sent, ev.Delivered, ev.Lost, ev.TimerRanOut})
 
 
 class CountedVote(NamedTuple):
@@ -91,24 +93,24 @@ class Evidence:
         self.last = entry
         self._count += 1
         self.arrivals.observe(entry)
-        match event:
-            case ev.Sent() | ev.Delivered() | ev.Lost() | ev.TimerRanOut():
-                return
-            case ev.Promised(mark=mark) | ev.AcceptedValue(mark=mark):
-                self._unsynced[entry.node].append((mark, entry))
-            case ev.Synced(mark=mark) | ev.Restarted(mark=mark):
-                self._sync(entry, mark)
-            case ev.Crashed(kind=kind) if kind != PROCESS_CRASH:
-                self.lost.update(written.seq for _, written in self._unsynced[entry.node])
-                if kind == "wipe":  # the marks of a later disk say nothing about this one
-                    del self._unsynced[entry.node]
-            case ev.Skipped():  # a missed power cut may have taken these back
-                self.lost.update(e.seq for written in self._unsynced.values() for _, e in written)
-                self._unsynced.clear()
-            case ev.Submitted() | ev.Retried() | ev.Answered():
-                self._by_command[event.client, event.sequence].append(entry)
-            case ev.Applied(command=command) if command is not None:
-                self._by_command[command.client, command.sequence].append(entry)
+        if type(event) in _NOT_INDEXED:
+            return
+        # The most frequent events come first, and without class patterns, which are slow.
+        if type(event) is ev.AcceptedValue or type(event) is ev.Promised:
+            self._unsynced[entry.node].append((event.mark, entry))
+        elif type(event) is ev.Applied and (command := event.command) is not None:
+            self._by_command[command.client, command.sequence].append(entry)
+        elif type(event) is ev.Submitted or type(event) is ev.Answered or type(event) is ev.Retried:
+            self._by_command[event.client, event.sequence].append(entry)
+        elif type(event) is ev.Synced or type(event) is ev.Restarted:
+            self._sync(entry, event.mark)
+        elif type(event) is ev.Crashed and event.kind != PROCESS_CRASH:
+            self.lost.update(written.seq for _, written in self._unsynced[entry.node])
+            if event.kind == "wipe":  # the marks of a later disk say nothing about this one
+                del self._unsynced[entry.node]
+        elif type(event) is ev.Skipped:  # a missed power cut may have taken these back
+            self.lost.update(e.seq for written in self._unsynced.values() for _, e in written)
+            self._unsynced.clear()
         instance = getattr(event, "instance", None)
         if instance is not None:
             self._by_instance[instance, type(event)].append(entry)

@@ -17,6 +17,7 @@ from paxos_engine.trace.recording.json_codec import (
     UnknownMessage,
     from_line,
 )
+from paxos_engine.trace.recording.json_schema import decode_usual
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
@@ -75,7 +76,7 @@ class EntryReader:
         self._entries = self._read()
 
     def __iter__(self) -> Iterator[Entry]:
-        return self
+        return self._entries  # the same entries as `__next__`, without a call for each
 
     def __next__(self) -> Entry:
         return next(self._entries)
@@ -124,11 +125,14 @@ class EntryReader:
         try:
             for line in self._lines:
                 self.line += 1
-                entry = self._parse_line(line)
-                if entry is not None:
-                    self.hole = self._report_hole() if self._missing or self._late_by else ""
-                    yield entry
-                    self.skip = None
+                entry = decode_usual(line)
+                if entry and entry.seq == self._seq + 1 and type(entry.event) is not Skipped:
+                    self._may_jump, self._seq, self._last = False, entry.seq, entry  # most lines
+                elif (entry := self._parse_line(line)) is None:
+                    continue
+                self.hole = self._report_hole() if self._missing or self._late_by else ""
+                yield entry
+                self.skip = None
             self.hole = self._report_hole()
         except DamagedFile as error:
             self.damage = Damage(self.line + 1, str(error))
