@@ -116,6 +116,19 @@ async def test_nodes_and_background_work_make_way_for_every_key_of_a_burst():
         assert seen[:2] == [(True, True)] * 2
 
 
+async def test_a_long_seek_rests_while_a_key_waits():
+    async with open_lab() as console:
+        app, slices, released = console.app, [], asyncio.Event()
+        app.time._run_slice = lambda: slices.append(len(console.timeline.moves))
+        app.main.footer.call_later(released.wait)
+        console.press_at_once(".")
+        app.time._schedule_slice(True)
+        await asyncio.sleep(0.1)
+        released.set()
+        await console.until(lambda: slices)
+        assert slices == [1]
+
+
 async def test_keys_wait_for_a_job_but_quitting_does_not():
     async with open_lab() as console:
         app, job = console.app, Job("Working.", lambda _: None, can_cancel=False)

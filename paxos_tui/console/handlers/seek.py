@@ -236,8 +236,14 @@ class SeekHandler(Handler):
         if has_more and not self._slice_scheduled:
             self._slice_scheduled = True
             # Not Textual's set_timer: on a busy machine its timers may never fire.
-            loop = asyncio.get_running_loop()
-            loop.call_later(YIELD_SECONDS, self.main.app.call_next, self._run_slice)
+            asyncio.get_running_loop().call_later(YIELD_SECONDS, self._queue_slice)
+
+    def _queue_slice(self) -> None:
+        """Queue the slice once no key waits, since a key waits for all that is queued."""
+        if self.viewer.key_waits() and self.main.is_fully_mounted:
+            asyncio.get_running_loop().call_later(YIELD_SECONDS, self._queue_slice)
+        else:
+            self.main.app.call_next(self._run_slice)
 
     def _run_slice(self) -> None:
         self._slice_scheduled = False
