@@ -151,7 +151,8 @@ class _Student:
     async def _read(self) -> None:
         try:
             async for message in self._socket:
-                self._text += _ESCAPE.sub(b"", message.data)
-                self._has_news.set()
+                if isinstance(message.data, bytes):
+                    self._text += _ESCAPE.sub(b"", message.data)
+                    self._has_news.set()
         finally:
             self._has_news.set()

@@ -176,6 +176,10 @@ def _serve(
             reach = "The connection is not encrypted. For TLS, use a proxy and --public-url."
         lines = (
             f"The course is at {site.link}",
+            *(
+                f"On another of this machine's networks, it is at {each}"
+                for each in site.other_links
+            ),
             reach,
             f"It takes {counted(max_visitors, 'visitor')} at once,"
             f" and frees a place after {counted(idle_minutes, 'idle minute')}.",

@@ -1,4 +1,4 @@
 """`paxos-tui serve`: the course in a browser, with a console process for each visitor.
 
-Only `server.py`, `address.py` and `visit.py` need the extra `web`.
+Only the server's side needs the extra `web`: the console, the roster and the report do not.
 """

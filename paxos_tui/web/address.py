@@ -39,17 +39,25 @@ class Address:
     Args:
         url: the link without its secret.
         host: the name or address on which it listens.
+        others: further links, if it listens on several addresses.
     """
 
     url: URL
     host: str
+    others: tuple[URL, ...] = ()
 
     @classmethod
     def of(cls, listener: socket.socket, host: str, public_url: URL | None) -> Address:
         """Return the address of a server that listens on `listener`."""
         bound, port, *_ = listener.getsockname()
-        shown = _network_address() if ipaddress.ip_address(bound).is_unspecified else host
-        return cls(public_url or URL.build(scheme="http", host=shown, port=port, path="/"), host)
+        if public_url is not None:
+            return cls(public_url, host)
+        is_everywhere = ipaddress.ip_address(bound).is_unspecified
+        hosts = _network_addresses(listener) if is_everywhere else [host]
+        first, *others = (
+            URL.build(scheme="http", host=each, port=port, path="/") for each in hosts
+        )
+        return cls(first, host, tuple(others))
 
     def accepts_host(self, header: str) -> bool:
         """Return whether a `Host` header means this server. Any name could be made to lead here."""
@@ -70,12 +78,19 @@ class Address:
         return origin is None or origin.lower() in ours
 
 
-def _network_address() -> str:
-    """Return an address under which other machines may reach this one."""
-    running = {name for name, stats in psutil.net_if_stats().items() if stats.isup}
-    for name, addresses in psutil.net_if_addrs().items():
-        for each in addresses:
-            is_usable = each.family == socket.AF_INET and name in running
-            if is_usable and not each.address.startswith(("127.", "169.254.")):
-                return str(each.address)
-    return "localhost"
+def _network_addresses(listener: socket.socket) -> list[str]:
+    """Return every address under which other machines may reach `listener`, IPv4 first."""
+    families = {listener.family}
+    if listener.family == socket.AF_INET6 and not listener.getsockopt(
+        socket.IPPROTO_IPV6, socket.IPV6_V6ONLY
+    ):
+        families.add(socket.AF_INET)
+    stopped = {name for name, stats in psutil.net_if_stats().items() if not stats.isup}
+    found = [
+        ipaddress.ip_address(each.address)
+        for name, addresses in psutil.net_if_addrs().items()
+        for each in addresses
+        if each.family in families and name not in stopped
+    ]
+    usable = dict.fromkeys(each for each in found if not (each.is_loopback or each.is_link_local))
+    return [str(each) for each in sorted(usable, key=lambda each: each.version)] or ["localhost"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import traceback
+from collections.abc import Callable
 from typing import Final
 
 from textual import events
@@ -12,33 +13,53 @@ from paxos_engine.lab import Lab
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.work import WorkScreen
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline, as_lab, welcome
 from paxos_tui.timeline.timeline import Timeline
 from paxos_tui.web.allowed import ALLOWED_ACTIONS, ALLOWED_APP_ACTIONS, NOT_ALLOWED
 from paxos_tui.web.handlers import RemoteProgress, ReportingSession, VisitorHandlers
-from paxos_tui.web.protocol import Start
+from paxos_tui.web.protocol import Opened, Reading, Start
+from paxos_tui.web.reading import reading_of
 
 FRAME_SECONDS: Final = 0.1
 
 
 class VisitorApp(PaxosApp):
-    """A console without a cluster or files, which performs only the allowed actions."""
+    """A console without a cluster or files, which performs only the allowed actions.
+
+    `on_reading` is called with the words on the screen whenever they change.
+    """
 
     HANDLERS = VisitorHandlers
     handlers: VisitorHandlers
 
-    def __init__(self, start: Start, progress: RemoteProgress, runner: Runner = THREADS) -> None:
+    def __init__(
+        self,
+        start: Start,
+        progress: RemoteProgress,
+        runner: Runner = THREADS,
+        on_reading: Callable[[Reading], None] | None = None,
+    ) -> None:
         super().__init__(timeline=_first_timeline(start, progress), fps=0, runner=runner)
         self.handlers.connect(progress)
+        self._progress, self._on_reading = progress, on_reading
+        self._reading = Reading()
         self._is_frame_due = False
+
+    def on_mount(self) -> None:
+        """Report the first lesson, and paint after every layout."""
+        if (lesson := as_lesson(self.timeline)) is not None:
+            self._progress.send(Opened(lesson.session.lesson.scenario.id))
+        # A pane is filled only once it has a size. On a busy machine, that can take many frames.
+        self.main.screen_layout_refresh_signal.subscribe(self, lambda _: self._request_frame())
 
     async def on_event(self, event: events.Event) -> None:
         """Keep the focus where it is, and do not take an attempt to copy for quitting."""
         if isinstance(event, events.InputEvent | events.Paste | events.Resize):
             self._request_frame()
         if isinstance(event, events.Key) and event.key == "ctrl+c":
-            self.dialogs.show_status("Press q to quit.")
+            self.dialogs.show_status("Drag over text to copy it with Ctrl-C. Press q to quit.")
         elif not isinstance(event, events.AppBlur):
             await super().on_event(event)
 
@@ -74,6 +95,15 @@ class VisitorApp(PaxosApp):
         self._is_frame_due = False
         if was_moving or self._is_moving:
             self._request_frame()
+        self._report_reading()
+
+    def _report_reading(self) -> None:
+        if self._on_reading is None or not self.screen_stack or isinstance(self.screen, WorkScreen):
+            return  # a job may be changing the lab
+        reading = reading_of(self.timeline, self.dialogs.status_message.text)
+        if reading != self._reading:
+            self._reading = reading
+            self._on_reading(reading)
 
     @property
     def _is_moving(self) -> bool:
@@ -99,6 +129,8 @@ def _first_timeline(start: Start, progress: RemoteProgress) -> Timeline:
         timeline.remark = welcome(timeline.lab)
         return timeline
     lessons = progress.course.lessons
+    if linked := next((each for each in lessons if each.scenario.id == start.lesson), None):
+        return ReportingSession(linked, progress).timeline
     last = next((n for n, each in enumerate(lessons) if each.scenario.id == start.last_lesson), 0)
     unfinished = (each for each in lessons[last:] if progress.status(each) == "new")
     return ReportingSession(next(unfinished, progress.first_unfinished()), progress).timeline

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from html import escape
 from typing import Final
+from urllib.parse import urlencode
 
 from paxos_engine.lessons.catalog import Course
 from paxos_tui.text import counted
@@ -41,7 +42,13 @@ def _page(body: str, head: str = "") -> str:
 """
 
 
-def first_page(course: Course, error: str = "") -> str:
+def lesson_query(lesson: str, **fields: str) -> str:
+    """Return the end of an address that keeps the id of a linked lesson, if there is one."""
+    query = urlencode(fields | {"lesson": lesson} if lesson else fields)
+    return f"?{query}" if query else ""
+
+
+def first_page(course: Course, lesson: str, error: str = "") -> str:
     """Return the page that asks for a name, and says what is recorded."""
     problem = f'<p class="error" role="alert">{escape(error)}</p>' if error else ""
     return _page(f"""<main class="card">
@@ -49,17 +56,51 @@ def first_page(course: Course, error: str = "") -> str:
 <p>You play the network, and try to break the protocol.
 The course has {counted(len(course.lessons), "lesson")}, and needs a keyboard.</p>
 {problem}
-<form method="post" action="join">
+<form method="post" action="join{lesson_query(lesson)}">
 <label for="name">Your name</label>
 <input id="name" name="name" maxlength="{MAX_NAME_LENGTH}" autocomplete="name" required autofocus>
 <button>Start</button>
 </form>
 <p class="note"><b>What is recorded.</b> {RECORDED}</p>
-<form method="post" action="return">
-<label for="code">Started in another browser? Enter your return code</label>
+{_return_form(lesson, "Started in another browser? Enter your return code")}
+</main>""")
+
+
+def _return_form(lesson: str, label: str) -> str:
+    return f"""<form method="post" action="return{lesson_query(lesson)}">
+<label for="code">{label}</label>
 <input id="code" name="code" placeholder="xxxx-xxxx-xxxx" autocomplete="off" required>
 <button class="quiet">Continue</button>
+</form>"""
+
+
+def name_taken_page(name: str, lesson: str) -> str:
+    """Return the page that asks whether a visitor is the one who already has their name."""
+    return _page(f"""<main class="card">
+<h1>This name is already taken</h1>
+<p>Somebody has joined as <b><bdi>{escape(name)}</bdi></b>. If that was you, your return code
+brings back your progress. To see it, click your name in the browser that you used before, or ask
+your lecturer.</p>
+{_return_form(lesson, "Your return code")}
+<form method="post" action="join{lesson_query(lesson)}">
+<input type="hidden" name="namesake" value="yes">
+<label for="name">Or start from the beginning, under this name or another</label>
+<input id="name" name="name" maxlength="{MAX_NAME_LENGTH}" value="{escape(name)}" required>
+<button class="quiet">Start</button>
 </form>
+</main>""")
+
+
+def no_lesson_page(course: Course, name: str) -> str:
+    """Return the page for a link to a lesson that the course does not have."""
+    links = "\n".join(
+        f'<li><a href="./{lesson_query(each.scenario.id)}">{escape(each.scenario.title)}</a></li>'
+        for each in course.lessons
+    )
+    return _page(f"""<main class="card">
+<h1>There is no such lesson</h1>
+<p>The link names <b><bdi>{escape(name)}</bdi></b>. The course has these lessons:</p>
+<ol>{links}</ol>
 </main>""")
 
 
@@ -75,8 +116,8 @@ def full_page(max_visitors: int) -> str:
     )
 
 
-def console_page(visitor: Visitor, address: str) -> str:
-    """Return the page with the console, for one of `VIEWS`."""
+def console_page(visitor: Visitor, address: str, lesson: str) -> str:
+    """Return the page with the console, for one of `VIEWS` and perhaps a linked lesson."""
     links = "\n".join(
         f'<a href="./{each}"{" aria-current=page" * (each == address)}>{title}</a>'
         for each, (_, title) in VIEWS.items()
@@ -84,7 +125,11 @@ def console_page(visitor: Visitor, address: str) -> str:
     return _page(
         f"""<header>
 <nav>{links}</nav>
-<details>
+<details name="menu" id="text">
+<summary>Show as text</summary>
+<div class="card" id="reading" tabindex="0"></div>
+</details>
+<details name="menu" id="account">
 <summary><bdi>{escape(visitor.name)}</bdi>: your return code</summary>
 <div class="card">
 <p>Your return code is <code>{escape(visitor.code)}</code>.
@@ -95,14 +140,16 @@ Write it down, to continue in another browser or after clearing your cookies.</p
 </details>
 </header>
 <p id="warning" role="alert" hidden></p>
-<div id="terminal" class="textual-terminal" data-view="{VIEWS[address][0]}"
- data-max-bytes="{MAX_MESSAGE_BYTES}"></div>
+<main id="terminal" data-view="{VIEWS[address][0]}" data-lesson="{escape(lesson)}"
+ data-max-bytes="{MAX_MESSAGE_BYTES}"></main>
+<div id="announcer" class="unseen" aria-live="polite"></div>
+<section id="mirror" class="unseen" aria-label="The screen as text"></section>
 <div id="notice"><div class="card">
 <p role="status">Starting. If a whole class arrives at once, this can take a minute.</p>
 <noscript><p>This page needs JavaScript.</p></noscript>
 <button hidden>Continue</button>
 </div></div>""",
         """<link rel="stylesheet" href="xterm.css">
-<script src="textual.js" defer></script>
-<script src="page.js" defer></script>""",
+<script src="xterm.js" defer></script>
+<script src="page.js" type="module"></script>""",
     )

@@ -20,12 +20,14 @@ class Start(msgspec.Struct):
         view: what to open.
         statuses: the visitor's results, by lesson id.
         last_lesson: the id of the lesson that they opened last, or "".
+        lesson: the id of the lesson that their link names, or "".
     """
 
     course: str
     view: View
     statuses: dict[str, Status]
     last_lesson: str
+    lesson: str = ""
 
 
 class Opened(msgspec.Struct, tag="opened"):
@@ -57,9 +59,25 @@ class Download(msgspec.Struct, tag="download"):
     text: str
 
 
+class Reading(msgspec.Struct, tag="reading"):
+    """The words on the screen, without its layout.
+
+    Args:
+        lesson: the id of the lesson that is shown, or "".
+        title: its number and title.
+        paragraphs: the text of its page.
+        news: the last move and the status message, which are only read out.
+    """
+
+    lesson: str = ""
+    title: str = ""
+    paragraphs: list[str] = []
+    news: list[str] = []
+
+
 class Exiting(msgspec.Struct, tag="exit"):
     """Textual's own notice that the screen has closed."""
 
 
 ProgressEvent: TypeAlias = Opened | Finished | Answered
-ConsoleEvent: TypeAlias = ProgressEvent | Download | Exiting
+ConsoleEvent: TypeAlias = ProgressEvent | Download | Reading | Exiting

@@ -7,7 +7,7 @@ import os
 import re
 import secrets
 import unicodedata
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
@@ -138,9 +138,18 @@ class Roster:
         same = (each for each in self.visitors if secrets.compare_digest(_bare(each.code), typed))
         return next(same, None) if typed else None
 
-    def add(self, name: str) -> Visitor:
-        """Enrol a new visitor, also if another has the same name."""
-        name = unicodedata.normalize("NFC", " ".join(name.split()))
+    def has_name(self, name: str) -> bool:
+        """Return whether a visitor has this name, in any letter case."""
+        wanted = _tidy(name).casefold()
+        return any(each.name.casefold() == wanted for each in self.visitors)
+
+    def add(self, name: str, present: Container[int] = ()) -> Visitor:
+        """Enrol a new visitor, also if another has the same name.
+
+        In a full roster, they replace the oldest name that has opened no lesson, unless its number
+        is in `present`.
+        """
+        name = _tidy(name)
         if len(name) > MAX_NAME_LENGTH:
             raise RosterError(f"A name can have at most {MAX_NAME_LENGTH} characters.")
         if readable(name) != name:
@@ -148,7 +157,7 @@ class Roster:
         if not any(letter.isalnum() for letter in name):
             raise RosterError("Type a name with at least one letter or digit.")
         if len(self.visitors) >= MAX_NAMES:
-            raise RosterError(f"This class has reached {MAX_NAMES:,} names. Tell your lecturer.")
+            self._remove_unused(present)
         groups = ("".join(secrets.choice(CODE_LETTERS) for _ in range(4)) for _ in range(3))
         visitor = Visitor(self._last_number + 1, name, "-".join(groups))
         self.save(visitor)
@@ -156,12 +165,23 @@ class Roster:
         self.visitors.append(visitor)
         return visitor
 
+    def _remove_unused(self, present: Container[int]) -> None:
+        unused = (each for each in self.visitors if not each.results and each.number not in present)
+        if (oldest := next(unused, None)) is None:
+            raise RosterError(f"This class has reached {MAX_NAMES:,} names. Tell your lecturer.")
+        self._path(oldest.number).unlink(missing_ok=True)
+        self.visitors.remove(oldest)
+
     def save(self, visitor: Visitor) -> None:
         """Write a visitor's file."""
         _write(self._path(visitor.number), msgspec.json.format(msgspec.json.encode(visitor)))
 
     def _path(self, number: int) -> Path:
         return self.folder / f"visitor-{number}.json"
+
+
+def _tidy(name: str) -> str:
+    return unicodedata.normalize("NFC", " ".join(name.split()))
 
 
 def _bare(code: str) -> str:

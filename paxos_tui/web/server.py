@@ -16,16 +16,16 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import parse_qs
 
-import textual_serve
 from aiohttp import web
 from aiohttp.http import HttpProcessingError
 
-from paxos_tui.web import pages
+from paxos_engine.scenarios.parser import ScenarioError
+from paxos_tui.web import pages, xterm
 from paxos_tui.web.address import Address
 from paxos_tui.web.classroom import Classroom
+from paxos_tui.web.connection import Arrival, Connection, clamp_size
 from paxos_tui.web.limits import MAX_MESSAGE_BYTES
 from paxos_tui.web.roster import RosterError, Visitor
-from paxos_tui.web.visit import clamp_size
 
 log: Final = logging.getLogger(__name__)
 
@@ -40,14 +40,15 @@ HEARTBEAT_SECONDS: Final = 20.0
 FILES_PER_VISITOR: Final = 12
 """The pipes of a console, its socket, and the other connections of a browser."""
 
-_OURS: Final = Path(__file__).with_name("static")
-_THEIRS: Final = Path(textual_serve.__file__).with_name("static")
+_STATIC: Final = Path(__file__).with_name("static")
 FILES: Final = {
-    "page.css": _OURS / "page.css",
-    "page.js": _OURS / "page.js",
-    "xterm.css": _THEIRS / "css" / "xterm.css",
-    "textual.js": _THEIRS / "js" / "textual.js",
-    "mono.ttf": _THEIRS / "fonts" / "RobotoMono-VariableFont_wght.ttf",
+    "page.css": _STATIC / "page.css",
+    "page.js": _STATIC / "page.js",
+    "connection.js": _STATIC / "connection.js",
+    "reader.js": _STATIC / "reader.js",
+    "terminal.js": _STATIC / "terminal.js",
+    "xterm.css": xterm.STYLESHEET,
+    "mono.ttf": xterm.FONT,
 }
 
 HEADERS: Final = {
@@ -69,6 +70,8 @@ class Site:
     def __init__(self, room: Classroom, address: Address, secret: str) -> None:
         self._room, self._address, self._secret = room, address, secret
         self.link = f"{address.url}{secret}/"
+        self.other_links = [f"{url}{secret}/" for url in address.others]
+        self._has_logged_missing_upgrade = False
 
     @asynccontextmanager
     async def serving(self, listener: socket.socket) -> AsyncIterator[None]:
@@ -105,7 +108,6 @@ class Site:
         handler.setFormatter(_Redacting(self._secret))
         handler.addFilter(_is_our_fault)
         logging.basicConfig(handlers=[handler])
-        logging.getLogger("textual-serve").disabled = True  # it takes a quick reload for a failure
         _allow_open_files(FILES_PER_VISITOR * self._room.max_visitors)
         asyncio.run(serve())
 
@@ -118,7 +120,7 @@ class Site:
         # A proxy may or may not strip its prefix, so only the last two parts count.
         *_, parent, name = f"/{request.rel_url.raw_path}".split("/")
         if self._is_secret(name):
-            raise web.HTTPSeeOther(f"{name}/")
+            raise web.HTTPSeeOther(f"{name}/{pages.lesson_query(request.query.get('lesson', ''))}")
         if not self._is_secret(parent):
             raise web.HTTPForbidden(
                 text="This link is incomplete or out of date. Ask for it again."
@@ -127,12 +129,19 @@ class Site:
             return await self._submit(request, name)
         if request.method not in ("GET", "HEAD"):
             raise web.HTTPMethodNotAllowed(request.method, ["GET", "HEAD"])
+        return await self._get(request, name)
+
+    async def _get(self, request: web.Request, name: str) -> web.StreamResponse:
         if name in FILES:
             return web.FileResponse(FILES[name])
+        if name == "xterm.js":
+            return _xterm_script(request)
+        if name == "status":  # tells a page whether the server would take its socket
+            return web.Response(status=403 if self._visitor(request) is None else 204)
         if name == "ws":
             return await self._open_socket(request)
         if name in ("join", "return", "leave"):
-            raise web.HTTPSeeOther("./")
+            raise web.HTTPSeeOther(f"./{pages.lesson_query(self._linked_lesson(request))}")
         if name not in pages.VIEWS:
             raise web.HTTPNotFound
         return self._show(request, name)
@@ -144,32 +153,50 @@ class Site:
         codes = (code for name, code in request.cookies.items() if name.startswith(COOKIE_PREFIX))
         return next(filter(None, map(self._room.roster.find, codes)), None)
 
+    def _linked_lesson(self, request: web.Request) -> str:
+        """Return the id of the lesson that an address names by id or number, or ""."""
+        try:
+            return self._room.course.find(request.query.get("lesson", "").strip()).scenario.id
+        except ScenarioError:
+            return ""
+
     def _show(self, request: web.Request, name: str) -> web.Response:
+        course, lesson = self._room.course, self._linked_lesson(request)
+        if request.query.get("lesson") and not lesson:
+            return _html(pages.no_lesson_page(course, request.query["lesson"]), 404)
+        if lesson and name:
+            raise web.HTTPSeeOther(f"./{pages.lesson_query(lesson)}")
         if (visitor := self._visitor(request)) is None:
             error = "Allow cookies for this site, and try again." if "new" in request.query else ""
-            return _html(pages.first_page(self._room.course, error))
+            return _html(pages.first_page(course, lesson, error))
         if not self._room.has_place_for(visitor):
             return _html(pages.full_page(self._room.max_visitors), 503)
-        response = _html(pages.console_page(visitor, name))
+        response = _html(pages.console_page(visitor, name, lesson))
         self._set_cookie(response, visitor, COOKIE_SECONDS)
         return response
 
     async def _submit(self, request: web.Request, form: str) -> web.Response:
         roster, present = self._room.roster, self._visitor(request)
         fields = parse_qs((await request.read()).decode(errors="replace"))
+        name, lesson = fields.get("name", [""])[0], self._linked_lesson(request)
+        if form == "join" and not present and "namesake" not in fields and roster.has_name(name):
+            return _html(pages.name_taken_page(name, lesson), 409)
         visitor = None
         try:
             if form == "join":  # a second tab or the back button must not make a second name
-                visitor = present or roster.add(fields.get("name", [""])[0])
+                visitor = present or self._room.enrol(name)
             elif form == "return" and not (visitor := roster.find(fields.get("code", [""])[0])):
                 raise RosterError("Nobody has this return code. Your lecturer can look it up.")
         except RosterError as error:
-            return _html(pages.first_page(self._room.course, str(error)), 400)
+            return _html(pages.first_page(self._room.course, lesson, str(error)), 400)
         except OSError as error:
             log.error("a name cannot be saved in %s: %s", roster.folder, error.strerror)
             problem = "The server cannot save your name. Tell your lecturer."
-            return _html(pages.first_page(self._room.course, problem), 500)
-        response = web.Response(status=303, headers={"Location": "./?new" if visitor else "./"})
+            return _html(pages.first_page(self._room.course, lesson, problem), 500)
+        if form == "leave" and present is not None:
+            self._room.sign_out(present)
+        query = pages.lesson_query(lesson, new="1") if visitor else ""
+        response = web.Response(status=303, headers={"Location": f"./{query}"})
         if present is not None:
             self._set_cookie(response, present, 0)
         if visitor is not None:
@@ -191,18 +218,54 @@ class Site:
     async def _open_socket(self, request: web.Request) -> web.WebSocketResponse:
         if (visitor := self._visitor(request)) is None:
             raise web.HTTPForbidden(text="Give your name first.")
+        websocket = web.WebSocketResponse(
+            heartbeat=HEARTBEAT_SECONDS, max_msg_size=MAX_MESSAGE_BYTES
+        )
+        if not websocket.can_prepare(request):
+            self._log_missing_upgrade()
+        arrival = self._arrival(request)
+        await websocket.prepare(request)
+        await self._room.attend(visitor, Connection(websocket, request.transport, arrival))
+        return websocket
+
+    def _log_missing_upgrade(self) -> None:
+        if not self._has_logged_missing_upgrade:  # once, because every page keeps trying
+            self._has_logged_missing_upgrade = True
+            log.error(
+                "a WebSocket request came without its upgrade headers: the proxy must pass on"
+                ' Upgrade and Connection, over HTTP/1.1. See "paxos-tui help serve"'
+            )
+
+    def _arrival(self, request: web.Request) -> Arrival:
         query = request.query
         try:
             size = clamp_size(query.get("width", 80), query.get("height", 24))
         except ValueError:
             size = (80, 24)  # a hidden tab has no size yet
+        try:
+            attempt = int(query.get("attempt", 0))
+        except ValueError:
+            raise web.HTTPBadRequest(text="attempt must be a number.") from None
         views = (view for view, _ in pages.VIEWS.values() if view == query.get("view"))
-        websocket = web.WebSocketResponse(
-            heartbeat=HEARTBEAT_SECONDS, max_msg_size=MAX_MESSAGE_BYTES
+        return Arrival(
+            view=next(views, "course"),
+            lesson=self._linked_lesson(request),
+            size=size,
+            page=query.get("page", ""),
+            attempt=attempt,
+            is_resuming="resume" in query,
         )
-        await websocket.prepare(request)
-        await self._room.attend(visitor, websocket, next(views, "course"), size)
-        return websocket
+
+
+def _xterm_script(request: web.Request) -> web.Response:
+    """Return xterm.js, unless the browser has it from before a reload."""
+    script = xterm.script()
+    headers = {"ETag": f'"{sha256(script).hexdigest()[:16]}"'}
+    if request.headers.get("If-None-Match") == headers["ETag"]:
+        return web.Response(status=304, headers=headers)
+    return web.Response(
+        body=script, content_type="text/javascript", charset="utf-8", headers=headers
+    )
 
 
 def _allow_open_files(count: int) -> None:

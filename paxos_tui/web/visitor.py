@@ -32,7 +32,7 @@ def main() -> None:
     course = read_course(Path(start.course))  # a relative path, because screens may name a file
     if Path.cwd() == BUILT_IN.resolve():
         course = replace(course, folder=BUILT_IN)
-    app = VisitorApp(start, RemoteProgress(course, start.statuses, send))
+    app = VisitorApp(start, RemoteProgress(course, start.statuses, send), on_reading=send)
     sys.addaudithook(partial(guard, tempfile.gettempdir()))
     sys.exit(app.run_on_terminal())
 

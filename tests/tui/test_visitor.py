@@ -6,6 +6,7 @@ import asyncio
 import os
 import re
 from contextlib import asynccontextmanager
+from itertools import pairwise
 
 import pytest
 
@@ -24,12 +25,13 @@ from tests.virtual_time import current_runner
 
 
 @asynccontextmanager
-async def visit(view="course", statuses=None, last="", course=COURSE):
-    sent, start = [], Start(".", view, statuses or {}, last)
-    app = VisitorApp(start, RemoteProgress(course, start.statuses, sent.append), current_runner())
+async def visit(view="course", statuses=None, last="", course=COURSE, lesson=""):
+    sent, readings, start = [], [], Start(".", view, statuses or {}, last, lesson)
+    progress = RemoteProgress(course, start.statuses, sent.append)
+    app = VisitorApp(start, progress, current_runner(), readings.append)
     async with app.run_test(size=(100, 30)) as pilot:
         console = ConsoleDriver(app, pilot)
-        console.sent = sent
+        console.sent, console.readings = sent, readings
         await console.wait_for_text("L1")
         yield console
 
@@ -97,12 +99,40 @@ async def test_progress_goes_to_the_server_and_the_screen_moves_without_keys(tmp
         await console.wait_for_text("Solved!")
         await asyncio.sleep(10)
         assert not console.app._is_frame_due
-    opened, answered, *others, finished = console.sent
+    at_start, opened, answered, *others, finished = console.sent
+    assert at_start == Opened("overlap")
     assert (opened, finished) == (Opened("majority"), Finished("majority", "watched"))
     question = next(s.prediction for s in session.lesson.scenario.steps if s.prediction)
     assert answered == Answered("majority", question.ask, first, first == question.choices[0])
     assert question.ask not in [each.question for each in others]
     assert not (tmp_path / "state").exists()
+
+
+async def test_a_linked_lesson_opens_and_its_words_are_reported_as_text():
+    async with visit(statuses={"majority": "solved"}, lesson="majority") as console:
+        await asyncio.sleep(1)
+        session = console.app.timeline.session
+        while not session.can_move:
+            await console.press("1" if session.choices else "enter")
+        await console.press(".")
+        await asyncio.sleep(1)
+    first, last = console.readings[0], console.readings[-1]
+    assert (first.lesson, first.title) == ("majority", f"Lesson 2: {session.lesson.scenario.title}")
+    assert first.paragraphs[0] == session.lesson.scenario.question
+    assert last.paragraphs[0] == f"Task: {session.lesson.puzzle.task}"
+    assert last.news[0].startswith("Move 1: ")
+    assert all(a != b for a, b in pairwise(console.readings))
+
+
+async def test_a_pane_is_filled_even_if_its_layout_comes_after_the_frames():
+    async with visit(lesson="log") as console:
+        app = console.app
+        await asyncio.sleep(1)
+        app.delay_update(1)  # holds the layout back, as a busy machine does
+        while not app.timeline.shows_table:
+            app.action_do("lesson.proceed")
+        await asyncio.sleep(2)
+        await console.wait_for_text("used at startup")
 
 
 async def test_a_search_ends_at_its_limit(monkeypatch):

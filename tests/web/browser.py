@@ -14,7 +14,7 @@ from contextlib import asynccontextmanager, suppress
 
 import aiohttp
 
-from tests.web.client import TIMEOUT, plain
+from tests.web.client import TIMEOUT, plain, until
 
 CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser"))), None)
 
@@ -27,13 +27,6 @@ FLAGS = (
 
 KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, " ": 32, ".": 190, ">": 190}
 KEY_CODES |= {"ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "?": 191}
-
-
-async def until(holds):
-    async with asyncio.timeout(TIMEOUT):
-        while not (result := holds()):
-            await asyncio.sleep(0.05)
-    return result
 
 
 class Browser:
@@ -71,7 +64,7 @@ class Browser:
         target = await self.call("Target.createTarget", url="about:blank", **profile)
         session = (await self.call("Target.attachToTarget", flatten=True, **target))["sessionId"]
         tab = self.tabs[session] = Tab(self, session)
-        for domain in ("Network", "Runtime", "Log"):
+        for domain in ("Network", "Runtime", "Log", "Page"):
             await tab.call(f"{domain}.enable")
         await tab.call("Emulation.setFocusEmulationEnabled", enabled=True)
         await tab.resize(*size)
@@ -94,7 +87,8 @@ class Tab:
         if method == "Network.webSocketFrameReceived" and params["response"]["opcode"] == 2:
             self.output += plain(base64.b64decode(params["response"]["payloadData"]))
         elif method == "Network.webSocketFrameSent":
-            self.sent.append(json.loads(params["response"]["payloadData"]))
+            if (message := json.loads(params["response"]["payloadData"])) != ["ping"]:
+                self.sent.append(message)
         elif method == "Network.requestWillBeSent":
             self.requests.append(params["request"]["url"])
         elif method == "Runtime.exceptionThrown":
@@ -102,9 +96,16 @@ class Tab:
         elif method == "Log.entryAdded" and params["entry"]["source"] == "security":
             self.errors.append(params["entry"]["text"])
 
-    async def resize(self, width, height):
-        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
-        await self.call("Emulation.setDeviceMetricsOverride", **metrics)
+    async def resize(self, width, height, zoom=1):
+        metrics = {"width": int(width / zoom), "height": int(height / zoom), "mobile": False}
+        await self.call("Emulation.setDeviceMetricsOverride", deviceScaleFactor=zoom, **metrics)
+
+    async def drag(self, start, end):
+        """Press the mouse at one point and release it at another; the same point is a click."""
+        for kind, (x, y) in (("mousePressed", start), ("mouseMoved", end), ("mouseReleased", end)):
+            await self.call(
+                "Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1
+            )
 
     async def evaluate(self, expression):
         found = await self.call("Runtime.evaluate", expression=expression, returnByValue=True)
@@ -128,11 +129,13 @@ class Tab:
         await self.call("Input.insertText", text=name)
         await self.press("Enter")
 
-    async def press(self, key):
+    async def press(self, key, *, ctrl=False):
         self.output = ""
         code = KEY_CODES.get(key) or ord(key.upper())
         text = key if len(key) == 1 else "\r" if key == "Enter" else ""
         event = {"key": key, "windowsVirtualKeyCode": code}
+        if ctrl:
+            text, event["modifiers"] = "", 2
         await self.call("Input.dispatchKeyEvent", type="keyDown", text=text, **event)
         await self.call("Input.dispatchKeyEvent", type="keyUp", **event)
 

@@ -48,8 +48,8 @@ class Student:
             response.page = await response.text(errors="replace")
             return response
 
-    async def join(self, name):
-        return await self.request("join", {"name": name})
+    async def join(self, name, **fields):
+        return await self.request("join", {"name": name, **fields})
 
     async def connect(self, query="", **options):
         socket = await self.session.ws_connect(f"{self.link}ws?{query}", **options)
@@ -101,6 +101,13 @@ class Console:
     async def ending(self):
         await asyncio.wait_for(self.reader, TIMEOUT)
         return self.socket.close_code
+
+
+async def until(holds):
+    async with asyncio.timeout(TIMEOUT):
+        while not (result := holds()):
+            await asyncio.sleep(0.01)
+    return result
 
 
 async def gone(process):

@@ -9,9 +9,9 @@ import pytest
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
 from tests.tui.command import call
-from tests.tui.lessons import SOLUTIONS
-from tests.web.browser import CHROMIUM, chromium, until
-from tests.web.client import server
+from tests.tui.lessons import COURSE, SOLUTIONS
+from tests.web.browser import CHROMIUM, chromium
+from tests.web.client import server, until
 
 pytestmark = [
     pytest.mark.real_time,
@@ -24,6 +24,17 @@ SMALL = (700, 480)
 
 KEYS = {"Tab": "\t", "Escape": "\x1b", "Backspace": "\x7f", " ": " ", "ArrowUp": "\x1b[A"}
 KEYS |= {"ArrowDown": "\x1b[B", "ArrowRight": "\x1b[C", "ArrowLeft": "\x1b[D"}
+
+SPY_ON_SOCKETS = """window.sockets = [];
+window.WebSocket = class extends WebSocket { constructor(url) { super(url); sockets.push(this); } };
+addEventListener("copy", (event) => { window.copied = event.clipboardData.getData("text"); });"""
+
+SCRAMBLE_CANVAS = """const read = CanvasRenderingContext2D.prototype.getImageData;
+CanvasRenderingContext2D.prototype.getImageData = function (...area) {
+  const image = read.apply(this, area);
+  image.data.forEach((_, index) => { image.data[index] = index * 37; });
+  return image;
+};"""
 
 
 async def read_the_introduction(tab):
@@ -39,8 +50,6 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
         async with chromium(tmp_path / "chromium") as browser:
             profiles = [await browser.new_profile(downloads) for _ in range(3)]
             ann = await browser.open(profiles[0], process.link)
-            await ann.expect_page("What is recorded")
-            await ann.screenshot(tmp_path / "first.png")
             await ann.give_name(NAME)
             await ann.expect("lesson 1 of")
             await ann.expect_page(NAME)
@@ -56,12 +65,14 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
             await until((downloads / "lab-A.toml").read_text)
             assert perform(read_scenario(downloads / "lab-A.toml")).good
             await ann.reload()
-            await ann.expect("lesson 2 of")
+            await ann.expect("Solved!")
 
             namesake = await browser.open(profiles[1], process.link, SMALL)
             await namesake.expect_page("What is recorded")
             await namesake.screenshot(tmp_path / "first-small.png")
             await namesake.give_name(NAME)
+            await namesake.expect_page("already taken")
+            await namesake.evaluate("document.querySelector('#name').form.submit()")
             await namesake.expect("lesson 1 of")
             await read_the_introduction(namesake)
             await namesake.screenshot(tmp_path / "lesson-small.png")
@@ -80,7 +91,7 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
 
             lab = await browser.open(profiles[0], f"{process.link}lab")
             await lab.expect("what can happen next")
-            await lab.evaluate("document.querySelector('summary').click()")
+            await lab.evaluate("document.querySelector('#account summary').click()")
             await lab.screenshot(tmp_path / "lab.png")
             await ann.expect_page("another tab")
             await ann.screenshot(tmp_path / "replaced.png")
@@ -91,3 +102,48 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
     report = call("serve", "--report", "--data-dir", str(tmp_path / "class")).stdout
     assert f"{NAME} (visitor 1): 1 solved" in report
     assert f"{NAME} (visitor 2): 0 solved" in report
+
+
+@pytest.mark.parametrize("is_private", [False, True])
+async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private):
+    question = COURSE.find("majority").scenario.question
+    with server(tmp_path / "class") as process:
+        async with chromium(tmp_path / "chromium") as browser:
+            tab = await browser.open(await browser.new_profile(tmp_path), "about:blank")
+            source = SPY_ON_SOCKETS + (SCRAMBLE_CANVAS if is_private else "")
+            await tab.call("Page.addScriptToEvaluateOnNewDocument", source=source)
+            await tab.call("Page.navigate", url=f"{process.link}?lesson=majority")
+            await tab.give_name("Ann")
+            await tab.expect_page("Lesson 2: ")
+            assert await tab.evaluate("!document.querySelector('.xterm canvas')") == is_private
+            nodes = (await tab.call("Accessibility.getFullAXTree"))["nodes"]
+            assert question in [each["name"]["value"] for each in nodes if not each["ignored"]]
+
+            await tab.drag((10, 60), (1200, 500))
+            await tab.press("c", ctrl=True)
+            assert question in await tab.evaluate("copied")
+
+            await tab.drag((700, 12), (700, 12))
+            await tab.press("Enter")
+            await read_the_introduction(tab)
+            await tab.press(".")
+            await tab.expect("move 1")
+            tab.output = ""
+            await tab.evaluate("sockets[0].close()")
+            await tab.expect("move 1")
+
+            sizes = len(tab.sent)
+            await tab.resize(1366, 650, zoom=1.5)
+            zoomed = await until(
+                lambda: [size for _, size in tab.sent[sizes:] if size["width"] < 100]
+            )
+            await tab.reload()
+            await tab.expect("move 1")
+            await tab.screenshot(tmp_path / "zoomed.png")
+            assert [size for kind, size in tab.sent if kind == "resize"][-1] == zoomed[-1]
+
+            await tab.press("q")
+            await tab.expect_page("You have left")
+            await tab.press("Enter")
+            await tab.expect("page 1 of")
+    assert tab.errors == []

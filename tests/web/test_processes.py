@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
-from paxos_tui.web.visit import Ending
+from paxos_tui.web.connection import Ending
 from tests.tui.command import call
 from tests.tui.lessons import EXAMPLE
 from tests.web.client import gone, server, student
@@ -35,10 +35,14 @@ async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
             moves = read_course(course).lessons[0].puzzle.solution
             await console.press("".join(f"M\x1b[200~{move}\x1b[201~\r" for _, move in moves))
             await console.expect("Solved!")
+            await console.socket.close()
+            console = await ann.connect("width=120&height=36")
+            await console.expect("Solved!")
             await console.press("S")
             await console.expect("Downloading lab-A.toml")
-            ((kind, file),) = console.messages
-            assert (kind, file["name"]) == ("download", "lab-A.toml")
+            messages = dict(console.messages)
+            assert messages["download"]["name"] == "lab-A.toml"
+            assert messages["reading"]["title"].startswith("Lesson 1: ")
             await console.press("\x1b")
             await console.expect("1 of 1 done")
             (child,) = process.children()

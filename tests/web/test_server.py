@@ -2,57 +2,24 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import re
-import sys
-from contextlib import asynccontextmanager
-from pathlib import Path
+import socket
+from types import SimpleNamespace
 
 import aiohttp
 import psutil
 import pytest
 
-from paxos_engine.lessons.catalog import BUILT_IN
-from paxos_tui.web import limits, roster, visit
-from paxos_tui.web.address import Address, listen, parse_public_url
-from paxos_tui.web.classroom import Classroom
-from paxos_tui.web.roster import Roster
-from paxos_tui.web.server import FILES, Site
-from paxos_tui.web.visit import Ending
-from tests.tui.lessons import COURSE
-from tests.web.client import student
+from paxos_tui.console.screens.main import MIN_SIZE
+from paxos_tui.web import limits, roster, xterm
+from paxos_tui.web.address import Address
+from paxos_tui.web.connection import Ending
+from paxos_tui.web.server import FILES
+from tests.web.client import student, until
+from tests.web.stub_site import SOLVED, running, site
 
 pytestmark = pytest.mark.real_time
-
-SOLVED = json.dumps({"type": "finished", "lesson": "two-phases", "status": "solved"})
-
-
-@pytest.fixture(autouse=True)
-def consoles_are_stubs(monkeypatch):
-    stub = Path(__file__).with_name("stub_console.py")
-    monkeypatch.setattr(visit, "COMMAND", (sys.executable, "-IS", str(stub)))
-    monkeypatch.setattr(visit, "WATCH_SECONDS", 0.01)
-
-
-@asynccontextmanager
-async def site(folder, *, places=5, idle=600, public=None, renew=False):
-    names = Roster(folder)
-    with names.locked(), listen("127.0.0.1", 0) as listener:
-        names.load()
-        secret = names.secret(renew=renew)
-        address = Address.of(listener, "127.0.0.1", public and parse_public_url(public))
-        served = Site(Classroom(COURSE, BUILT_IN, names, places, idle), address, secret)
-        served.root = f"http://127.0.0.1:{listener.getsockname()[1]}/"
-        served.roster, served.secret = names, secret
-        async with served.serving(listener):
-            yield served
-
-
-async def running(browser, query=""):
-    console = await browser.connect(query)
-    console.pid = int((await console.expect(r"pid=(\d+) ready"))[1])
-    return console
 
 
 async def refusal(browser, **options):
@@ -63,11 +30,11 @@ async def refusal(browser, **options):
 
 async def test_nothing_is_served_without_the_secret(tmp_path):
     async with site(tmp_path) as served, student(served.link, "Ann") as ann:
-        for name in ("", "lab", *FILES):
+        for name in ("", "lab", "xterm.js", *FILES):
             assert (await ann.request(name)).status == 200
         for wrong in ("", f"{served.secret[:-1]}/", "%C3%A9/", f"{served.secret}/x/"):
             ann.link = served.root + wrong
-            for name in ("", "lab", *FILES):
+            for name in ("", "lab", "xterm.js", "status", *FILES):
                 assert (await ann.request(name)).status == 403
             assert (await ann.join("Bob")).status == 403
             assert await refusal(ann) == 403
@@ -129,7 +96,7 @@ async def test_progress_survives_a_restart_a_new_link_and_a_lost_cookie(tmp_path
             ann.link = namesake.link = first.link
             code = re.search("<code>(.*)</code>", (await ann.join("Ann")).page)[1]
             await ann.join("Ann again")
-            await namesake.join("Ann")
+            await namesake.join("Ann", namesake="yes")
             console = await running(ann)
             await console.press(SOLVED)
             await console.expect("got")
@@ -147,12 +114,11 @@ async def test_progress_survives_a_restart_a_new_link_and_a_lost_cookie(tmp_path
             for wrong in ("", "-", code[:-1]):
                 assert (await phone.request("return", {"code": wrong})).status == 400
             await phone.request("return", {"code": f" {code.upper().replace('-', ' ')}"})
-            assert '{"two-phases":"solved"}' in (await running(phone)).output
+            assert '{"two-phases":"solved"}' in (await running(phone, "view=lab")).output
             assert "Your name" in (await phone.request("leave", {})).page
 
 
-async def test_names_stay_text_and_are_limited(tmp_path, monkeypatch):
-    monkeypatch.setattr(roster, "MAX_NAMES", 2)
+async def test_names_stay_text_and_are_limited(tmp_path):
     refused = {"x" * 10_000: "at most 60", "a\x1b[2J": "control", "a\u202eb": "control"}
     refused |= {" ": "one letter", "\u200b": "one letter"}
     async with site(tmp_path) as served, student(served.link) as ann:
@@ -164,26 +130,101 @@ async def test_names_stay_text_and_are_limited(tmp_path, monkeypatch):
         await ann.request("leave", {})
         assert "अनु 李" in (await ann.join(" अनु\t李 ")).page
         await ann.request("leave", {})
-        assert "has reached 2 names" in (await ann.join("Third")).page
         assert "Allow cookies" in (await ann.request("?new")).page
 
 
-async def test_a_full_class_says_so_and_a_second_tab_takes_no_second_place(tmp_path):
-    async with site(tmp_path, places=1) as served, student(served.link, "Ann") as ann:
-        first = await running(ann)
-        async with student(served.link, "Bob") as bob:
-            full = await bob.request()
-            assert (full.status, "The class is full" in full.page) == (503, True)
-            assert await (await bob.connect()).ending() == Ending.FULL
-            second = await running(ann, "view=lab")
-            assert '"view":"lab"' in second.output
-            assert await first.ending() == Ending.REPLACED
-            assert not psutil.pid_exists(first.pid)
-            assert (await bob.request()).status == 503
-            await second.socket.close()
-            while (await bob.request()).status != 200:
-                await asyncio.sleep(0.01)
-            assert not psutil.pid_exists(second.pid)
+async def test_a_name_that_has_opened_no_lesson_makes_way_in_a_full_roster(tmp_path, monkeypatch):
+    monkeypatch.setattr(roster, "MAX_NAMES", 3)
+    async with (
+        site(tmp_path) as served,
+        student(served.link, "Ann") as ann,
+        student(served.link, "Bob") as bob,
+        student(served.link) as other,
+    ):
+        console = await running(ann)
+        await console.press(SOLVED)
+        await console.expect("got")
+        await ann.request("leave", {})
+        await running(bob, "view=lab")
+        for name in ("x", "y", "Cy"):
+            await other.request("leave", {})
+            assert (await other.join(name)).status == 200
+        assert [each.name for each in served.roster.visitors] == ["Ann", "Bob", "Cy"]
+        assert sorted(path.stem[-1] for path in tmp_path.glob("visitor-*")) == ["1", "2", "5"]
+        await running(other)
+        assert "has reached 3 names" in (await ann.join("Dee")).page
+
+
+async def test_a_taken_name_gets_a_hint_before_it_is_added_again(tmp_path):
+    async with site(tmp_path) as served, student(served.link, "Ann <b>"), student(served.link) as b:
+        page = (await b.request("join?lesson=3", {"name": " ann  <B>"})).page
+        assert "already taken" in page
+        assert 'action="return?lesson=overlap"' in page
+        assert "<B>" not in page
+        assert len(served.roster.visitors) == 1
+        hidden = dict(re.findall(r'type="hidden" name="(\w+)" value="(\w+)"', page))
+        assert (await b.join("Ann <b>", **hidden)).status == 200
+        assert len(served.roster.visitors) == 2
+
+
+@pytest.mark.parametrize("address", ["/?lesson=3", "?lesson=OVERLAP", "/lab?lesson=overlap"])
+async def test_a_link_names_a_lesson_by_number_or_id_even_before_the_name(tmp_path, address):
+    async with site(tmp_path) as served, student(served.link.rstrip("/")) as ann:
+        action = re.search('action="(join.*?)"', (await ann.request(address)).page)[1]
+        ann.link = served.link
+        page = (await ann.request(action, {"name": "Ann"})).page
+        assert 'data-view="course" data-lesson="overlap"' in page
+        assert '"lesson":"overlap"' in (await running(ann, "lesson=overlap")).output
+        missing = await ann.request("?lesson=<x>")
+        assert missing.status == 404
+        assert "&lt;x&gt;" in missing.page
+        assert 'href="./?lesson=overlap"' in missing.page
+
+
+@pytest.mark.parametrize(
+    ("bound", "hosts"),
+    [("0.0.0.0", ["172.17.0.1", "10.0.0.5"]), ("::", ["172.17.0.1", "10.0.0.5", "2001:db8::5"])],
+)
+def test_a_server_on_all_interfaces_has_a_link_for_each_address(monkeypatch, bound, hosts):
+    def family(address):
+        return socket.AF_INET6 if ":" in address else socket.AF_INET
+
+    interfaces = {
+        "lo": ["127.0.0.1", "::1"],
+        "docker0": ["172.17.0.1"],
+        "eth0": ["2001:db8::5", "fe80::5%eth0", "10.0.0.5", "169.254.0.5"],
+        "unplugged": ["10.9.9.9"],
+    }
+    found = {
+        name: [SimpleNamespace(family=family(each), address=each) for each in addresses]
+        for name, addresses in interfaces.items()
+    }
+    stats = {name: SimpleNamespace(isup=name != "unplugged") for name in interfaces}
+    monkeypatch.setattr(psutil, "net_if_addrs", lambda: found)
+    monkeypatch.setattr(psutil, "net_if_stats", lambda: stats)
+    listener = SimpleNamespace(
+        family=family(bound), getsockname=lambda: (bound, 8000), getsockopt=lambda *_: 0
+    )
+    address = Address.of(listener, bound, None)
+    assert [url.host for url in (address.url, *address.others)] == hosts
+
+
+async def test_a_proxy_that_drops_the_upgrade_headers_is_logged_once(tmp_path, caplog):
+    async with site(tmp_path) as served, student(served.link, "Ann") as ann:
+        assert [(await ann.request("ws")).status for _ in range(2)] == [400, 400]
+        assert (await ann.request("status")).status == 204
+        await ann.request("leave", {})
+        assert (await ann.request("status")).status == 403
+    assert caplog.text.count("the proxy must pass on Upgrade and Connection") == 1
+
+
+async def test_what_a_console_writes_to_standard_error_is_logged_at_once(tmp_path, caplog):
+    async with site(tmp_path) as served, student(served.link, "Ann") as ann:
+        console = await running(ann)
+        await console.press("#Traceback\n  \x1b[2Jline\n")
+        await until(lambda: len(caplog.messages) == 2)
+    assert caplog.messages[0] == "visitor 1: Traceback"
+    assert "\x1b" not in caplog.messages[1]
 
 
 async def test_a_console_gets_a_bounded_size_and_none_of_the_environment(tmp_path, monkeypatch):
@@ -221,8 +262,8 @@ async def test_idle_time_and_memory_are_limited(tmp_path, monkeypatch):
     async with site(tmp_path, idle=0.05) as served, student(served.link, "Ann") as ann:
         assert await (await ann.connect()).ending() == Ending.IDLE
     monkeypatch.setattr(limits, "MAX_MEMORY_BYTES", 1)
-    async with site(tmp_path) as served, student(served.link, "Ann") as ann:
-        assert await (await ann.connect()).ending() == Ending.MEMORY
+    async with site(tmp_path) as served, student(served.link, "Bob") as bob:
+        assert await (await bob.connect()).ending() == Ending.MEMORY
 
 
 async def test_a_failure_to_save_reaches_the_visitor_and_the_log(tmp_path, caplog):
@@ -233,6 +274,14 @@ async def test_a_failure_to_save_reaches_the_visitor_and_the_log(tmp_path, caplo
         await console.expect("got")
     assert console.messages == [["unsaved"]]
     assert "progress cannot be saved" in caplog.text
+
+
+def test_the_page_knows_the_smallest_console_and_gets_every_script_that_it_imports():
+    scripts = "".join(path.read_text() for name, path in FILES.items() if name.endswith(".js"))
+    assert "MIN_SIZE = {{ cols: {}, rows: {} }}".format(*MIN_SIZE) in scripts
+    assert set(re.findall(r'from "\./(.*)"', scripts)) < FILES.keys()
+    for name in re.findall(r"xterm\.([A-Z]\w+)", scripts):
+        assert f"{name}:".encode() in xterm.script().rpartition(b"window.xterm=")[2]
 
 
 def test_the_page_words_every_ending():

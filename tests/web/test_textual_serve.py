@@ -8,8 +8,7 @@ from pathlib import Path
 import textual_serve
 
 FINGERPRINTS = {
-    "app_service.py": "0ac514eaee22",  # paxos_tui/web/visit.py overrides its private parts
-    "static/js/textual.js": "c1e7f29ed0fa",  # our page.js wraps its socket and its start
+    "static/js/textual.js": "c1e7f29ed0fa",  # paxos_tui/web/xterm.py replaces its end
 }
 
 

@@ -10,6 +10,7 @@ import os
 import threading
 import time
 from collections.abc import Iterable
+from functools import partial
 from typing import Any, Final
 
 from textual import constants
@@ -23,6 +24,9 @@ from paxos_tui.console.textual_private.driver import DriverHost
 
 REPORT_DRAGS_ONLY: Final = "\x1b[?1003l\x1b[?1002h"
 """Nothing reacts to a hovering mouse, and its movements would cost more than all keys."""
+
+TERMINAL_MODES: Final = "\x1b[?1049h\x1b[?25l\x1b[?1000h\x1b[?1006h\x1b[?2004h" + REPORT_DRAGS_ONLY
+"""The alternate screen, no cursor, mouse reports and bracketed paste, as Textual sets them."""
 
 _WRITE_LOCK: Final = threading.Lock()
 
@@ -46,6 +50,11 @@ def _read(count: int) -> bytes:
     return data
 
 
+def _refresh_screen(app: App[Any]) -> None:
+    if app.screen_stack:
+        app.screen.refresh()
+
+
 class PipeDriver(WebDriver):
     """A web driver that ends with its server, and sleeps between keys."""
 
@@ -53,6 +62,7 @@ class PipeDriver(WebDriver):
         super().__init__(app, **options)
         assert isinstance(app, DriverHost)
         self._host: DriverHost = app
+        self._repaint = partial(app.call_later, _refresh_screen, app)
         self._key_thread.daemon = True  # it blocks in `read`, and must not hold up the exit
 
     def start_application_mode(self) -> None:
@@ -63,6 +73,14 @@ class PipeDriver(WebDriver):
     def write(self, data: str) -> None:
         """Send output to the browser's terminal."""
         send_packet(b"D", data.encode(errors="replace"))
+
+    def on_meta(self, packet_type: str, payload: dict[str, object]) -> None:
+        """Also take "repaint", which says that a new terminal has replaced the old one."""
+        if packet_type == "repaint":
+            self.write(TERMINAL_MODES)
+            self._repaint()
+        else:
+            super().on_meta(packet_type, payload)
 
     def run_input_thread(self) -> None:
         """Dispatch the server's packets, and report a bug like any other."""

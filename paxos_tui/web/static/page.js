@@ -1,7 +1,10 @@
-// Runs after textual-serve's script, which draws the terminal and opens the socket.
-"use strict";
+// The page of `paxos-tui serve`: joins the terminal to its connection, and shows what happens to it.
 
-// By close code: see `Ending` in visit.py.
+import { Connection } from "./connection.js";
+import { mirrorScreen, readingView } from "./reader.js";
+import { download, openTerminal } from "./terminal.js";
+
+// By close code: see `Ending` in connection.py.
 const ENDINGS = {
   4000: "You have left the course.",
   4001: "Something went wrong, and the course had to close.",
@@ -11,96 +14,98 @@ const ENDINGS = {
   4005: "The class is full.",
   4006: "The server has stopped.",
   4007: "The server could not read a message from this page.",
+  4008: "Your place was freed while you were offline, so an unfinished lesson starts again.",
 };
 const FULL = 4005;
+const RECONNECTING = "The connection is lost. Reconnecting…";
+const BLOCKED = "The server answers, but something on the way blocks its WebSocket. Tell your lecturer. Reconnecting…";
+const BLOCKED_AFTER = 3; // attempts that fail although the server answers
 
-const terminal = document.querySelector("#terminal");
-const notice = document.querySelector("#notice p");
-const again = document.querySelector("#notice button");
-const warning = document.querySelector("#warning");
+const $ = (selector) => document.querySelector(selector);
+const [frame, notice, again, warning] = ["#terminal", "#notice", "#notice button", "#warning"].map($);
+const terminal = await openTerminal(frame, window.xterm, $("nav a"));
+const showReading = readingView($("#reading"), $("#announcer"));
+let { lesson } = frame.dataset;
 let hasUnsavedProgress = false;
-
-function focusTerminal() {
-  terminal.querySelector("textarea")?.focus();
-}
+let blockedAttempts = 0;
 
 function warn(text) {
   warning.textContent = text;
   warning.hidden = false;
-  dispatchEvent(new Event("resize"));
 }
 
-function download({ name, text }) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
-  link.download = name;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+function showNotice(text) {
+  const line = $("#notice p");
+  notice.hidden = false;
+  if (line.textContent !== text) line.textContent = text;
 }
 
-function receive({ data }) {
-  const [kind, content] = typeof data === "string" ? JSON.parse(data) : [];
-  if (kind === "download") download(content);
-  if (kind === "unsaved") {
-    hasUnsavedProgress = true;
-    warn("The server cannot save your progress. Tell your lecturer.");
-  }
+function send(...message) {
+  const text = JSON.stringify(message);
+  if (new Blob([text]).size >= frame.dataset.maxBytes) warn("That text is too long to paste.");
+  else connection.send(text);
 }
 
-function showEnding({ code }) {
-  if (code === FULL) return location.reload();
-  const kept = hasUnsavedProgress ? "" : " Your finished lessons are kept.";
-  notice.textContent = (ENDINGS[code] ?? "The connection to the server is lost.") + kept;
-  again.hidden = false;
-  again.focus();
+function size() {
+  return { width: terminal.cols, height: terminal.rows };
 }
 
-// The script keeps its socket to itself, so this is the only way to listen to it.
-window.WebSocket = class extends WebSocket {
-  constructor(url) {
-    super(`${url}&view=${terminal.dataset.view}`);
-    this.addEventListener("open", focusTerminal);
-    this.addEventListener("message", receive);
-    this.addEventListener("close", showEnding);
-  }
+// A page is not told why a WebSocket was refused, so it asks with an ordinary request.
+async function diagnose() {
+  const response = await fetch("status", { cache: "no-store" }).catch(() => null);
+  if (response?.status === 403) location.reload(); // the link or the cookie is no longer valid
+  blockedAttempts = response?.ok ? blockedAttempts + 1 : 0;
+}
 
-  send(text) {
-    if (new Blob([text]).size >= terminal.dataset.maxBytes) warn("That text is too long to paste.");
-    else if (this.readyState === this.OPEN) super.send(text);
-  }
-};
-
-// Without TLS, a page has only the old way to the clipboard.
-navigator.clipboard ??= {
-  async writeText(text) {
-    const fill = (event) => {
-      event.clipboardData.setData("text/plain", text);
-      event.preventDefault();
-      event.stopPropagation();
-    };
-    addEventListener("copy", fill, true);
-    document.execCommand("copy");
-    removeEventListener("copy", fill, true);
+const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, lesson }), {
+  opened() {
+    blockedAttempts = 0;
+    send("resize", size());
   },
-};
+  output(bytes) {
+    terminal.write(bytes);
+    if (notice.hidden) return;
+    notice.hidden = true;
+    if (document.activeElement === document.body) terminal.focus();
+    // The link has done its job. From now on, a reload stays in whichever lesson is open.
+    lesson = "";
+    history.replaceState(null, "", location.pathname);
+  },
+  message(kind, content) {
+    if (kind === "download") download(content);
+    if (kind === "reading") showReading(content);
+    if (kind === "unsaved") {
+      hasUnsavedProgress = true;
+      warn("The server cannot save your progress. Tell your lecturer.");
+    }
+  },
+  lost(failures) {
+    showNotice(blockedAttempts >= BLOCKED_AFTER ? BLOCKED : RECONNECTING);
+    if (failures > 1) diagnose();
+  },
+  ended(code) {
+    if (code === FULL) return location.reload();
+    showNotice(ENDINGS[code] + (hasUnsavedProgress ? "" : " Your finished lessons are kept."));
+    frame.inert = true;
+    again.hidden = false;
+    again.focus();
+  },
+});
 
-// Leave reloading, full screen and pasting to the browser.
-terminal.addEventListener("keydown", (event) => {
-  const isPaste = event.ctrlKey && event.key.toLowerCase() === "v";
-  if (isPaste || ["F5", "F11"].includes(event.key)) event.stopPropagation();
-}, true);
+terminal.onData((keys) => send("stdin", keys));
+terminal.onResize(() => send("resize", size()));
+mirrorScreen(terminal, $("#mirror"));
 
 again.addEventListener("click", () => location.reload());
-document.querySelector("details").addEventListener("toggle", ({ target }) => {
-  if (!target.open) focusTerminal();
+addEventListener("keydown", ({ key, target }) => {
+  if (key === "Enter" && target === document.body && !again.hidden) again.click();
 });
+for (const menu of document.querySelectorAll("details")) {
+  menu.addEventListener("toggle", () => {
+    if (!$("details[open]")) terminal.focus();
+  });
+  menu.addEventListener("keydown", ({ key }) => {
+    if (key === "Escape") menu.open = false;
+  });
+}
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
-
-history.replaceState(null, "", location.pathname); // the script would obey ?ping= and ?delay=
-terminal.dataset.sessionWebsocketUrl = new URL("ws", location).href.replace(/^http/, "ws");
-
-// The console needs 80 by 24 cells, which are measured once, in the font that is loaded by then.
-const fitting = Math.min(innerWidth / 84 / 0.6, (innerHeight - 26) / 25 / 1.35);
-terminal.dataset.fontSize = Math.max(8, Math.min(16, Math.floor(fitting)));
-const start = window.onload;
-window.onload = () => document.fonts.load('16px "Roboto Mono"').finally(start);

@@ -1,0 +1,28 @@
+"""The words on a console's screen as plain text, for screen readers and for copying."""
+
+from __future__ import annotations
+
+from paxos_tui.course.detect import as_lesson
+from paxos_tui.timeline.lab import as_lab
+from paxos_tui.timeline.timeline import Timeline
+from paxos_tui.web.protocol import Reading
+
+
+def reading_of(timeline: Timeline, status: str) -> Reading:
+    """Return the text of the lesson or the lab, with the last move and the status message."""
+    lab, lesson = as_lab(timeline), as_lesson(timeline)
+    news = [status]
+    if lab is not None and lab.move_number:
+        move, _, effects = lab.last_move()
+        news.insert(0, f"Move {lab.move_number}: {move} {'; '.join(effects)}".strip())
+    if lesson is None:
+        reading = Reading(paragraphs=[lab.remark] if lab is not None and lab.remark else [])
+    else:
+        session = lesson.session
+        reading = Reading(
+            lesson=session.lesson.scenario.id,
+            title=f"Lesson {session.lesson.number}: {session.lesson.scenario.title}",
+            paragraphs=[paragraph.text for paragraph in session.paragraphs()],
+        )
+    reading.news = [each for each in news if each]
+    return reading

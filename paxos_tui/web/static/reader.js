@@ -1,0 +1,39 @@
+// The console as ordinary text, for screen readers and for copying. It knows nothing of a server.
+
+const MIRROR_MS = 300;
+
+function element(tag, text) {
+  return Object.assign(document.createElement(tag), { textContent: text });
+}
+
+// Returns a function that shows a `Reading` (see reading.py) in `panel`, and has `announcer`,
+// a live region, say the parts that are new. xterm.js's own mode would read out every repaint.
+export function readingView(panel, announcer) {
+  let known = [];
+  return ({ title, paragraphs, news }) => {
+    const parts = [title, ...paragraphs, ...news].filter(Boolean);
+    const fresh = parts.filter((part) => !known.includes(part));
+    known = parts;
+    if (fresh.length) announcer.replaceChildren(...fresh.map((part) => element("p", part)));
+    const children = [element("h2", title || "Lab"), ...paragraphs.map((part) => element("p", part))];
+    // Replacing the same text would drop the reader's selection.
+    if (children.map((child) => child.textContent).join("") !== panel.textContent) panel.replaceChildren(...children);
+  };
+}
+
+// Keeps a copy of the terminal's lines in `mirror`, with dialogs, tables and the message log.
+export function mirrorScreen(terminal, mirror) {
+  let timer = null;
+  const update = () => {
+    timer = null;
+    const rows = Array.from({ length: terminal.rows }, (_, y) => terminal.buffer.active.getLine(y));
+    // Lines and boxes would be read out one character at a time.
+    const lines = rows.map((row) => (row?.translateToString() ?? "").replace(/[\s\u2500-\u259f]+/g, " ").trim());
+    lines.forEach((line, y) => {
+      const child = mirror.children[y] ?? mirror.appendChild(element("div", ""));
+      if (child.textContent !== line) child.textContent = line;
+    });
+    while (mirror.children.length > lines.length) mirror.lastChild.remove();
+  };
+  terminal.onWriteParsed(() => { timer ??= setTimeout(update, MIRROR_MS); });
+}

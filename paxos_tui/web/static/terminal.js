@@ -1,0 +1,149 @@
+// The console in a page: drawing, size, focus, keys and copying. It knows nothing of a server.
+
+const FONT_SIZE = 16;
+const MIN_FONT_SIZE = 6;
+const MIN_SIZE = { cols: 60, rows: 16 }; // MIN_SIZE in console/screens/main.py
+const CLICK_PIXELS = 5;
+const CONTROLS = "a, button, input, textarea, summary, .card";
+
+// Shows a terminal in `element`, and returns it.
+// `xterm` has the classes of xterm.js. F6 moves the focus to `exit`, since the console uses Tab.
+export async function openTerminal(element, xterm, exit) {
+  // Cells are measured in the font that is loaded by then. Another font will do if it fails.
+  await document.fonts.load(`${FONT_SIZE}px "Roboto Mono"`).catch(console.warn);
+  xterm.Terminal.strings.promptLabel = "Console. Press question mark for help, or F6 to leave.";
+  const terminal = new xterm.Terminal({
+    allowProposedApi: true,
+    fontFamily: "'Roboto Mono', Menlo, Consolas, 'DejaVu Sans Mono', monospace",
+    fontSize: FONT_SIZE,
+    macOptionClickForcesSelection: true,
+    scrollback: 0,
+    theme: { selectionBackground: "#5fafff66" },
+  });
+  terminal.loadAddon(new xterm.Unicode11Addon());
+  terminal.unicode.activeVersion = "11";
+  terminal.loadAddon(new xterm.ClipboardAddon(undefined, { readText: () => "", writeText: (_, text) => copy(text) }));
+  terminal.open(element);
+  if (canReadCanvas()) terminal.loadAddon(new xterm.RendererAddon());
+  keepFitted(terminal, element, new xterm.FitAddon());
+  keepFocus(terminal);
+  shareKeys(terminal, element, exit);
+  selectByDragging(terminal, element);
+  return terminal;
+}
+
+export function download({ name, text }) {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+// The faster renderers read their glyphs back from a canvas, which privacy settings scramble.
+function canReadCanvas() {
+  const colour = [32, 96, 160, 255];
+  try {
+    const context = document.createElement("canvas").getContext("2d");
+    context.fillStyle = `rgb(${colour.slice(0, 3)})`;
+    context.fillRect(0, 0, 16, 16);
+    return context.getImageData(0, 0, 16, 16).data.every((value, index) => value === colour[index % 4]);
+  } catch {
+    return false;
+  }
+}
+
+// The font shrinks only where the console could not run otherwise. More would undo the zoom.
+function keepFitted(terminal, element, addon) {
+  const isCramped = () => {
+    const { cols, rows } = addon.proposeDimensions() ?? MIN_SIZE;
+    return cols < MIN_SIZE.cols || rows < MIN_SIZE.rows;
+  };
+  const fit = () => {
+    terminal.options.fontSize = FONT_SIZE;
+    while (isCramped() && terminal.options.fontSize > MIN_FONT_SIZE) terminal.options.fontSize -= 1;
+    addon.fit();
+  };
+  terminal.loadAddon(addon);
+  fit();
+  new ResizeObserver(fit).observe(element);
+}
+
+function keepFocus(terminal) {
+  addEventListener("click", ({ target }) => {
+    if (!target.closest(CONTROLS) && getSelection().isCollapsed) terminal.focus();
+  });
+  // A key that no control wants goes to the console, wherever the focus was lost.
+  addEventListener("keydown", (event) => {
+    const isTyping = !(event.ctrlKey || event.metaKey || event.altKey || ["Tab", "Shift"].includes(event.key));
+    if (isTyping && event.target === document.body && !terminal.element.closest("[inert]")) {
+      terminal.focus();
+      if (!terminal.textarea.dispatchEvent(new KeyboardEvent("keydown", event))) event.preventDefault();
+    }
+  });
+}
+
+// Leaves reloading, zooming, full screen, copying and pasting to the browser.
+function shareKeys(terminal, element, exit) {
+  element.addEventListener("keydown", (event) => {
+    const key = event.key.toLowerCase();
+    const isCopy = key === "c" && terminal.hasSelection();
+    const isShortcut = event.ctrlKey && (isCopy || ["v", "r", "+", "=", "-", "_", "0"].includes(key));
+    if (isShortcut || ["f5", "f6", "f11"].includes(key)) event.stopPropagation();
+    if (key === "f6") {
+      event.preventDefault();
+      exit.focus();
+    }
+  }, true);
+  element.addEventListener("wheel", (event) => {
+    if (event.ctrlKey) event.stopPropagation();
+  }, { capture: true, passive: true });
+}
+
+// While the console takes the mouse, xterm.js selects only with a modifier key. So a press is
+// given that modifier, and reaches the console only if it turns out to be a click.
+function selectByDragging(terminal, element) {
+  const modifier = navigator.platform.startsWith("Mac") ? "altKey" : "shiftKey";
+  const screen = element.querySelector(".xterm-screen");
+  const replay = (type, { clientX, clientY }, options) => screen.dispatchEvent(
+    new MouseEvent(type, { bubbles: true, cancelable: true, view: window, detail: 1, clientX, clientY, ...options }),
+  );
+  let press = null;
+  element.addEventListener("mousedown", (event) => {
+    if (event.button === 2 && terminal.hasSelection()) event.stopPropagation(); // for the menu's Copy
+    if (!event.isTrusted || event.button !== 0 || event[modifier] || isOnScrollbar(terminal, screen, event)) return;
+    event.stopPropagation();
+    event.preventDefault();
+    press = event;
+    replay("mousedown", press, { buttons: 1, [modifier]: true });
+  }, true);
+  addEventListener("mouseup", (event) => {
+    const start = press;
+    press = null;
+    if (start && Math.hypot(event.clientX - start.clientX, event.clientY - start.clientY) < CLICK_PIXELS) {
+      replay("mousedown", start, { buttons: 1 });
+      replay("mouseup", start);
+    }
+  });
+}
+
+// Textual draws the handle of a scrollbar as blanks in reverse video.
+function isOnScrollbar(terminal, screen, { clientX, clientY }) {
+  const { left, top, width, height } = screen.getBoundingClientRect();
+  const line = terminal.buffer.active.getLine(Math.floor(((clientY - top) / height) * terminal.rows));
+  const cell = line?.getCell(Math.floor(((clientX - left) / width) * terminal.cols));
+  return Boolean(cell?.isInverse()) && !cell.getChars().trim();
+}
+
+async function copy(text) {
+  if (navigator.clipboard) return navigator.clipboard.writeText(text).catch(console.warn);
+  // Without TLS, a page has only the old way to the clipboard.
+  const fill = (event) => {
+    event.clipboardData.setData("text/plain", text);
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("copy", fill, true);
+  document.execCommand("copy");
+  removeEventListener("copy", fill, true);
+}
