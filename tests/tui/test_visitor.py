@@ -7,6 +7,7 @@ import os
 import re
 from contextlib import asynccontextmanager
 from itertools import pairwise
+from unittest.mock import patch
 
 import pytest
 
@@ -125,13 +126,17 @@ async def test_a_linked_lesson_opens_and_its_words_are_reported_as_text():
 
 
 async def test_a_pane_is_filled_even_if_its_layout_comes_after_the_frames():
-    async with visit(lesson="log") as console:
+    async with visit() as console:
         app = console.app
         await asyncio.sleep(1)
-        app.delay_update(1)  # holds the layout back, as a busy machine does
-        while not app.timeline.shows_table:
-            app.action_do("lesson.proceed")
-        await asyncio.sleep(2)
+        app.handlers.course._open(COURSE.find("log"))
+        await asyncio.sleep(1)
+        with patch.object(app.main, "_refresh_layout"):  # held back, as on a busy machine
+            while not app.timeline.shows_table:
+                app.action_do("lesson.proceed")
+            await asyncio.sleep(1)
+        assert not app._is_frame_due
+        app.main.refresh(layout=True)
         await console.wait_for_text("used at startup")
 
 

@@ -76,13 +76,14 @@ class Console:
 
     def __init__(self, socket):
         self.socket = socket
-        self.output, self.messages = "", []
+        self.output, self.raw, self.messages = "", b"", []
         self.reader = asyncio.create_task(self._read())
 
     async def _read(self):
         async for message in self.socket:
             if message.type is aiohttp.WSMsgType.BINARY:
                 self.output += plain(message.data)
+                self.raw += message.data
             elif message.type is aiohttp.WSMsgType.TEXT:
                 self.messages.append(message.json())
 

@@ -7,7 +7,7 @@ import vm from "node:vm";
 const source = readFileSync(new URL("../../paxos_tui/web/static/connection.js", import.meta.url), "utf8");
 
 function connect() {
-  const page = { sockets: [], events: [], handlers: {} };
+  const page = { sockets: [], events: [], handlers: {}, status: 204, retry: null };
   class WebSocket {
     static OPEN = 1;
     readyState = 1;
@@ -21,7 +21,8 @@ function connect() {
   }
   const addEventListener = (name, handler) => { page.handlers[name] = handler; };
   const Connection = vm.runInNewContext(`${source.replace("export ", "")}; Connection`, {
-    WebSocket, URL, URLSearchParams, addEventListener,
+    AbortSignal, WebSocket, URL, URLSearchParams, addEventListener,
+    fetch: async () => ({ status: page.status }),
     crypto: { getRandomValues: (numbers) => numbers },
     document: { addEventListener },
     location: { href: "https://example.edu/paxos/secret/lab" },
@@ -29,22 +30,24 @@ function connect() {
     setTimeout(retry) { page.retry = retry; return 1; },
     clearTimeout() { page.retry = null; },
   });
-  const note = (name) => (value) => page.events.push(`${name} ${value}`);
+  const note = (name) => (...values) => page.events.push([name, ...values].join(" "));
   const ignore = () => {};
-  const listener = { opened: ignore, output: ignore, message: ignore, lost: note("lost"), ended: note("ended") };
+  const listener = {
+    opened: ignore, output: ignore, message: ignore, lost: note("lost"), ended: note("ended"), refused: note("refused"),
+  };
   page.connection = new Connection(() => ({ view: "lab" }), listener);
   return page;
 }
 
-test("a lost socket is opened again, and resumes only a console that it had", () => {
+test("a lost socket is opened again, and resumes only a console that it had", async () => {
   const page = connect();
   page.sockets[0].onclose({ code: 1006 });
-  page.retry();
+  await page.retry();
   page.sockets[1].onmessage({ data: new ArrayBuffer(1) });
   page.sockets[1].onclose({ code: 1006 });
   page.connection.send("dropped");
-  page.handlers.online();
-  assert.deepEqual(page.events, ["lost 1", "lost 1"]);
+  await page.handlers.online();
+  assert.deepEqual(page.events, ["lost false", "lost false"]);
   assert.deepEqual(page.sockets.flatMap((socket) => socket.sent), []);
   const start = "wss://example.edu/paxos/secret/ws?view=lab&page=0-0&attempt=";
   assert.deepEqual(page.sockets.map(({ url }) => url.href), [`${start}0`, `${start}1`, `${start}2&resume=1`]);
@@ -58,7 +61,20 @@ test("a socket is given up only when several pings in a row go unanswered", () =
   }
   assert.deepEqual([page.events, page.sockets[0].sent.length], [[], 10]);
   for (let count = 0; count < 4; count++) page.tick();
-  assert.deepEqual([page.events, page.sockets[0].readyState], [["lost 1"], 3]);
+  assert.deepEqual([page.events, page.sockets[0].readyState], [["lost false"], 3]);
+});
+
+test("an outage, a blocked socket and an invalid link are told apart", async () => {
+  const page = connect();
+  for (let count = 0; count < 4; count++) {
+    page.sockets.at(-1).onclose({ code: 1006 });
+    if (count === 3) page.status = 502;
+    await page.retry();
+  }
+  page.status = 403;
+  await page.retry();
+  assert.deepEqual(page.events.slice(2), ["lost false", "lost true", "lost false", "refused"]);
+  assert.deepEqual([page.sockets.length, page.retry], [4, null]);
 });
 
 test("an ending that the server has decided is final", () => {

@@ -11,10 +11,11 @@ from urllib.parse import urlsplit
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
+from paxos_tui.console.textual_private.web_driver import TERMINAL_MODES
 from paxos_tui.web.connection import Ending
 from tests.tui.command import call
 from tests.tui.lessons import EXAMPLE
-from tests.web.client import gone, server, student
+from tests.web.client import gone, server, student, until
 
 pytestmark = pytest.mark.real_time
 
@@ -38,6 +39,7 @@ async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
             await console.socket.close()
             console = await ann.connect("width=120&height=36")
             await console.expect("Solved!")
+            await until(lambda: TERMINAL_MODES.encode() in console.raw)
             await console.press("S")
             await console.expect("Downloading lab-A.toml")
             messages = dict(console.messages)

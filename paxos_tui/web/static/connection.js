@@ -3,6 +3,8 @@
 const PING_MS = 3000;
 const MAX_MISSED_PINGS = 3;
 const MAX_RETRY_MS = 4000;
+const STATUS_TIMEOUT_MS = 8000;
+const BLOCKED_AFTER = 3; // sockets that fail in a row although the server answers
 const FIRST_ENDING = 4000; // see `Ending` in connection.py
 
 export class Connection {
@@ -11,20 +13,21 @@ export class Connection {
   #page = crypto.getRandomValues(new Uint32Array(2)).join("-");
   #socket = null;
   #attempts = 0;
-  #failures = 0;
+  #retries = 0;
+  #failedSockets = 0;
   #missedPings = 0;
   #hasConsole = false;
   #retry = null;
 
   // `query()` returns what to ask for. `listener` has these methods:
   // - output(bytes) and message(kind, content), for what the console sends;
-  // - opened(), and lost(failures), with the number of failures in a row;
-  // - ended(code), after which there is no further attempt.
+  // - opened(), and lost(isBlocked), which is true if only WebSockets seem to fail;
+  // - ended(code), and refused() if the link or the cookie is no longer valid. Both are final.
   constructor(query, listener) {
     this.#query = query;
     this.#listener = listener;
     setInterval(() => this.#ping(), PING_MS);
-    const hurry = () => this.#retry !== null && this.#open();
+    const hurry = () => this.#retry !== null && this.#reconnect();
     addEventListener("online", hurry);
     document.addEventListener("visibilitychange", hurry);
     this.#open();
@@ -36,8 +39,6 @@ export class Connection {
   }
 
   #open() {
-    clearTimeout(this.#retry);
-    this.#retry = null;
     this.#missedPings = 0;
     const url = new URL("ws", location.href.replace(/^http/, "ws"));
     url.search = new URLSearchParams({ ...this.#query(), page: this.#page, attempt: this.#attempts++ });
@@ -47,14 +48,14 @@ export class Connection {
     socket.onopen = () => this.#listener.opened();
     socket.onmessage = ({ data }) => this.#receive(data);
     socket.onclose = ({ code }) => {
-      if (code < FIRST_ENDING) return this.#reopen();
+      if (code < FIRST_ENDING) return this.#giveUpSocket();
       this.#socket = null;
       this.#listener.ended(code);
     };
   }
 
   #receive(data) {
-    this.#missedPings = this.#failures = 0;
+    this.#missedPings = this.#retries = this.#failedSockets = 0;
     if (typeof data === "string") return this.#listener.message(...JSON.parse(data));
     this.#hasConsole = true;
     this.#listener.output(new Uint8Array(data));
@@ -64,16 +65,34 @@ export class Connection {
   // because timers stand still in a hidden tab and under a closed lid.
   #ping() {
     if (this.#socket === null) return;
-    if (this.#missedPings++ >= MAX_MISSED_PINGS) this.#reopen();
+    if (this.#missedPings++ >= MAX_MISSED_PINGS) this.#giveUpSocket();
     else this.send('["ping"]');
   }
 
-  #reopen() {
+  #giveUpSocket() {
     const socket = this.#socket;
     this.#socket = socket.onopen = socket.onmessage = socket.onclose = null;
     socket.close();
-    const delay = Math.min(MAX_RETRY_MS, 250 * 2 ** this.#failures++);
-    this.#retry = setTimeout(() => this.#open(), delay * (0.5 + Math.random() / 2));
-    this.#listener.lost(this.#failures);
+    this.#failedSockets += 1;
+    this.#retryLater();
+  }
+
+  #retryLater() {
+    const delay = Math.min(MAX_RETRY_MS, 250 * 2 ** this.#retries++);
+    this.#retry = setTimeout(() => this.#reconnect(), delay * (0.5 + Math.random() / 2));
+    this.#listener.lost(this.#failedSockets > BLOCKED_AFTER);
+  }
+
+  // An ordinary request goes first. A page is not told why a WebSocket was refused,
+  // and Firefox delays each further one after a failure, by up to a minute.
+  async #reconnect() {
+    clearTimeout(this.#retry);
+    this.#retry = null;
+    const options = { cache: "no-store", signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) };
+    const response = await fetch("status", options).catch(() => null);
+    if (response?.status === 204) return this.#open();
+    if (response?.status === 403) return this.#listener.refused();
+    this.#failedSockets = 0;
+    this.#retryLater();
   }
 }

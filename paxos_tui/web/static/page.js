@@ -19,7 +19,6 @@ const ENDINGS = {
 const FULL = 4005;
 const RECONNECTING = "The connection is lost. Reconnecting…";
 const BLOCKED = "The server answers, but something on the way blocks its WebSocket. Tell your lecturer. Reconnecting…";
-const BLOCKED_AFTER = 3; // attempts that fail although the server answers
 
 const $ = (selector) => document.querySelector(selector);
 const [frame, notice, again, warning] = ["#terminal", "#notice", "#notice button", "#warning"].map($);
@@ -27,7 +26,6 @@ const terminal = await openTerminal(frame, window.xterm, $("nav a"));
 const showReading = readingView($("#reading"), $("#announcer"));
 let { lesson } = frame.dataset;
 let hasUnsavedProgress = false;
-let blockedAttempts = 0;
 
 function warn(text) {
   warning.textContent = text;
@@ -50,16 +48,8 @@ function size() {
   return { width: terminal.cols, height: terminal.rows };
 }
 
-// A page is not told why a WebSocket was refused, so it asks with an ordinary request.
-async function diagnose() {
-  const response = await fetch("status", { cache: "no-store" }).catch(() => null);
-  if (response?.status === 403) location.reload(); // the link or the cookie is no longer valid
-  blockedAttempts = response?.ok ? blockedAttempts + 1 : 0;
-}
-
 const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, lesson }), {
   opened() {
-    blockedAttempts = 0;
     send("resize", size());
   },
   output(bytes) {
@@ -79,9 +69,11 @@ const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, 
       warn("The server cannot save your progress. Tell your lecturer.");
     }
   },
-  lost(failures) {
-    showNotice(blockedAttempts >= BLOCKED_AFTER ? BLOCKED : RECONNECTING);
-    if (failures > 1) diagnose();
+  lost(isBlocked) {
+    showNotice(isBlocked ? BLOCKED : RECONNECTING);
+  },
+  refused() {
+    location.reload(); // the server's page gives the reason
   },
   ended(code) {
     if (code === FULL) return location.reload();
