@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from paxos_engine.grader.causes import error_cause, unsafe_cause
-from paxos_engine.grader.diagnosis import stuck_cause
-from paxos_engine.grader.evidence import Cause, Evidence, lines_of, message_name
-from paxos_engine.grader.idle import with_idle_statement
+from paxos_engine.grader.blame.cause import find_cause
+from paxos_engine.grader.blame.evidence import Evidence, message_name
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import (
     CRASH,
@@ -19,7 +17,7 @@ from paxos_engine.grader.steps import (
     method_name,
     number_text,
 )
-from paxos_engine.grader.story import Fault, Move, Played, Story, replay
+from paxos_engine.grader.story import Move, Played, Story, replay
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,27 +143,9 @@ def message_text(message: Message) -> str:
     return message_name(message)
 
 
-def _cause(program: Program, story: Story, played: Sequence[Played]) -> Cause:
-    evidence = Evidence(program, played, story.acceptors)
-    try:
-        if story.fault is Fault.ERROR:
-            cause = error_cause(evidence)
-        elif story.fault is Fault.STUCK:
-            cause = stuck_cause(evidence, story)
-        else:
-            cause = unsafe_cause(evidence, story.fault)
-        return with_idle_statement(evidence, cause)
-    except (LookupError, StopIteration, ValueError):  # the verdict stands without a cause
-        last = played[-1].step
-        lines = lines_of(last.error_line, *(line for _, line in last.sent))
-        text = (
-            f"The cause was not found; this is only where it shows that {last.error or story.fault}"
-        )
-        return Cause(len(played), "unknown", text, lines)
-
-
 def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
-    number, kind, detail, lines, rule = _cause(program, story, played)
+    evidence = Evidence(program, played, story.acceptors)
+    number, kind, detail, lines, rule = find_cause(evidence, story)
     move, before, step, _ = played[number - 1]
     line, *related = lines or (0, *step.lines)[-1:]
     crashes = tuple(

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from paxos_engine.grader import blame
 from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
@@ -111,3 +112,21 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
         "L1 does not save its number (1, 1), so after its crash in step 8 it uses (1, 1) again,"
         f" and gets an old answer. Step 11 then fails: {error}"
     )
+
+
+def test_a_bug_in_finding_the_cause_warns_and_keeps_the_verdict(tmp_path: Path, monkeypatch):
+    monkeypatch.setattr("paxos_engine.grader.blame.cause.unsafe_cause", lambda *_: 1 + "")
+    with loaded(tmp_path, {"value or self.node.value": "self.node.value"}) as program:
+        story = play(program, f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}")
+        with pytest.raises(RuntimeWarning, match="TypeError"):  # as in every test
+            narrate(program, story)
+        with pytest.warns(RuntimeWarning):
+            focus = narrate(program, story).focus
+    assert (focus.kind, focus.step) == ("unknown", len(story.moves))
+    assert focus.detail.startswith("A bug in the grader (TypeError")
+
+
+def test_the_guesses_at_a_line_do_not_grow() -> None:
+    """They are good enough. A new special case has to replace an old one."""
+    files = Path(blame.__file__).parent.glob("*.py")
+    assert sum(len(file.read_text().splitlines()) for file in files) <= 2_311

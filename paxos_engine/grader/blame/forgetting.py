@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.blame.trail import Point, Trail, is_number, is_object, occurrences
 from paxos_engine.grader.interface import PLAIN_TUPLES
 from paxos_engine.grader.steps import CRASH, Number, number_text
-from paxos_engine.grader.trail import Point, Trail, is_number, is_object, occurrences
 
 _SUBJECTS: Final = {
     "promise": ("its promise of {}", "a promise survives a crash"),

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from paxos_engine.grader.evidence import Cause, Evidence, lines_of
-from paxos_engine.grader.statements import Idle, Statements
+from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
+from paxos_engine.grader.blame.statements import Idle, Statements
+from paxos_engine.grader.blame.trail import Point, Trail
 from paxos_engine.grader.story import MAX_DELIVERIES
-from paxos_engine.grader.trail import Point, Trail
 
 
 def with_idle_statement(evidence: Evidence, cause: Cause) -> Cause:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
-from paxos_engine.grader.leftovers import leftovers, missing_reset
-from paxos_engine.grader.steps import Number, acceptor_names, number_text
-from paxos_engine.grader.tallies import has_answered, reading
-from paxos_engine.grader.trail import (
+from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of, message_name
+from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
+from paxos_engine.grader.blame.tallies import has_answered, reading
+from paxos_engine.grader.blame.trail import (
     Point,
     Trail,
     is_integer,
@@ -19,6 +18,7 @@ from paxos_engine.grader.trail import (
     occurrences,
     quorum_test,
 )
+from paxos_engine.grader.steps import Number, acceptor_names, number_text
 from paxos_engine.trace.wording import counted, listed
 
 _ANSWERS: Final = {"accept": ("promise", "promise"), "learn": ("accepted", "vote")}

@@ -6,8 +6,8 @@ import re
 from collections.abc import Collection
 from typing import Final
 
-from paxos_engine.grader.evidence import Evidence, Sent
-from paxos_engine.grader.trail import Point, Trail, is_object, quorum_test
+from paxos_engine.grader.blame.evidence import Evidence, Sent
+from paxos_engine.grader.blame.trail import Point, Trail, is_object, quorum_test
 
 _EMPTY: Final = re.compile(r"\{\}|\[\]|set\(\)|None")
 _PHASE: Final = re.compile(r"'\w{3,}'|<\w+\.\w+: .*>")

@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable
 from typing import Final, TypeAlias
 
-from paxos_engine.grader.evidence import Evidence
+from paxos_engine.grader.blame.evidence import Evidence
+from paxos_engine.grader.blame.trail import Point, Trail
 from paxos_engine.grader.steps import acceptor_names
-from paxos_engine.grader.trail import Point, Trail
 
 Reading: TypeAlias = Callable[[str, str], bool]
 """Whether the text of a collection has an acceptor down as having answered."""

@@ -12,12 +12,10 @@ import re
 from collections import defaultdict
 from typing import Final
 
-from paxos_engine.grader.counting import answers_to, keeps_number, stale_answer, too_few
-from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of
-from paxos_engine.grader.forgetting import failed_restart, forgotten
-from paxos_engine.grader.steps import CRASH, NO_NUMBER, VALUES, Message, Number, number_text
-from paxos_engine.grader.story import Fault
-from paxos_engine.grader.trail import (
+from paxos_engine.grader.blame.counting import answers_to, keeps_number, stale_answer, too_few
+from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.blame.forgetting import failed_restart, forgotten
+from paxos_engine.grader.blame.trail import (
     Point,
     is_number,
     is_object,
@@ -26,6 +24,8 @@ from paxos_engine.grader.trail import (
     occurrences,
     quorum_test,
 )
+from paxos_engine.grader.steps import CRASH, NO_NUMBER, VALUES, Message, Number, number_text
+from paxos_engine.grader.story import Fault
 
 ONE_VALUE: Final = "a number has only one value"
 KEEPS_PROMISE: Final = "nothing is accepted below a promise"

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import Final
 
+from paxos_engine.grader.blame.statements import Statement, Statements
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.statements import Statement, Statements
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Moment, Number, number_text
 from paxos_engine.grader.story import Played
 

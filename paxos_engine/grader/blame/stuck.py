@@ -6,11 +6,18 @@ import re
 from itertools import pairwise, product
 from typing import Final
 
-from paxos_engine.grader.evidence import Cause, Evidence, Sent, lines_of, message_name
-from paxos_engine.grader.leftovers import leftovers, missing_reset
+from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of, message_name
+from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
+from paxos_engine.grader.blame.trail import (
+    Point,
+    Trail,
+    last_test,
+    number_test,
+    occurrences,
+    quorum_test,
+)
 from paxos_engine.grader.steps import TIMEOUT, method_name, number_text
 from paxos_engine.grader.story import MAX_DELIVERIES, Story
-from paxos_engine.grader.trail import Point, Trail, last_test, number_test, occurrences, quorum_test
 from paxos_engine.trace.wording import listed
 
 _MESSAGE: Final = re.compile(r"prepare|promise|accept|learn|nack|[(\[{]|^'[XYZ]'$", re.IGNORECASE)

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Sequence
 from functools import cache
 from typing import NamedTuple
 
+from paxos_engine.grader.blame.trail import Point, Trail
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Number, number_text
 from paxos_engine.grader.story import Move, Played
-from paxos_engine.grader.trail import Point, Trail
 
 
 class Cause(NamedTuple):
