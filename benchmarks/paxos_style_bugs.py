@@ -1,7 +1,4 @@
-"""Bugs in the files of `paxos_styles/`, for measuring how often a random run shows a bug.
-
-They were written after the random runs had been tuned. Tune on other bugs, or the figure misleads.
-"""
+"""Bugs in the files of `paxos_styles/`, whose nodes have too many states to search them all."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ from paxos_engine.grader.steps import (
     acceptor_names,
     answer_input,
 )
-from paxos_engine.grader.story import Fault, Move, Story, confirm, run_alone
+from paxos_engine.grader.story import Fault, Found, Move, Story, confirm, run_alone
 
 PROPOSERS: Final = ("L1", "L2")
 
@@ -59,23 +59,11 @@ class Bounds:
         acceptors: the number of acceptors.
         numbers: how many proposal numbers both proposers may use together.
         progress: whether to test in each state that a proposer can still learn a value.
-        lost_attempt: whether L1 begins with an attempt of which everything is lost.
-        drops_stale: whether to drop the kinds of stale answer that have had no effect so far,
-            and the nacks that their acceptor would not send again.
     """
 
     acceptors: int
     numbers: int
     progress: bool = False
-    lost_attempt: bool = False
-    drops_stale: bool = False
-
-
-class Found(Exception):
-    """The search has found a fault."""
-
-    def __init__(self, story: Story) -> None:
-        self.story = story
 
 
 class EndlessStates(Exception):
@@ -106,23 +94,15 @@ class ExhaustiveSearch:
     Args:
         program: the user's code.
         bounds: the limits.
-        heeded: the kinds of stale answer that have had an effect. Searches add to it.
         budget: the work that it may do.
         crashes: whether nodes may crash.
     """
 
     def __init__(
-        self,
-        program: Program,
-        bounds: Bounds,
-        heeded: set[str],
-        budget: Budget,
-        *,
-        crashes: bool = True,
+        self, program: Program, bounds: Bounds, budget: Budget, *, crashes: bool = True
     ) -> None:
-        self._program, self._bounds, self._heeded, self._budget = program, bounds, heeded, budget
+        self._program, self._bounds, self._budget = program, bounds, budget
         self._crash: list[Mail] = [("", CRASH)] * crashes
-        self._kept = frozenset(heeded)
         self._acceptors = acceptor_names(bounds.acceptors)
         self._names = (*PROPOSERS, *self._acceptors)
         self._nodes: list[tuple[int, frozenset[Mail]]] = []
@@ -144,7 +124,6 @@ class ExhaustiveSearch:
         self._chosen = cache(self._chosen_by)
         self._shape = cache(self._shape_of)
         self._renamed = cache(self._renamed_state)
-        self._staleness = cache(_staleness)
         self._is_live = cache(self._learns_alone)
 
     @property
@@ -170,8 +149,6 @@ class ExhaustiveSearch:
     def _start(self) -> Cluster:
         ranks = (1, 2, *[ACCEPTOR] * self._bounds.acceptors)
         states = [self._program.start(rank, self._bounds.acceptors).after for rank in ranks]
-        if self._bounds.lost_attempt:
-            states[0] = self._program.step(states[0], TIMEOUT).after
         return tuple(self._node(state, frozenset()) for state in states)
 
     def _successors(self, visit: _Visit) -> Iterator[tuple[Cluster, int, Path]]:
@@ -229,8 +206,6 @@ class ExhaustiveSearch:
                     path = (*turns.silent[state], each)
                     if step.error:
                         return turns._replace(error=path)
-                    if is_proposer and each[0]:
-                        self._heeded.add(self._staleness(sent, each[1]))
                     receiver = "" if is_proposer else each[0]
                     if step.sent and (new := self._outgoing(step, receiver, turns, path) - sent):
                         turns.nodes.setdefault(self._node(step.after, sent | new), path)
@@ -310,19 +285,8 @@ class ExhaustiveSearch:
     def _with_echoes(self, acceptor: int, inbox: int) -> int:
         state, sent = self._nodes[acceptor]
         echoes = ((to, m) for (to, _), answers in self._echoes(state, inbox) for m in answers)
-        if self._bounds.drops_stale:  # or the nacks would record each acceptor's whole history
-            sent = frozenset(each for each in sent if each[1][0] != "nack")
-        kept = (each for each in sent.union(echoes) if self._matters(each, inbox))
-        return self._node(state, frozenset(kept))
-
-    def _matters(self, answer: Mail, inbox: int) -> bool:
-        proposer, message = answer
-        if message[0] == "nack" and not self._program.has_on_nack:
-            return False
-        if message[0] == "accepted" or not self._bounds.drops_stale:
-            return True
-        kind = self._staleness(self._inboxes[inbox][PROPOSERS.index(proposer)], message)
-        return not kind or kind in self._kept
+        read = (each for each in echoes if each[1][0] != "nack" or self._program.has_on_nack)
+        return self._node(state, sent.union(read))
 
     def _votes_of(self, acceptor: int) -> frozenset[Message]:
         return frozenset(m for _, m in self._nodes[acceptor][1] if m[0] == "accepted")
@@ -397,7 +361,7 @@ class ExhaustiveSearch:
 
     def _moves_to(self, visit: _Visit) -> list[Move]:
         if visit.parent is None:
-            return [Move(PROPOSERS[0], "", TIMEOUT)] * self._bounds.lost_attempt
+            return []
         moves = self._moves_to(visit.parent)
         moves += (Move(self._names[visit.node], *each) for each in visit.path)
         inbox = self._inbox(*visit.cluster[:2])
@@ -413,12 +377,3 @@ class ExhaustiveSearch:
 
 def _input(mail: Mail, *, is_proposer: bool) -> Input:
     return answer_input(*mail) if is_proposer and mail[0] else mail[1]
-
-
-def _staleness(sent: frozenset[Mail], answer: Message) -> str:
-    """Return which kind of stale answer this is for a proposer; empty if it is not stale."""
-    kind, number = answer[:2]
-    if any(number < message[1] for _, message in sent):
-        return f"old {kind}"
-    has_proposed = any(message[:2] == ("accept", number) for _, message in sent)
-    return "late promise" if kind == "promise" and has_proposed else ""

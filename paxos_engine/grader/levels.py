@@ -11,15 +11,10 @@ from dataclasses import replace
 from enum import IntEnum
 from typing import Final
 
+from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.stages import (
-    STAGES,
-    Grade,
-    Stage,
-    first_error,
-    grade,
-    perfect_network_fault,
-)
+from paxos_engine.grader.progress import perfect_network_fault
+from paxos_engine.grader.stages import STAGES, Grade, Stage, first_error, grade
 from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, replay, shorten
 
 
@@ -63,12 +58,8 @@ def missed_level(program: Program, result: Grade) -> Level:
 
 
 def _safety_stages(stages: Sequence[Stage], model: FaultModel) -> list[Stage]:
-    kept = []
-    for stage in stages:
-        if stage.bounds is None:
-            if not stage.progress:
-                kept.append(stage._replace(is_fallback=stage.is_fallback and model.duplicates))
-        # A search of states cannot do without duplicates. That for 1 number tests safety too.
-        elif model.duplicates and (not stage.bounds.progress or stage.bounds.numbers == 1):
-            kept.append(stage._replace(bounds=replace(stage.bounds, progress=False)))
-    return kept
+    """Return the stages of safety, and the first search of a cluster without its progress."""
+    first = Stage(1, Bounds(3, 1), budget=STAGES[0].budget)
+    kept = [first, *(stage for stage in stages if stage.number in (2, 4))]
+    # A search of a cluster cannot do without duplicates.
+    return [stage for stage in kept if model.duplicates or not isinstance(stage.bounds, Bounds)]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Evidence, message_name
 from paxos_engine.grader.program import NodeText, Program
@@ -17,7 +18,7 @@ from paxos_engine.grader.steps import (
     method_name,
     number_text,
 )
-from paxos_engine.grader.story import Move, Played, Story, replay
+from paxos_engine.grader.story import Fault, Move, Played, Story, replay
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,23 +82,30 @@ class Focus:
 
 @dataclass(frozen=True, slots=True)
 class Narration:
-    """A story with its moves, their words, and its focus."""
+    """A story with its moves, their words, and its focus.
+
+    If it is unsafe, `breach` is the step that first breaks a rule, with that rule.
+    """
 
     story: Story
     moves: Sequence[Move]
     steps: Sequence[StepText]
     focus: Focus
+    breach: tuple[int, Rule] | None
 
 
 def narrate(program: Program, story: Story) -> Narration:
     """Play a story and describe it."""
     run = replay(program, story)
-    return Narration(
-        story, run.moves, [*_steps(program, run.played)], _focus(program, story, run.played)
-    )
+    evidence = Evidence(program, run.played, story.acceptors)
+    is_unsafe = story.fault in (Fault.TWO_VALUES, Fault.NOT_CHOSEN)
+    found = evidence.rules.first_breach(run.played) if is_unsafe else None
+    steps, focus = list(step_texts(program, run.played)), _focus(evidence, story)
+    return Narration(story, run.moves, steps, focus, found and (found[0], found[1].rule))
 
 
-def _steps(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
+def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
+    """Yield each step in words."""
     delivered: set[Move] = set()
     has_chosen = False
     senders: dict[object, set[str]] = {}  # a number that only one proposer uses tells the sender
@@ -143,8 +151,8 @@ def message_text(message: Message) -> str:
     return message_name(message)
 
 
-def _focus(program: Program, story: Story, played: Sequence[Played]) -> Focus:
-    evidence = Evidence(program, played, story.acceptors)
+def _focus(evidence: Evidence, story: Story) -> Focus:
+    program, played = evidence.program, evidence.played
     number, kind, detail, lines, rule = find_cause(evidence, story)
     move, before, step, _ = played[number - 1]
     line, *related = lines or (0, *step.lines)[-1:]

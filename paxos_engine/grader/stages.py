@@ -4,27 +4,25 @@ from __future__ import annotations
 
 import contextlib
 import math
+import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from itertools import product
+from functools import partial
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from paxos_engine.grader.alone.doubts import Doubt
+from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.budget import Budget, BudgetSpent
-from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch, Found
+from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.random_runs import progress_run, safety_run
-from paxos_engine.grader.steps import ACCEPTOR, CRASH, VALUES, Step, acceptor_names
-from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Story, confirm, shorten
-from paxos_engine.trace.wording import counted
+from paxos_engine.grader.progress import progress_run
+from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
+from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Found, Story, shortest
+from paxos_engine.trace.wording import counted, listed
 
 Verdict: TypeAlias = Literal["passed", "unsafe", "stuck", "broken", "incomplete"]
-
-STALE_ANSWERS: Final = {
-    "old promise": "promises for an earlier number",
-    "late promise": "promises that come after the accept",
-    "old nack": "nacks for an earlier number",
-}
-"""The kinds of answer that a search may drop, with their names in the report."""
 
 MIN_RUNS: Final = 120
 OVERDRAFT: Final = 4
@@ -38,49 +36,56 @@ EXTRA_RUNS: Final = 60
 
 
 class Stage(NamedTuple):
-    """One search: of every state within `bounds`, or else of random runs.
+    """One search of a cluster or of a node: of random runs, or else of every state.
 
     Args:
         number: its number in the manual.
-        bounds: the limits of a search of states.
+        bounds: its limits; None for random runs of a cluster.
         runs: the most random runs that it makes.
         budget: the work after which it is cut short (see `grader/budget.py`).
-        progress: whether the random runs test progress instead of safety.
-        is_fallback: whether it runs only if a search of states was not finished.
+        progress: whether the random runs of a cluster test progress instead of safety.
+        needs_doubt: whether it runs only if a node has broken a rule.
     """
 
     number: int
-    bounds: Bounds | None = None
+    bounds: Bounds | NodeBounds | None = None
     runs: int = 0
     budget: float = math.inf
     progress: bool = False
-    is_fallback: bool = False
+    needs_doubt: bool = False
 
     @property
     def title(self) -> str:
         """What it searches, in a few words."""
-        if self.is_fallback:
-            return "safety: in place of unfinished searches"
-        if self.bounds is None:
-            goal = "progress" if self.progress else "safety"
-            return f"{goal}: 3 to 5 acceptors, 2 or 3 proposers"
         bounds = self.bounds
-        goal = "progress" if bounds.progress else "safety"
-        goal = "safety and progress" if bounds.progress and bounds.numbers == 1 else goal
-        title = f"{goal}: {bounds.acceptors} acceptors, {counted(bounds.numbers, 'number')}"
-        return title + " after a lost attempt" * bounds.lost_attempt
+        if bounds is None:
+            goal = "progress" if self.progress else "the broken rules"
+            return f"{goal}: 2 to 5 acceptors, 3 proposers"
+        numbers = counted(bounds.numbers, "number")
+        if isinstance(bounds, Bounds):
+            goal = "safety and progress" if bounds.progress else "safety"
+            return f"{goal}: {bounds.acceptors} acceptors, {numbers}"
+        if bounds.is_acceptor:
+            return f"an acceptor: {numbers}"
+        parts = [numbers, counted(bounds.rivals, "rival")]
+        parts.append("2 to 5 acceptors" if self.runs else f"{bounds.acceptors} acceptors")
+        return f"{'a proposer' if bounds.votes else 'its phase 1'}: {', '.join(parts)}"
 
 
 STAGES: Final = (
     Stage(1, Bounds(3, 1, progress=True), budget=600_000),
-    Stage(2, Bounds(3, 2), budget=2_400_000),
-    Stage(2, Bounds(2, 2), budget=400_000),
-    Stage(2, Bounds(3, 2, progress=True), budget=1_200_000),
-    Stage(3, runs=1_000, budget=2_600_000),
+    Stage(2, NodeBounds("A1", 4), budget=300_000),
+    Stage(2, NodeBounds("A1", 10), runs=200, budget=300_000),
+    Stage(2, NodeBounds("L2", 1, rivals=1), budget=600_000),
+    Stage(2, NodeBounds("L2", 1, rivals=3, lost=1, votes=False), budget=400_000),
+    Stage(2, NodeBounds("L2", 1, acceptors=2, rivals=1), budget=100_000),
+    Stage(2, NodeBounds("L2", 1, acceptors=5, rivals=2, lost=1, votes=False), budget=300_000),
+    Stage(2, NodeBounds("L2", 2, rivals=2), budget=700_000),
+    Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=1_200_000),
+    Stage(3, Bounds(3, 2, progress=True), budget=1_200_000),
     Stage(3, runs=500, budget=1_400_000, progress=True),
-    Stage(4, Bounds(3, 3, drops_stale=True), budget=3_400_000),
-    Stage(4, Bounds(3, 3, drops_stale=True, lost_attempt=True), budget=3_400_000),
-    Stage(5, runs=1_000, budget=4_000_000, is_fallback=True),
+    Stage(4, Bounds(3, 2), budget=2_400_000, needs_doubt=True),
+    Stage(4, runs=2_000, budget=2_000_000, needs_doubt=True),
 )
 
 Report: TypeAlias = Callable[[Stage, int, float], None]
@@ -104,7 +109,7 @@ class Grade:
         story: the shortened story of the fault, if there is one.
         error: a failure of the code without a story, such as one in the first `__init__`.
         limit: why the search is incomplete, or empty.
-        dropped: the kinds of answer that the last stage left out.
+        doubts: the rules that a node breaks on its own.
         growing: the part of a node that makes its states endless, or empty.
         is_large: whether the search with 1 number took more than `LARGE_FIRST_SEARCH`.
     """
@@ -113,7 +118,7 @@ class Grade:
     story: Story | None = None
     error: Step | None = None
     limit: str = ""
-    dropped: list[str] = field(default_factory=list)
+    doubts: dict[Rule, Doubt] = field(default_factory=dict)
     growing: str = ""
     is_large: bool = False
 
@@ -122,6 +127,11 @@ class Grade:
         """The stages that were cut short or left out, apart from one that has found a fault."""
         searched = self.searched[:-1] if self.story or self.error else self.searched
         return [each.stage for each in searched if not each.is_complete]
+
+    @property
+    def rules_kept(self) -> list[Rule]:
+        """The rules that no node broke, if the file has passed."""
+        return [rule for rule in Rule if rule not in self.doubts and self.verdict == "passed"]
 
     @property
     def verdict(self) -> Verdict:
@@ -140,84 +150,70 @@ def grade(
     model: FaultModel = ALL_FAULTS,
 ) -> Grade:
     """Search the user's code for a fault. The same file always gets the same result."""
-    result = Grade(error=first_error(program))
-    heeded: set[str] = set()
+    nodes = NodeSearch(program, model)
+    result = Grade(error=first_error(program), doubts=nodes.doubts.shortest)
     for stage in stages:
         if result.error or result.story:
             break
-        if stage.bounds is None:
-            if result.cut or not stage.is_fallback:
-                _run_randomly(program, stage, model, report, result)
-        elif _is_hopeless(stage.bounds, result):
-            result.searched.append(Searched(stage, 0, False))
+        if stage.needs_doubt and not result.doubts:
+            continue
+        if stage.runs:
+            _run_randomly(program, stage, nodes, report, result)
         else:
-            _search(program, stage, model, heeded, report, result)
+            _search(program, stage, nodes, report, result)
         result.error = None if result.story else program.fatal
     return result
 
 
 def first_error(program: Program) -> Step | None:
     """Start every kind of node, and return the first `__init__` that fails or learns."""
-    for acceptors in (3, 2, 4, 5):
-        for rank in range(ACCEPTOR, len(VALUES) + 1):
-            step = program.step(program.blank(rank, acceptors), CRASH)
+    for rank in (ACCEPTOR, *RANKS):
+        steps = {size: program.start(rank, size) for size in (3, 2, 4, 5)}
+        if failing := [size for size, step in steps.items() if step.sent or step.error]:
+            step = steps[failing[0]]
             if step.sent:
                 error = "the first __init__ calls node.learn, but nothing is chosen yet"
-                return step._replace(error=error, error_line=step.sent[0][1])
-            if step.error:
-                return step
+                step = step._replace(error=error, error_line=step.sent[0][1])
+            if len(failing) < len(steps):
+                sizes = listed([str(size) for size in sorted(failing)])
+                step = step._replace(error=f"with {sizes} acceptors, {step.error}")
+            return step
     return None
 
 
-def _is_hopeless(bounds: Bounds, result: Grade) -> bool:
-    """Return whether a smaller search shows that this one would not finish either."""
-    if result.growing or (result.is_large and bounds.acceptors > 2):
-        return True
-    return any(
-        cut.bounds is not None
-        and (not cut.bounds.progress or cut.bounds.numbers == 1)
-        and cut.bounds.acceptors <= bounds.acceptors
-        and cut.bounds.numbers <= bounds.numbers
-        for cut in result.cut
-    )
-
-
 def _search(
-    program: Program,
-    stage: Stage,
-    model: FaultModel,
-    heeded: set[str],
-    report: Report,
-    result: Grade,
+    program: Program, stage: Stage, nodes: NodeSearch, report: Report, result: Grade
 ) -> None:
-    assert model.duplicates, "a search of states lets every message arrive many times"
-    assert stage.bounds is not None
-    if stage.bounds.drops_stale and not result.dropped:
-        kinds = [k for k in STALE_ANSWERS if program.has_on_nack or "nack" not in k]
-        ignored = [STALE_ANSWERS[kind] for kind in kinds if kind not in heeded]
-        result.dropped = [f"{name}, which your code ignored with 2 numbers" for name in ignored]
-        result.dropped += ["nacks that an acceptor would no longer send"] * program.has_on_nack
-    budget, is_complete = Budget(program, stage.budget), False
-    search = ExhaustiveSearch(program, stage.bounds, heeded, budget, crashes=model.crashes)
+    bounds, budget, is_complete = stage.bounds, Budget(program, stage.budget), False
+    assert bounds is not None
+    search: ExhaustiveSearch | NodeSearch = nodes
+    if isinstance(bounds, NodeBounds):
+        run = partial(nodes.run, bounds, budget)
+    elif bounds.numbers > 1 and (result.is_large or result.growing):  # it would not finish
+        result.searched.append(Searched(stage, 0, False))
+        return
+    else:
+        assert nodes.model.duplicates, "a search of a cluster lets every message arrive many times"
+        search = ExhaustiveSearch(program, bounds, budget, crashes=nodes.model.crashes)
+        run = partial(search.run)
     try:
         with contextlib.suppress(BudgetSpent):
-            search.run(lambda done, known: report(stage, done, known))
+            run(partial(report, stage))
             is_complete = True
     except Found as found:
-        result.story = shorten(program, found.story)
+        result.story = shortest(program, found.stories)
     except EndlessStates as endless:
         result.growing = str(endless)
     result.searched.append(Searched(stage, search.states, is_complete))
-    result.is_large |= stage.bounds.numbers == 1 and budget.spent > LARGE_FIRST_SEARCH
+    if isinstance(bounds, Bounds) and bounds.numbers == 1:
+        result.is_large = budget.spent > LARGE_FIRST_SEARCH
 
 
 def _run_randomly(
-    program: Program, stage: Stage, model: FaultModel, report: Report, result: Grade
+    program: Program, stage: Stage, nodes: NodeSearch, report: Report, result: Grade
 ) -> None:
     budget, runs, end = Budget(program, OVERDRAFT * stage.budget), 0, stage.runs
-    first_seed = sum(each.stage.runs for each in result.searched)
-    story = _first_attempt_fault(program) if stage.progress else None
-    stories = [story] if story else []
+    stories: list[Story] = []
     with contextlib.suppress(BudgetSpent):
         while runs < end and not program.fatal:
             used = budget.spent / stage.budget
@@ -225,41 +221,20 @@ def _run_randomly(
                 break
             if runs % 10 == 0:  # mostly the budget ends the stage, and tells how far it has come
                 report(stage, runs, min(end, max(MIN_RUNS, runs / used)) if used else end)
-            if stage.progress:
-                story = progress_run(program, first_seed + runs, budget)
-            else:
-                story = safety_run(program, first_seed + runs, budget, model)
+            try:
+                if isinstance(stage.bounds, NodeBounds):
+                    nodes.walk(stage.bounds, random.Random(runs), budget)
+                elif stage.progress:
+                    progress_run(nodes, program, runs, budget)
+                else:
+                    nodes.doubts.stage_again(budget)
+            except Found as found:
+                stories += found.stories
+                end = min(end, runs + 1 + EXTRA_RUNS)
             runs += 1
-            if story:
-                stories.append(story)
-            if stories:
-                end = min(end, runs + EXTRA_RUNS)
     is_complete = not stories and runs >= min(MIN_RUNS, stage.runs)
     result.searched.append(Searched(stage, runs, is_complete))
     if stories:
-        shortened = [shorten(program, story) for story in sorted(stories, key=_size)[:8]]
-        result.story = min(shortened, key=_size)
+        result.story = shortest(program, stories)
     elif not is_complete:
         result.limit = f"the budget lasted for only {counted(runs, 'random run')} of this code"
-
-
-def _size(story: Story) -> tuple[int, int, int]:
-    return len(story.moves), story.acceptors, story.proposers
-
-
-def perfect_network_fault(program: Program) -> Story | None:
-    """Let each proposer run on its own with all of 3, 4 and 5 acceptors."""
-    for acceptors, rank in product((3, 4, 5), (1, 2, 3)):
-        alone = (f"L{rank}", *acceptor_names(acceptors))
-        if story := confirm(program, Story(Fault.STUCK, acceptors, max(2, rank), (), alone)):
-            return story
-    return None
-
-
-def _first_attempt_fault(program: Program) -> Story | None:
-    """Test the first attempt, since a quorum can be right for 3 acceptors and too large for 5."""
-    for acceptors in (4, 5):
-        alone = ("L1", *acceptor_names(acceptors // 2 + 1))
-        if story := confirm(program, Story(Fault.STUCK, acceptors, 2, (), alone)):
-            return story
-    return perfect_network_fault(program)

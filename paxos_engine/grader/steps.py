@@ -27,8 +27,9 @@ NO_NUMBER: Final = (0, 0)
 VALUES: Final = ("X", "Y", "Z")
 """The value that each proposer wants, by rank."""
 
+RANKS: Final = (1, 2, 3)
 ACCEPTOR: Final = 0
-"""The rank of every acceptor."""
+"""The ranks of the proposers, and that of every acceptor."""
 
 MAX_LINES: Final = 10_000
 MAX_SECONDS: Final = 5

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from itertools import combinations
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
     CRASH,
+    RANKS,
     TIMEOUT,
     Input,
     Message,
@@ -57,10 +58,14 @@ class Move(NamedTuple):
     message: Message
 
     @property
+    def is_answer(self) -> bool:
+        """Whether the message comes from an acceptor."""
+        return self.sender.startswith("A")
+
+    @property
     def input(self) -> Input:
         """What the user's code is given."""
-        is_answer = self.sender.startswith("A")
-        return answer_input(self.sender, self.message) if is_answer else self.message
+        return answer_input(self.sender, self.message) if self.is_answer else self.message
 
 
 class Played(NamedTuple):
@@ -93,6 +98,18 @@ class Story:
     model: FaultModel = ALL_FAULTS
 
 
+class Found(Exception):
+    """A search has found a fault, with one story or several."""
+
+    def __init__(self, *stories: Story) -> None:
+        self.stories = stories
+
+
+def rank_of(node: str) -> int:
+    """Return the rank of the node with this name."""
+    return int(node[1:]) if node.startswith("L") else ACCEPTOR
+
+
 class Run:
     """A cluster of the user's nodes, with every message that was sent.
 
@@ -120,14 +137,6 @@ class Run:
     def moves(self) -> list[Move]:
         """The moves that were made."""
         return [each.move for each in self.played]
-
-    def copy(self) -> Run:
-        """Return a run that goes on from here without changing this one."""
-        other = copy.copy(self)
-        other.network, other.states = self.network.copy(), self.states.copy()
-        other.played, other.chosen = self.played.copy(), self.chosen.copy()
-        other.learners, other.voters = self.learners.copy(), self.voters.copy()
-        return other
 
     def story(self) -> Story | None:
         """Return the story of this run's fault, if it has one."""
@@ -180,6 +189,17 @@ class Run:
             self.chosen.append(vote[2])
             if len(self.chosen) > 1:
                 self.fault = Fault.TWO_VALUES
+
+
+def play_alone(program: Program, acceptors: int, moves: Iterable[Move]) -> list[Played]:
+    """Give nodes these moves, whether or not anybody has sent their messages."""
+    states: dict[str, int] = {}
+    played = []
+    for move in moves:
+        before = states.get(move.node, program.start(rank_of(move.node), acceptors).after)
+        played.append(Played(move, before, program.step(before, move.input), ""))
+        states[move.node] = played[-1].step.after
+    return played
 
 
 def run_alone(program: Program, states: Mapping[str, int]) -> tuple[list[Move], bool]:
@@ -242,22 +262,72 @@ def _numbers(played: Sequence[Played]) -> list[tuple[int, int]]:
     return [message[1] for message in sent if message[0] in ("prepare", "accept")]
 
 
-def shorten(program: Program, story: Story) -> Story:
-    """Remove moves until none can go without changing the outcome."""
-    outcome = _outcome(program, story)
+def shortest(program: Program, stories: Iterable[Story]) -> Story:
+    """Shorten the most promising stories, and return the best result in a tidy order."""
+
+    def size(story: Story) -> tuple[int, int, int]:
+        return len(story.moves), story.acceptors, story.proposers
+
+    best = min((shorten(program, story) for story in sorted(stories, key=size)[:8]), key=size)
+    tidy = confirm(program, replace(best, moves=_by_attempt(program, best)))
+    return shorten(program, tidy) if tidy and tidy.fault is best.fault else best
+
+
+def _by_attempt(program: Program, story: Story) -> list[Move]:
+    """Return the moves with lower numbers first, as far as each node's own order allows."""
+    run = Run(program, story.acceptors, story.proposers, story.model)
+    left = replay(program, replace(story, alone=())).played
     while True:
+        firsts = {each.move.node: each for each in reversed(left)}.values()
+        ready = [each for each in left if each in firsts and run.allows(each.move)]
+        if not ready or run.fault:
+            return run.moves
+        played = min(ready, key=lambda each: each.move.message[1:2] or tuple(_numbers([each])))
+        left.remove(played)
+        run.play([played.move])
+
+
+def shorten(program: Program, story: Story) -> Story:
+    """Remove moves, and an idle third proposer, until none can go without changing the outcome."""
+    outcome = _outcome(program, story)
+
+    def without(story: Story, indexes: Collection[int]) -> Story:
+        moves = [move for index, move in enumerate(story.moves) if index not in indexes]
+        candidates = [moves]
+        if all(story.moves[index].message == TIMEOUT for index in indexes):
+            candidates.append(_renumbered(program, story, indexes))
+        for candidate in candidates:
+            other = confirm(program, replace(story, moves=candidate))
+            is_shorter = other is not None and len(other.moves) < len(story.moves)
+            if other and is_shorter and _outcome(program, other) == outcome:
+                return other
+        return story
+
+    length = len(story.moves) + 1
+    while len(story.moves) < length:
         length = len(story.moves)
         for index in reversed(range(length)):
-            moves = [*story.moves[:index], *story.moves[index + 1 :]]
-            other = confirm(program, replace(story, moves=moves))
-            if (
-                other
-                and len(other.moves) < len(story.moves)
-                and _outcome(program, other) == outcome
-            ):
-                story = other
-        if len(story.moves) == length:
-            return story
+            pair = story.moves[index : index + 2]
+            if pair and pair[:1] != pair[1:]:  # or an equal move has just been tried
+                story = without(story, [index])
+        # Proposers that have raised their numbers side by side must lower them together.
+        for ranks in (RANKS, *combinations(RANKS, 2)):
+            timeouts = [Move(f"L{rank}", "", TIMEOUT) for rank in ranks]
+            if all(timeout in story.moves for timeout in timeouts):
+                story = without(story, [story.moves.index(each) for each in timeouts])
+    needs_third = "L3" in {*story.alone, *(move.node for move in story.moves)}
+    return story if needs_third else replace(story, proposers=2)
+
+
+def _renumbered(program: Program, story: Story, dropped: Collection[int]) -> list[Move]:
+    """Return the moves without some, with each message as it is sent in the shorter run."""
+    old, new = (Run(program, story.acceptors, story.proposers, story.model) for _ in range(2))
+    counterparts: dict[Move, Move] = {}
+    for index, move in enumerate(story.moves):
+        sent = old.play([move])
+        if index not in dropped:
+            counterparts.update(zip(sent, new.play([counterparts.get(move, move)]), strict=False))
+    return new.moves
 
 
 def _outcome(program: Program, story: Story) -> tuple[Fault, int]:

@@ -27,6 +27,7 @@ class Mark(msgspec.Struct, frozen=True):
         missed: the lowest level that it is known to miss.
         level_cause: why it is not known to get further, unless `cause` is the reason.
         cut: the titles of the searches that were cut short or left out.
+        doubts: each rule that a file breaks without a fault, with the steps that do so.
         is_done: whether nothing more will be found out.
     """
 
@@ -38,6 +39,7 @@ class Mark(msgspec.Struct, frozen=True):
     missed: int | None = None
     level_cause: str = ""
     cut: tuple[str, ...] = ()
+    doubts: tuple[str, ...] = ()
     is_done: bool = False
 
     @property

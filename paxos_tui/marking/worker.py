@@ -110,7 +110,13 @@ def _mark_of(program: Program, result: Grade) -> Mark:
         cause = result.error.error
     missed = missed_level(program, result) if result.story or result.error else None
     cut = tuple(stage.title for stage in result.cut)
-    mark = Mark(result.verdict, _sentence(cause), missed=missed, cut=cut)
+    mark = Mark(
+        result.verdict,
+        _sentence(cause),
+        missed=missed,
+        cut=cut,
+        doubts=tuple(report.doubt_sentences()),
+    )
     if (place := report.place) is None:
         return mark
     return replace(mark, line=place.line, line_file=_other_file(program.path, place.path))

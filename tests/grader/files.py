@@ -32,6 +32,11 @@ SHARES_NUMBERS: Final[Edits] = {
     PREPARE_CHECK: PREPARE_CHECK.replace("<", "<="),
 }
 
+HARMLESS_BREACH: Final[Edits] = {
+    "promise(number, self.voted,": "promise(number, self.voted if self.vote else (0, 1),"
+}
+"""An acceptor without a vote reports a number, but one below all that are used."""
+
 INTEGERS: Final[Edits] = {
     FIRST_LINE: "NOTHING = -1",
     "(self.round, self.node.rank)": "6 * self.round + self.node.rank",

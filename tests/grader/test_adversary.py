@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 
 from benchmarks.paxos_variants import Edits
-from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
+from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.grader.story import replay
-from tests.grader.files import line_with, loaded
+from tests.grader.files import SHARES_NUMBERS, line_with, loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
@@ -73,7 +74,17 @@ IN_RANDOM_RUNS = {
     "a third proposer": _raising(ON_TIMEOUT, "self.node.rank == 3"),
 }
 
-TWO_ACCEPTORS, RANDOM_STAGE = STAGES[2], STAGES[4]
+ALONE = {
+    "acceptor": [s for s in STAGES if isinstance(s.bounds, NodeBounds) and s.bounds.is_acceptor],
+    "proposer": [
+        s for s in STAGES if isinstance(s.bounds, NodeBounds) and not s.bounds.is_acceptor
+    ],
+}
+FIRST, WALKS = STAGES[0], ALONE["proposer"][-1]
+CLUSTER = [
+    stage._replace(needs_doubt=False) for stage in STAGES[1:] if isinstance(stage.bounds, Bounds)
+]
+PROGRESS_RUNS = next(stage for stage in STAGES if stage.progress)
 
 
 @pytest.fixture(autouse=True)
@@ -81,72 +92,37 @@ def _first_story_only(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
 
 
+def _alone(event: str) -> list[Stage]:
+    """Return the widest search and the walks of the node to which an event happens."""
+    is_acceptor = any(word in event for word in ("acceptor", "prepare", "accept "))
+    return ALONE["acceptor" if is_acceptor else "proposer"][-2:]
+
+
 @pytest.mark.parametrize("event", IN_EVERY_STAGE)
 def test_in_every_stage(tmp_path: Path, event: str) -> None:
-    # Of two acceptors, both have to promise before there is an accept.
-    stages = [stage for stage in STAGES[:-1] if stage != TWO_ACCEPTORS or "lost" not in event]
+    # The searches of every state take the second proposer, and any acceptors for alike.
+    stages = [FIRST, *CLUSTER, PROGRESS_RUNS, *_alone(event)["first" in event :]]
     with loaded(tmp_path, IN_EVERY_STAGE[event]) as program:
         assert [stage for stage in stages if not _is_reached(program, stage)] == []
 
 
 @pytest.mark.parametrize("event", WITH_TWO_NUMBERS)
 def test_with_two_numbers_and_in_random_runs(tmp_path: Path, event: str) -> None:
+    stages = [*CLUSTER, PROGRESS_RUNS, *_alone(event)]
     with loaded(tmp_path, WITH_TWO_NUMBERS[event]) as program:
-        assert [stage for stage in STAGES[1:6] if not _is_reached(program, stage)] == []
+        assert [stage for stage in stages if not _is_reached(program, stage)] == []
 
 
 @pytest.mark.parametrize("event", IN_RANDOM_RUNS)
 def test_in_random_runs(tmp_path: Path, event: str) -> None:
     with loaded(tmp_path, IN_RANDOM_RUNS[event]) as program:
-        assert _is_reached(program, RANDOM_STAGE)
+        assert _is_reached(program, WALKS)
 
 
-@pytest.mark.parametrize(("stage", "rounds"), [(STAGES[6], 3), (STAGES[7], 4)])
-def test_the_last_stages_use_three_numbers_and_then_a_lost_attempt_too(
-    tmp_path: Path, stage: Stage, rounds: int
-) -> None:
-    with loaded(tmp_path, _raising(ON_PREPARE, f"number[0] == {rounds}")) as program:
-        assert _is_reached(program, stage)
-
-
-@pytest.mark.parametrize("heeds", [True, False])
-def test_stale_promises_are_dropped_only_if_they_have_had_no_effect(
-    tmp_path: Path, heeds: bool
-) -> None:
-    is_stale = "self.number and number < self.number"
-    effect = f"if {is_stale}: self.was_late = True\n        " * heeds
-    edits = {
-        ON_PROMISE: f"assert not ({is_stale} and self.round == 3 and number[0] == 2)  # here\n"
-        f"        {effect}{ON_PROMISE}"
-    }
-    stages = (TWO_ACCEPTORS, Stage(4, Bounds(2, 3, drops_stale=True)))
-    with loaded(tmp_path, edits) as program:
+@pytest.mark.parametrize("has_doubt", [False, True])
+def test_the_large_searches_of_a_cluster_run_only_after_a_doubt(tmp_path: Path, has_doubt) -> None:
+    stages = [s._replace(runs=2) if s.runs else s._replace(budget=2_000) for s in STAGES]
+    with loaded(tmp_path, SHARES_NUMBERS if has_doubt else {}) as program:
         result = grade(program, stages=stages)
-    assert any("earlier number" in kind for kind in result.dropped) != heeds
-    assert result.verdict == ("broken" if heeds else "passed")
-
-
-def test_grade_runs_the_stages_of_the_manual_in_order(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    ran: list[Bounds | tuple[str, int]] = []
-    monkeypatch.setattr(ExhaustiveSearch, "run", lambda search, _: ran.append(search._bounds))
-    for kind in ("safety", "progress"):
-        monkeypatch.setattr(
-            f"paxos_engine.grader.stages.{kind}_run",
-            lambda _, seed, *rest, kind=kind: ran.append((kind, seed)),
-        )
-    with loaded(tmp_path, {}) as program:
-        result = grade(program)
-    assert ran == [
-        Bounds(3, 1, progress=True),
-        Bounds(3, 2),
-        Bounds(2, 2),
-        Bounds(3, 2, progress=True),
-        *(("safety", seed) for seed in range(1_000)),
-        *(("progress", seed) for seed in range(1_000, 1_500)),
-        Bounds(3, 3, drops_stale=True),
-        Bounds(3, 3, drops_stale=True, lost_attempt=True),
-    ]
     assert result.verdict == "passed"
-    assert [each.stage for each in result.searched if each.is_complete] == [*STAGES[:-1]]
+    assert [each.stage for each in result.searched] == stages[: None if has_doubt else -2]

@@ -129,4 +129,27 @@ def test_a_bug_in_finding_the_cause_warns_and_keeps_the_verdict(tmp_path: Path, 
 def test_the_guesses_at_a_line_do_not_grow() -> None:
     """They are good enough. A new special case has to replace an old one."""
     files = Path(blame.__file__).parent.glob("*.py")
-    assert sum(len(file.read_text().splitlines()) for file in files) <= 2_311
+    assert sum(len(file.read_text().splitlines()) for file in files) <= 2_275
+
+
+def test_a_promise_that_came_on_time_is_not_marked(tmp_path: Path) -> None:
+    edits = {
+        "number != self.number or": "not self.number or",
+        "self.reports = {}": "self.reports = getattr(self, 'reports', {})",
+    }
+    script = f"{asks('L1', 'A2')}, {L2_ASKS}, {L2_WINS}, {asks('L1', 'A1')}, {L1_WINS}"
+    with loaded(tmp_path, edits) as program:
+        narration = narrate(program, play(program, script))
+    assert (narration.focus.kind, narration.focus.method) == ("kept promise", "on_timeout")
+
+
+def test_a_right_test_is_not_blamed_for_learning_another_value(tmp_path: Path) -> None:
+    edits = {
+        "self.begin(None)": "self.begin(None); self.mine = node.value",
+        "learn(self.proposal)": "learn(self.mine)",
+    }
+    script = f"{L1_ASKS}, {L1_WINS}, {L2_ASKS}, {L2_WINS}, accepted A2 L2, accepted A3 L2"
+    with loaded(tmp_path, edits) as program:
+        assert narrate(program, play(program, script)).focus.line == line_with(
+            program.path, "learn("
+        )

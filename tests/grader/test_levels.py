@@ -8,14 +8,17 @@ from pathlib import Path
 import pytest
 
 from benchmarks.paxos_variants import RARE_BUGS, USUAL_BUGS, Edits
+from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.levels import Level, grade_level
 from paxos_engine.grader.stages import STAGES, Stage, grade
+from paxos_tui.commands.reports.grade_class import ClassReport
+from paxos_tui.marking.submissions import find_submissions
 from paxos_tui.marking.worker import marks
-from tests.grader.files import REPEATED_PROMISE, TIMEOUT_BODY, loaded, write
+from tests.grader.files import REPEATED_PROMISE, SHARES_NUMBERS, TIMEOUT_BODY, loaded, write
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
-QUICK_STAGES = (STAGES[0], Stage(3, runs=6))
+QUICK_STAGES = (STAGES[0], Stage(2, NodeBounds("L2", 1, rivals=1)))
 
 REPEATED_VOTE = {"self.voters.add(": "assert acceptor not in self.voters; self.voters.add("}
 FAILS_AT_RESTART = {"saved or 0": "saved and 1 // 0 or 0"}
@@ -86,3 +89,18 @@ def test_stale_answers_arrive_without_any_duplicate(
     with loaded(tmp_path, edits) as program:
         moves = [m for m in grade_level(program, Level.LOSS).story.moves if m.sender]
     assert len(moves) == len({*moves})
+
+
+def test_a_mark_has_the_steps_of_a_doubt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("paxos_tui.marking.worker.grade", partial(grade, stages=QUICK_STAGES))
+    *_, mark = marks(write(tmp_path, SHARES_NUMBERS))
+    doubt = (
+        "It breaks the rule that proposers share no number: L1 times out and sends prepare (1, 0);"
+        " L2 times out and sends prepare (1, 0)."
+    )
+    assert (mark.verdict, mark.level, mark.doubts) == ("passed", 6, (doubt,))
+    found = find_submissions([tmp_path])
+    report = ClassReport(found, {found.graded[0].solutions[0]: mark})
+    assert doubt in " ".join(" ".join(report.lines()).split())
+    assert doubt in report.as_csv().decode()
+    assert report.as_data()["files"][0]["doubt"] == doubt

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import math
 from pathlib import Path
 
 import pytest
 
 from benchmarks.paxos_variants import Edits
+from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.exhaustive import Bounds
-from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Stage, grade
+from paxos_engine.grader.stages import STAGES, Stage, grade
 from tests.grader.files import line_with, loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -23,12 +23,17 @@ READS_NACKS = {"def on_accepted": "def on_nack(self, *_): self.round = 5\n\n    
     [
         pytest.param(
             {},
-            {Bounds(3, 1): 65, Bounds(2, 2): 210, Bounds(2, 2, drops_stale=True): 176},
+            {
+                Bounds(3, 1): 65,
+                Bounds(2, 2): 210,
+                NodeBounds("A1", 3): 216,
+                NodeBounds("L2", 1, rivals=1): 41,
+            },
             id="the example",
         ),
         pytest.param(NEEDS_A3, {Bounds(3, 1): 79}, id="without symmetry"),
         pytest.param(
-            READS_NACKS, {Bounds(2, 2): 317, Bounds(2, 2, drops_stale=True): 257}, id="with nacks"
+            READS_NACKS, {Bounds(2, 2): 317, NodeBounds("L2", 1, rivals=1): 163}, id="with nacks"
         ),
     ],
 )
@@ -41,16 +46,13 @@ def test_the_search_visits_as_many_states_as_before(
     assert {each.stage.bounds: each.size for each in result.searched} == sizes
 
 
-def test_a_budget_cuts_a_search_and_larger_ones_are_left_out(tmp_path: Path) -> None:
-    budgets = [math.inf, 20_000, math.inf, *[1] * 3]
-    searches = [stage for stage in STAGES if stage.bounds]
-    stages = [stage._replace(budget=b) for stage, b in zip(searches, budgets, strict=True)]
+def test_a_budget_cuts_a_search_and_the_next_one_still_runs(tmp_path: Path) -> None:
+    bounds = (Bounds(3, 2), NodeBounds("L2", 2, rivals=2))
+    stages = [*(Stage(2, each, budget=20_000) for each in bounds), Stage(2, Bounds(2, 2))]
     with loaded(tmp_path, {}) as program:
-        result = grade(program, stages=[*stages, STAGES[-1]._replace(runs=3)])
-    assert (result.verdict, result.growing, result.dropped) == ("passed", "", [])
-    assert [each.is_complete for each in result.searched] == [1, 0, 1, 0, 0, 0, 1]
-    assert 0 < result.searched[1].size < 1_000
-    assert [each.size for each in result.searched[2:]] == [210, 0, 0, 0, 3]
+        result = grade(program, stages=stages)
+    assert (result.verdict, result.growing, result.cut) == ("passed", "", stages[:2])
+    assert all(0 < each.size < 1_000 for each in result.searched)
 
 
 def test_after_a_large_first_search_no_work_goes_into_one_with_two_numbers(
@@ -58,22 +60,15 @@ def test_after_a_large_first_search_no_work_goes_into_one_with_two_numbers(
 ) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.LARGE_FIRST_SEARCH", 1_000)
     with loaded(tmp_path, {}) as program:
-        result = grade(program, stages=STAGES[:2])
-    assert result.searched == [(STAGES[0], 65, True), (STAGES[1], 0, False)]
+        result = grade(program, stages=[STAGES[0], larger := Stage(3, Bounds(3, 2))])
+    assert result.searched == [(STAGES[0], 65, True), (larger, 0, False)]
 
 
 def test_too_few_random_runs_are_no_pass(tmp_path: Path) -> None:
     with loaded(tmp_path, {}) as program:
-        result = grade(program, stages=[Stage(3, runs=1_000, budget=10_000)])
+        result = grade(program, stages=[Stage(2, NodeBounds("L2", 4), runs=1_000, budget=10_000)])
     assert result.verdict == "incomplete"
-    assert 0 < result.searched[0].size < 10
-
-
-def test_a_pass_names_every_kind_of_answer_that_was_left_out(tmp_path: Path) -> None:
-    with loaded(tmp_path, READS_NACKS) as program:
-        result = grade(program, stages=[Stage(4, Bounds(2, 1, drops_stale=True))])
-    named = [kind.partition(",")[0] for kind in result.dropped]
-    assert named == [*STALE_ANSWERS.values(), "nacks that an acceptor would no longer send"]
+    assert 0 < result.searched[0].size < 20
 
 
 def test_a_proposer_that_learns_when_it_first_starts_is_broken_at_that_line(tmp_path: Path) -> None:

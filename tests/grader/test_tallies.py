@@ -52,7 +52,7 @@ CASES = {
     "set: never filled": (
         {'self.enter("ask")': 'self.stage = "ask"  # here'},
         f"{asks('L1', 'A1')}, {L1_WINS}, {asks('L2', 'A3')}, {L2_WINS}",
-        "L2 counts A1, which has sent no such promise, so it proposes Y with only 1 promise for 12",
+        "L1 counts A2, which has sent no such promise, so it proposes X with only 1 promise for 11",
     ),
     "set: refilling it keeps no answer": (
         {

@@ -10,31 +10,27 @@ import pytest
 
 from benchmarks.paxos_style_bugs import STUCK, UNSAFE
 from benchmarks.paxos_variants import ACCEPT_CHECK, RARE_BUGS, STYLES, USUAL_BUGS, Edits, variant
+from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.budget import Budget
 from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
 from paxos_engine.grader.lab import play_story
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.random_runs import safety_run
 from paxos_engine.grader.stages import STAGES, Grade, Stage, grade
 from paxos_engine.grader.steps import TIMEOUT
-from paxos_engine.grader.story import Fault, Move, Run, Story, confirm, shorten
+from paxos_engine.grader.story import Fault, Move, Run, Story, confirm
 from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
-QUICK_STAGES = (STAGES[0], Stage(3, runs=2), Stage(3, runs=2, progress=True))
+QUICK_STAGES = (STAGES[0], Stage(3, runs=2, progress=True))
 
 BUGS = USUAL_BUGS | RARE_BUGS
 
-MAX_SEED = 100
-"""Random runs show each bug within so many seeds. The grader makes several times as many."""
-
 
 def _find(program: Program) -> Story | None:
-    budget = Budget(program, math.inf)
-    story = next(filter(None, (safety_run(program, n, budget) for n in range(MAX_SEED))), None)
-    return story and shorten(program, story)
+    """Run the searches of every state of a node, which are quicker than its walks."""
+    return grade(program, stages=[s for s in STAGES if s.number == 2 and not s.runs]).story
 
 
 def _check_story(program: Program, story: Story | None) -> None:
@@ -78,8 +74,10 @@ def test_a_correct_style_passes_every_stage(tmp_path: Path, name: str) -> None:
     with loaded(tmp_path, OTHER_STYLES[name]) as program:
         result = grade(program)
     assert result.verdict == "passed"
-    assert all(each.is_complete for each in result.searched if each.stage.number in (1, 3))
-    assert result.cut or [each.stage for each in result.searched] == [*STAGES[:-1]]
+    assert all(
+        each.is_complete for each in result.searched if each.stage.number == 1 or each.stage.runs
+    )
+    assert list(result.doubts) == [Rule.OWN_NUMBERS] * name.startswith("shares numbers")
 
 
 STYLE_VERDICTS = {
@@ -146,7 +144,7 @@ def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path
     counts = []
     for name in ("the example", "keeps voters in a bit mask"):
         with loaded(tmp_path, OTHER_STYLES[name]) as program:
-            search = ExhaustiveSearch(program, Bounds(3, 1), set(), Budget(program, math.inf))
+            search = ExhaustiveSearch(program, Bounds(3, 1), Budget(program, math.inf))
             search.run(lambda *_: None)
             counts.append(search.states)
     assert counts[0] == counts[1]
@@ -167,12 +165,16 @@ COUNTS_MESSAGES = {
 def test_a_growing_counter_is_named_and_random_runs_take_the_place_of_the_searches(
     tmp_path: Path,
 ) -> None:
-    stages = [stage._replace(runs=min(stage.runs, 2)) for stage in STAGES]
+    stages = [
+        stage._replace(runs=min(stage.runs, 2), budget=min(stage.budget, 60_000))
+        for stage in STAGES
+    ]
     with loaded(tmp_path, COUNTS_MESSAGES) as program:
         result = grade(program, stages=stages)
     assert (result.verdict, result.growing) == ("passed", "self.seen of the proposer")
-    assert result.cut == [stage for stage in stages if stage.bounds]
-    assert result.searched[-1] == (stages[-1], 2, True)
+    assert [each.stage for each in result.searched if each.is_complete] == [
+        s for s in stages[:-2] if s.runs
+    ]
 
 
 @pytest.mark.parametrize(
@@ -189,10 +191,10 @@ def test_a_stuck_file_fails_although_every_search_of_states_is_cut(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, edits: Edits
 ) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
-    stages = [s._replace(budget=1) if s.bounds else s for s in STAGES if s.bounds or s.progress]
+    stages = [s if s.runs else s._replace(budget=1) for s in STAGES if s.number in (1, 3)]
     with loaded(tmp_path, edits) as program:
         result = grade(program, stages=stages)
-    assert (result.verdict, len(result.cut)) == ("stuck", 4)
+    assert (result.verdict, len(result.cut)) == ("stuck", 2)
 
 
 @pytest.mark.parametrize(("order", "is_stuck"), [("round, self.node.rank", 0), ("node.rank, 1", 1)])

@@ -19,7 +19,7 @@ from tests.mutants.source import Mutant, mutants_of
 SCOPE: Final = (
     *("roles/*", "node/cycle", "checks/*"),
     *("storage/wal*", "storage/record_codec", "storage/high_water", "storage/device"),
-    *("grader/exhaustive", "grader/random_runs", "grader/stages", "grader/story"),
+    *("grader/exhaustive", "grader/alone/*", "grader/stages", "grader/story"),
 )
 """The files of `paxos_engine` on which safety rests."""
 

@@ -11,15 +11,25 @@ import pytest
 from rich.cells import cell_len
 
 from benchmarks.paxos_variants import USUAL_BUGS, Edits
+from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.lab import rules_of
 from paxos_engine.grader.narration import narrate
-from paxos_engine.grader.stages import STAGES, STALE_ANSWERS, Grade, Searched, Stage, grade
+from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.timeline.graded import story_timeline
 from paxos_tui.timeline.lab import LabTimeline
-from tests.grader.files import SKIPS_PHASE_ONE, TIMEOUT_BODY, line_with, loaded, write
+from tests.grader.files import (
+    SHARES_NUMBERS,
+    SKIPS_PHASE_ONE,
+    TIMEOUT_BODY,
+    line_with,
+    loaded,
+    write,
+)
+from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
 from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console
 from tests.tui.lab_driving import open_lab
@@ -89,13 +99,45 @@ def test_a_report_with_long_texts_fits_80_columns(
     assert "sends accepted (1000000001, 1)" in "".join(lines)
 
 
-def test_a_pass_lists_what_was_not_delivered(tmp_path: Path) -> None:
-    kinds = [f"{name}, which your code ignored with 2 numbers" for name in STALE_ANSWERS.values()]
-    result = Grade([Searched(stage, 123_456, True) for stage in STAGES[6:8]], dropped=kinds)
-    with loaded(tmp_path, {}) as program:
-        lines = [*GradeReport(program, result, None).lines()]
+def test_a_pass_lists_the_rules_with_their_bounds_and_shows_a_doubt(tmp_path: Path) -> None:
+    with loaded(tmp_path, SHARES_NUMBERS) as program:
+        result = grade(program, stages=[Stage(2, NodeBounds("A1", 2))])
+        result.searched += [Searched(stage, 123_456, False) for stage in STAGES]
+        report = GradeReport(program, result, None)
+        lines, data = list(report.lines()), json.loads(json.dumps(report.as_data()))
+    sends = f"times out  sends prepare (1, 0)  line {line_with(program.path, 'node.prepare')}"
+    assert lines[:4] == [
+        "verdict  PASSED: no fault was found, but the code breaks 1 rule",
+        "doubt    These steps break the rule that proposers share no number:",
+        f"  1  L1 {sends}",
+        f"  2  L2 {sends}",
+    ]
+    assert "kept     an acceptor casts no new vote below a promise" in lines
+    assert any(line.startswith("searched an acceptor: 2 numbers") for line in lines)
     assert max(map(len, lines)) <= 80
-    assert lines[-4:-1] == [f"  - {kind}" for kind in kinds]
+    (doubt,) = data["doubts"]
+    assert (doubt["rule"], [step["node"] for step in doubt["steps"]]) == (
+        Rule.OWN_NUMBERS,
+        ["L1", "L2"],
+    )
+    assert data["rules_kept"] == [rule for rule in Rule if rule is not Rule.OWN_NUMBERS]
+
+
+def test_a_story_marks_the_breach_beside_its_cause(tmp_path: Path) -> None:
+    with loaded(tmp_path, USUAL_BUGS["a vote is not saved"]) as program:
+        story = play(program, f"{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}")
+        report = GradeReport(program, Grade(story=story), narrate(program, story))
+        lines, data = list(report.lines()), report.as_data()
+    assert [line[:3] for line in lines if line[0] in ">!"] == ["> 7", "!10"]
+    assert "Step 10 is the first to break the rule that a promise hides no vote." in lines
+    assert data["story"]["breach"] == {"step": 10, "rule": "a promise hides no vote"}
+
+
+def test_a_long_row_of_timeouts_is_folded(tmp_path: Path) -> None:
+    with loaded(tmp_path, {TIMEOUT_BODY: "self.round += 1 // (self.round < 9)"}) as program:
+        story = play(program, ",".join(["L1"] * 10))
+        lines = list(GradeReport(program, Grade(story=story), narrate(program, story)).lines())
+    assert lines[lines.index("     (steps 2 to 9 are timeouts too)") + 1].startswith(">10  L1")
 
 
 def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
@@ -112,15 +154,18 @@ def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("budgets", "code", "words"),
     [
-        ((1e9, 1e9), 0, "PASSED: no fault was found searched"),
-        ((5e3, 1e9), 0, "PASSED: no fault was found; 1 search was too large, so more random runs"),
+        ((1e9, 1e9), 0, "PASSED: no fault was found kept"),
+        ((5e3, 1e9), 0, "PASSED: no fault was found kept"),
         ((1e9, 1), 3, "INCOMPLETE: no fault was found, but the budget lasted for only 0 random"),
     ],
 )
 def test_without_a_fault_it_says_what_was_searched(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, budgets: tuple, code: int, words: str
 ) -> None:
-    stages = (STAGES[0]._replace(budget=budgets[0]), Stage(3, runs=2, budget=budgets[1]))
+    stages = (
+        STAGES[0]._replace(budget=budgets[0]),
+        Stage(3, runs=2, budget=budgets[1], progress=True),
+    )
     monkeypatch.setattr("paxos_tui.commands.reports.grade.grade", partial(grade, stages=stages))
     done = call("grade", str(write(tmp_path, {})))
     text = " ".join(done.stdout.split())

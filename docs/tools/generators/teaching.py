@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable
 
 from docs.tools.markdown import table
+from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.interface import METHODS, AcceptorNode, ProposerNode
 from paxos_engine.grader.stages import STAGES
 from paxos_engine.lessons.catalog import read_course
@@ -61,11 +62,16 @@ def interface() -> str:
     return "\n\n".join(parts)
 
 
+def rules() -> str:
+    """Return the rules that the grader checks for each node."""
+    return "\n".join(f"- {rule.capitalize()}." for rule in Rule)
+
+
 def stages() -> str:
     """Return the grader's searches, in their order."""
     rows = []
     for stage in STAGES:
-        extent = "every state" if stage.bounds else f"up to {stage.runs:,} random runs"
+        extent = f"up to {stage.runs:,} random runs" if stage.runs else "every state"
         rows.append((str(stage.number), stage.title, extent))
     return table(("stage", "search", "it tries"), rows)
 

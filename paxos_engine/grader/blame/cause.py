@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import re
 import warnings
+from typing import Final
 
+from paxos_engine.grader.alone.rules import MAX_CACHED_INTEGER
 from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.idle import with_idle_statement
 from paxos_engine.grader.blame.stuck import stuck_cause
 from paxos_engine.grader.blame.unsafe import error_cause, unsafe_cause
 from paxos_engine.grader.steps import GraderError
 from paxos_engine.grader.story import Fault, Story
+
+_IDENTITY: Final = re.compile(r"\bis (not )?(self\.[a-z_]|[a-z_]+\b(?<!not))")
 
 
 def find_cause(evidence: Evidence, story: Story) -> Cause:
@@ -20,8 +25,8 @@ def find_cause(evidence: Evidence, story: Story) -> Cause:
         elif story.fault is Fault.STUCK:
             cause = stuck_cause(evidence, story)
         else:
-            cause = unsafe_cause(evidence, story.fault)
-        return with_idle_statement(evidence, cause)
+            cause = unsafe_cause(evidence)
+        return _with_identity_hint(evidence, with_idle_statement(evidence, cause))
     except GraderError:
         raise
     except Exception as error:
@@ -31,3 +36,15 @@ def find_cause(evidence: Evidence, story: Story) -> Cause:
         text += f"; this is only where it shows that {last.error or story.fault}"
         lines = lines_of(last.error_line, *(line for _, line in last.sent))
         return Cause(len(evidence.played), "unknown", text, lines)
+
+
+def _with_identity_hint(evidence: Evidence, cause: Cause) -> Cause:
+    """Explain `is`, if the line uses it and the story needs numbers that Python does not share."""
+    place = evidence.program.sources.place(cause.lines[0]) if cause.lines else None
+    is_large = any(s.message[1][0] > MAX_CACHED_INTEGER for s in evidence.sent("prepare"))
+    if not (place and is_large and _IDENTITY.search(place.code.partition("#")[0])):
+        return cause
+    hint = (
+        f"`is` compares objects, and equal integers above {MAX_CACHED_INTEGER} can be two: use =="
+    )
+    return cause._replace(text=f"{cause.text}. {hint}")

@@ -184,7 +184,8 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
         copier = _copier(evidence, begin, sender)
         if has_number and not counts_after and _has_majority(evidence, action, number):
             return None  # it files its answers by number, and has kept only the value
-        if copier or not counts_after:
+        # An answer that came on time was rightly counted, whatever a late one would do.
+        if copier or not counts_after or not has_number:
             kept = {name for point in trail.of(step) for name in point.changed}
             kept -= {name for point in trail.of(begin.step) for name in point.changed}
             where = f" in {listed(sorted(name[1:] for name in kept))}" if kept else ""

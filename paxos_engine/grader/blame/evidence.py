@@ -6,9 +6,10 @@ from collections.abc import Iterable, Sequence
 from functools import cache
 from typing import NamedTuple
 
+from paxos_engine.grader.alone.rules import RuleChecker
 from paxos_engine.grader.blame.trail import Point, Trail
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Number, number_text
+from paxos_engine.grader.steps import CRASH, Message, number_text
 from paxos_engine.grader.story import Move, Played
 
 
@@ -44,7 +45,8 @@ class Evidence:
 
     def __init__(self, program: Program, played: Sequence[Played], acceptors: int) -> None:
         self.program, self.played, self.acceptors = program, played, acceptors
-        self.majority = acceptors // 2 + 1
+        self.rules = RuleChecker(program, acceptors)
+        self.majority, self.is_below = self.rules.majority, self.rules.is_below
         self.trail = cache(lambda node: Trail(program, played, node, acceptors))
 
     def move(self, step: int) -> Move:
@@ -94,17 +96,6 @@ class Evidence:
         """Return a node's crashes between two messages, if the second needs them."""
         crashes = self.steps(wrong.node, since.step + 1, wrong.step, CRASH[0])
         return [] if wrong.message in self.without(wrong, crashes) else crashes
-
-    def is_below(self, one: Number, other: Number) -> bool:
-        """Compare two numbers as the user's acceptor does; if it does not tell, as tuples."""
-        if self._refuses(one, other) != self._refuses(other, one):
-            return self._refuses(one, other)
-        return one < other
-
-    def _refuses(self, number: Number, after: Number) -> bool:
-        state = self.program.step(self.program.start(ACCEPTOR, 0).after, ("prepare", after)).after
-        sent = self.program.step(state, ("prepare", number)).sent
-        return all(message[:2] != ("promise", number) for message, _ in sent)
 
 
 def lines_of(*places: Point | Sent | int | None) -> tuple[int, ...]:

@@ -13,8 +13,8 @@ from typing import Final
 
 from paxos_engine.grader.blame.statements import Statement, Statements
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import ACCEPTOR, CRASH, Message, Moment, Number, number_text
-from paxos_engine.grader.story import Played
+from paxos_engine.grader.steps import CRASH, Message, Moment, Number, number_text
+from paxos_engine.grader.story import Played, rank_of
 
 _MAX_HELPER_SIZE: Final = 4
 """The statements in a function that counts as a small helper."""
@@ -83,8 +83,7 @@ class Trail:
         self._played = played
         self._statements = Statements(program.sources)
         self.points: list[Point] = []
-        rank = int(node[1:]) if node.startswith("L") else ACCEPTOR
-        self._add(0, program.moments(program.blank(rank, acceptors), CRASH))
+        self._add(0, program.moments(program.blank(rank_of(node), acceptors), CRASH))
         for step, each in enumerate(played, 1):
             if each.move.node == node:
                 self._add(step, program.moments(each.before, each.move.input))

@@ -1,17 +1,11 @@
-"""Finds the cause of an unsafe story by following the proof of Paxos back from the outcome.
-
-If a value is chosen under a number, any proposal with that number or a higher one has that value.
-So the first proposal that differs is wrong in any style of Paxos. Either its promises come from no
-voter, or a voter breaks its promise or hides its vote, or the proposer ignores the report. Nothing
-here assumes who owns a number, or that a rule which the outcome does not need is kept.
-"""
+"""Finds the cause of an unsafe story, beginning at the step that first breaks a rule."""
 
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from typing import Final
 
+from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.blame.counting import answers_to, keeps_number, stale_answer, too_few
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.forgetting import failed_restart, forgotten
@@ -24,22 +18,44 @@ from paxos_engine.grader.blame.trail import (
     occurrences,
     quorum_test,
 )
-from paxos_engine.grader.steps import CRASH, NO_NUMBER, VALUES, Message, Number, number_text
-from paxos_engine.grader.story import Fault
+from paxos_engine.grader.steps import CRASH, NO_NUMBER, VALUES, Number, number_text
 
-ONE_VALUE: Final = "a number has only one value"
-KEEPS_PROMISE: Final = "nothing is accepted below a promise"
 TRUE_REPORT: Final = "a promise reports the vote with the highest number"
 TAKES_HIGHEST: Final = "the reported value with the highest number is proposed"
-LEARNS_CHOSEN: Final = "only the value that a majority has accepted is learned"
 
 _ACCEPT: Final = re.compile(r"\.accept\(|getattr\(")
 _PLAIN: Final = re.compile(r" (not )?[\w.()]+ [<>]=? [\w.()]+")
 
 
-def unsafe_cause(evidence: Evidence, fault: Fault) -> Cause:
+def unsafe_cause(evidence: Evidence) -> Cause:
     """Return the cause of a story that ends with two chosen values, or one wrongly learned."""
-    return _two_values(evidence) if fault is Fault.TWO_VALUES else _wrongly_learned(evidence)
+    found = evidence.rules.first_breach(evidence.played)
+    assert found is not None, "a run in which every node keeps the rules is safe"
+    step, (rule, message) = found
+    wrong = next(s for s in evidence.sent(message[0]) if (s.step, s.message) == (step, message))
+    number = message[1]
+    match rule:
+        case Rule.KEEPS_PROMISE:
+            promises = evidence.sent("promise", node=wrong.node)
+            promise = next(s for s in promises if evidence.is_below(number, s.message[1]))
+            return _broken_promise(evidence, promise, wrong)
+        case Rule.HIDES_NO_VOTE:
+            votes = _votes_before(evidence, wrong)
+            vote = next(s for s in votes if evidence.rules.hides(message, s.message[1]))
+            return _hidden_vote(evidence, vote, wrong)
+        case Rule.TRUE_REPORT:
+            return _false_report(evidence, wrong)
+        case Rule.ONE_VALUE | Rule.OWN_NUMBERS:
+            return _one_number(evidence, number)
+        case Rule.ALLOWED_VALUE:
+            reports = {n: evidence.origin(n) for n in answers_to(evidence, wrong, number)}
+            if len({promise.node for promise in reports.values()}) < evidence.majority:
+                return too_few(evidence, wrong, number)
+            return _ignored_report(evidence, wrong, reports)
+        case Rule.LEARNS_CHOSEN:
+            return _wrongly_learned(evidence, wrong)
+    text = f"{wrong.node} promises {number_text(number)}, which it was not asked for"
+    return Cause(step, "other number", text, lines_of(wrong), rule)
 
 
 def error_cause(evidence: Evidence) -> Cause:
@@ -91,57 +107,13 @@ def _behind_error(evidence: Evidence) -> Cause:
     return failure
 
 
-def _chosen(evidence: Evidence) -> dict[Message, dict[str, Sent]]:
-    """Return each vote of a majority, with the first time that each voter has sent it."""
-    votes: dict[Message, dict[str, Sent]] = defaultdict(dict)
-    for vote in evidence.sent("accepted"):
-        votes[vote.message].setdefault(vote.node, vote)
-    return {vote: voters for vote, voters in votes.items() if len(voters) >= evidence.majority}
-
-
-def _two_values(evidence: Evidence) -> Cause:
-    chosen = _chosen(evidence)
-    lowest, *others = chosen
-    for other in others:
-        lowest = other if evidence.is_below(other[1], lowest[1]) else lowest
-    _, number, value = lowest
-    proposal = next(
-        each
-        for each in evidence.sent("accept")
-        if each.message[2] != value and not evidence.is_below(each.message[1], number)
-    )
-    if proposal.message[1] == number:
-        return _one_number(evidence, number)
-    steps = answers_to(evidence, proposal, proposal.message[1])
-    promises = {step: evidence.origin(step) for step in steps}
-    votes = chosen[lowest]
-    if not any(promise.node in votes for promise in promises.values()):
-        return too_few(evidence, proposal, proposal.message[1])
-    for promise in promises.values():
-        vote = votes.get(promise.node)
-        if vote and vote.step > promise.step:
-            return _broken_promise(evidence, promise, vote)
-        if vote and (promise.message[3] is None or evidence.is_below(promise.message[2], number)):
-            return _hidden_vote(evidence, vote, promise)
-    for promise in promises.values():
-        # A number without a value does harm only if it can outrank the chosen value's report.
-        reported, has_value = promise.message[2], promise.message[3] is not None
-        outranks = reported > NO_NUMBER and not evidence.is_below(reported, number)
-        if (has_value or outranks) and not _is_true(evidence, promise):
-            return _false_report(evidence, promise)
-    return _ignored_report(evidence, proposal, promises)
-
-
-def _wrongly_learned(evidence: Evidence) -> Cause:
-    values = {vote[2] for vote in _chosen(evidence)}
-    last = len(evidence.played)
-    learn = next(s for s in evidence.sent("learn") if s.step == last and s.message[1] not in values)
-    node, value = learn.node, learn.message[1]
-    requests = evidence.sent("prepare", "accept", node=node)
+def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
+    last, node, (_, value), _ = learn
+    requests = [s for s in evidence.sent("prepare", "accept", node=node) if s.step <= last]
     own = [each for each in requests if each.message[::2] == ("accept", value)]
     if not requests:
         text = f"{node} learns {value} before it has asked anybody"
-        return Cause(last, "no votes", text, lines_of(learn), LEARNS_CHOSEN)
+        return Cause(last, "no votes", text, lines_of(learn), Rule.LEARNS_CHOSEN)
     number = (own or requests)[-1].message[1]
     _, _, trigger = evidence.move(last)
     if trigger[0] == "accepted" and trigger[2] != value and keeps_number(evidence, last):
@@ -149,21 +121,8 @@ def _wrongly_learned(evidence: Evidence) -> Cause:
         if trigger[1] != number and len(voters) >= evidence.majority:
             number, own = trigger[1], []  # it counts by number, and has counted right
     votes = [evidence.move(step) for step in answers_to(evidence, learn, number)]
-    if own and any(vote.message[2] != value for vote in votes):
-        return _one_number(evidence, number)
     if len({vote.sender for vote in votes}) < evidence.majority:
-        cause = too_few(evidence, learn, number)
-        # The same quorum may already have let the accept go too early.
-        for proposal in own[-1:]:
-            promised = {
-                evidence.move(step).sender for step in answers_to(evidence, proposal, number)
-            }
-            if len(promised) < evidence.majority:
-                earlier = too_few(evidence, proposal, number)
-                return earlier if earlier.lines[:1] == cause.lines[:1] else cause
-        return cause
-    if len({vote.message for vote in votes}) > 1:
-        return _one_number(evidence, number)
+        return too_few(evidence, learn, number)
     right = votes[0].message[2]
     proposal = next(each for each in requests if each.message == ("accept", number, right))
     prepares = [each for each in requests if each.message == ("prepare", number)]
@@ -171,13 +130,12 @@ def _wrongly_learned(evidence: Evidence) -> Cause:
         if crashes := evidence.crashes_that_matter(first := prepares[0], again):
             effect = f"uses {number_text(number)} again, and takes votes for {right} as its own"
             return forgotten(evidence, first, crashes[0], again, effect)
-    promises = {step: evidence.origin(step) for step in answers_to(evidence, proposal, number)}
-    if (best := _best_report(evidence, promises)) and promises[best].message[3] == value:
-        return _ignored_report(evidence, proposal, promises)  # it should have proposed `value`
     point = evidence.trail(node).choice(last, learn.message, right, proposal.step)
+    if point and point.step < last and not point.changed:
+        point = None  # the rules were kept until the last step, so an earlier test was right
     text = f"{node} learns {value}, but the votes for {number_text(number)} were for {right}"
     step = point.step if point else last
-    return Cause(step, "wrong value learned", text, lines_of(point, learn), LEARNS_CHOSEN)
+    return Cause(step, "wrong value learned", text, lines_of(point, learn), Rule.LEARNS_CHOSEN)
 
 
 # --- two values under one number ---------------------------------------------------------
@@ -203,11 +161,13 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
             trail = evidence.trail(node)
             recorder = trail.recorder(step)
             lines = lines_of(recorder and trail.caller(recorder), recorder, again[0])
-            return Cause(step, "number repeated", text, lines, ONE_VALUE)
+            return Cause(step, "number repeated", text, lines, Rule.ONE_VALUE)
     if again:
         text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
         origin = evidence.trail(node).number_origin(again[0].step, again[0].message)
-        return Cause(again[0].step, "number repeated", text, lines_of(origin, again[0]), ONE_VALUE)
+        return Cause(
+            again[0].step, "number repeated", text, lines_of(origin, again[0]), Rule.ONE_VALUE
+        )
     if crashes := evidence.crashes_that_matter(first, second):
         effect = f"proposes {second.message[2]} under the same number"
         return forgotten(evidence, first, crashes[0], second, effect)
@@ -220,7 +180,7 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
         f" and now proposes {second.message[2]} under it"
     )
     lines = lines_of(*_guards_of_proposal(evidence, first, second), second)
-    return Cause(second.step, "proposes again", text, lines, ONE_VALUE)
+    return Cause(second.step, "proposes again", text, lines, Rule.ONE_VALUE)
 
 
 def _guards_of_proposal(evidence: Evidence, first: Sent, second: Sent) -> list[Point]:
@@ -266,7 +226,7 @@ def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
     constants = evidence.trail(prepare.node).constants(origin) if origin else ()
     small = [line for line, value in constants if 0 < value < len(VALUES)]
     lines = lines_of(*small, origin or prepare, number_test(evidence.ran(later), number), prepare)
-    return Cause(prepare.step, "shared number", text, lines, ONE_VALUE)
+    return Cause(prepare.step, "shared number", text, lines, Rule.ONE_VALUE)
 
 
 # --- acceptors ---------------------------------------------------------------------------
@@ -283,7 +243,7 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         if message != CRASH and vote.message not in evidence.without(vote, [step]):
             text = f"{node} lowers its promise from {high}, so it accepts {low} in step {vote.step}"
             lines = lines_of(number_test(trail.of(step), message[1]), trail.recorder(step), vote)
-            return Cause(step, "promise lowered", text, lines, KEEPS_PROMISE)
+            return Cause(step, "promise lowered", text, lines, Rule.KEEPS_PROMISE)
     test = number_test(evidence.ran(vote), vote.message[1])
     notes = [point for point in trail.of(said.step) if point.changed]
     reader = test and trail.reader(test, {name for point in notes for name in point.changed})
@@ -307,7 +267,7 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         # A line that was meant to note it may set a local variable or a copy.
         tries = [p for p in _after_check(evidence, said) if p.sees(is_number(said.message[1]))]
         lines = lines_of(*tries[:1], said, test)
-        return Cause(said.step, "promise not noted", text, lines, KEEPS_PROMISE)
+        return Cause(said.step, "promise not noted", text, lines, Rule.KEEPS_PROMISE)
     did = "promised" if said.message[0] == "promise" else "accepted"
     text = f"{node} accepts {low}, although it has {did} {high} in step {said.step}"
     # A plain comparison lets a lower number pass only if it is given a wrong promise.
@@ -315,7 +275,7 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
     is_noted = reader is not None and reader.sees(lambda text: occurrences(high, text) > 0)
     source = reader if is_plain and is_noted else None
     lines = lines_of(source, test or last_test(evidence.ran(vote)), vote)
-    return Cause(vote.step, "accepted below", text, lines, KEEPS_PROMISE)
+    return Cause(vote.step, "accepted below", text, lines, Rule.KEEPS_PROMISE)
 
 
 def _after_check(evidence: Evidence, answer: Sent) -> list[Point]:
@@ -334,10 +294,6 @@ def _heeds_prepare(evidence: Evidence, number: Number, vote: Sent) -> bool:
 
 def _votes_before(evidence: Evidence, promise: Sent) -> list[Sent]:
     return [s for s in evidence.sent("accepted", node=promise.node) if s.step < promise.step]
-
-
-def _is_true(evidence: Evidence, promise: Sent) -> bool:
-    return promise.message[2:] in [vote.message[1:] for vote in _votes_before(evidence, promise)]
 
 
 def _report_text(promise: Sent) -> str:

@@ -8,21 +8,23 @@ import re
 import shlex
 import shutil
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
-from itertools import pairwise
+from itertools import groupby, pairwise
 from typing import Any, Final
 
 from rich.cells import cell_len
 from rich.console import Console
 from rich.text import Text
 
-from paxos_engine.grader.narration import Focus, Narration, StepText, narrate
+from paxos_engine.grader.alone.doubts import Doubt
+from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.narration import Focus, Narration, StepText, narrate, step_texts
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.source import Place, Sources
 from paxos_engine.grader.stages import STAGES, Grade, Report, Searched, Stage, grade
 from paxos_engine.grader.steps import TIMEOUT
-from paxos_engine.grader.story import MAX_TIMEOUTS, Fault
+from paxos_engine.grader.story import MAX_TIMEOUTS, Fault, play_alone
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.text import visible
 
@@ -39,8 +41,9 @@ HEADLINES: Final = {
 MAX_WIDTH: Final = 80
 MIN_EVENT_WIDTH: Final = 20
 
+MAX_TIMEOUTS_IN_ROW: Final = 4
 MAX_STEPS_OF_ATTEMPT: Final = 20
-"""The steps that are shown of an attempt on a perfect network."""
+"""The steps that are shown of a row of timeouts, and of an attempt on a perfect network."""
 
 _ENUM: Final = re.compile(r"<\w+\.\w+: [^<>]*>")
 """The `repr` of an enum's member, which is no Python expression."""
@@ -67,7 +70,7 @@ def _progress() -> Iterator[Report]:
 
         def report(stage: Stage, done: int, known: float) -> None:
             # A search finds more states as it goes, so its share is an estimate.
-            completed = STAGES.index(stage) + (done / known) ** (2 if stage.bounds else 1)
+            completed = STAGES.index(stage) + (done / known) ** (1 if stage.runs else 2)
             completed = max(completed, progress.tasks[0].completed)
             progress.update(task, completed=completed, description=f"{stage.title} ({done:,})")
 
@@ -91,9 +94,8 @@ class GradeReport:
             limit = self.grade.limit
             if limit:
                 return f"no fault was found, but {limit}"
-            if cut := len(self.grade.cut):
-                searches = "1 search was" if cut == 1 else f"{cut} searches were"
-                return f"no fault was found; {searches} too large, so more random runs were tried"
+            if doubts := self.grade.doubts:
+                return f"no fault was found, but the code breaks {counted(len(doubts), 'rule')}"
             return "no fault was found"
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
@@ -112,6 +114,25 @@ class GradeReport:
             return self.program.sources.place(self.narration.focus.line)
         return self.program.sources.place(self.grade.error.error_line if self.grade.error else 0)
 
+    @property
+    def doubts(self) -> dict[Rule, Doubt]:
+        """The rules that a node breaks, unless a fault is the better news about them."""
+        return {} if self.grade.story or self.grade.error else self.grade.doubts
+
+    def steps_of(self, doubt: Doubt) -> list[StepText]:
+        """Return the steps of a doubt in words."""
+        played = play_alone(self.program, doubt.peers.bounds.acceptors, doubt.moves)
+        return list(step_texts(self.program, played))
+
+    def doubt_sentences(self) -> Iterator[str]:
+        """Yield each doubt with its steps, for a row of a table."""
+        for rule, doubt in self.doubts.items():
+            steps = (
+                listed([f"{step.node} {step.event}", *(text for text, _ in step.sends)])
+                for step in self.steps_of(doubt)
+            )
+            yield f"It breaks the rule that {rule}: {'; '.join(steps)}."
+
     def as_data(self) -> dict[str, Any]:
         """Return the report for `json.dumps`."""
         narration, place = self.narration, self.place
@@ -123,7 +144,18 @@ class GradeReport:
             "line_file": place and str(place.path),
             "searched": [_search_data(each) for each in self.grade.searched],
             "cut": [stage.title for stage in self.grade.cut],
-            "left_out": "; ".join(self.grade.dropped) or None,
+            "left_out": None,  # scripts for earlier versions read it
+            "rules_kept": self.grade.rules_kept,
+            "doubts": [
+                {
+                    "rule": rule,
+                    "acceptors": doubt.peers.bounds.acceptors,
+                    "steps": [
+                        _step_data(each, self.program.sources) for each in self.steps_of(doubt)
+                    ],
+                }
+                for rule, doubt in self.doubts.items()
+            ],
             "story": narration and _story_data(narration, self.program.sources),
         }
 
@@ -137,41 +169,46 @@ class GradeReport:
             yield from self._source_line(self.grade.error.error_line)
             yield from _printed(self.grade.error.printed.splitlines())
         else:
+            yield from self._rule_lines()
             yield from self._search_lines()
+
+    def _rule_lines(self) -> Iterator[str]:
+        for rule, doubt in self.doubts.items():
+            yield from wrapped("doubt    ", f"These steps break the rule that {rule}:")
+            yield from _table(self.steps_of(doubt), {}, self.program.sources)
+        if self.doubts:
+            yield from wrapped(
+                " " * 9,
+                "That did no harm in the clusters that were tried, so another node may make up for"
+                " it. Check that one does.",
+            )
+        for index, rule in enumerate(self.grade.rules_kept):
+            yield from wrapped(f"{'' if index else 'kept':9}", rule)
 
     def _search_lines(self) -> Iterator[str]:
         result = self.grade
+        width = max((len(each.stage.title) for each in result.searched), default=0)
         for index, (stage, size, is_complete) in enumerate(result.searched):
-            amount = counted(size, "state" if stage.bounds else "random run")
+            amount = counted(size, "random run" if stage.runs else "state")
             if not is_complete:
                 amount = f"first {amount}" if size else "left out"
-            width = MAX_WIDTH - len("searched   ") - max(len(amount), len("1,000 random runs"))
             row = f"{'' if index else 'searched':9}{stage.title:{width}}  {amount}"
             yield from [row] if _fits(row) else wrapped(row[:9], f"{stage.title}: {amount}")
         if result.limit:
             advice = "A pass needs more runs. Does the code send many messages in one call?"
             yield from wrapped("", advice)
             return
+        yield from wrapped(
+            "",
+            "An acceptor and a proposer are each tried alone against all that correct peers could"
+            " send, with crashes and with lost, late and repeated messages. Numbers are proposal"
+            " numbers, and rivals are other proposals that a promise may report.",
+        )
         if result.cut:
             cause = "Your nodes have more states than the budget allows for"
             if result.growing:
                 cause = f"The states are endless, since {result.growing} keeps taking new values"
-            yield from wrapped(
-                "",
-                f"{cause}. That is no fault. More random runs took the place of the searches that"
-                " covered only the first states or were left out, and aimed at the same bugs.",
-            )
-        if any(each.stage.bounds and each.is_complete for each in result.searched):
-            yield from wrapped(
-                "",
-                "Each finished search of states tried every order of events for 2 proposers, with"
-                ' crashes and with lost, late and repeated messages. "3 numbers" means that the two'
-                " proposers together use up to 3 proposal numbers.",
-            )
-        if self.grade.dropped:
-            yield from wrapped("", "To save time, the searches with 3 numbers did not deliver:")
-            for kind in self.grade.dropped:
-                yield from wrapped("  - ", kind)
+            yield from wrapped("", f"{cause}. That is no fault, and the random runs go further.")
         yield from wrapped("", "This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
@@ -187,6 +224,9 @@ class GradeReport:
         if lines := narration.steps[focus.step - 1].lines:
             yield from wrapped("  lines run   ", self.program.sources.ranges(lines))
         yield from _node_lines(focus)
+        if narration.breach and narration.breach[0] != focus.step:
+            step, rule = narration.breach
+            yield from wrapped("", f"Step {step} is the first to break the rule that {rule}.")
         if focus.related:
             yield "These lines have a part in it too:"
         for other in focus.related:
@@ -213,35 +253,56 @@ def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
     yield from wrapped("cluster  ", nodes)
     if any("[" in text for step in steps for text, _ in step.sends):
         yield from wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
-    shown = _shown_steps(narration)
-    sends = max((len(text) for step in shown for text, _ in step.sends), default=0)
-    places = max((len(sources.label(n)) for step in shown for _, n in step.sends), default=0)
+    marks = {narration.breach[0]: "!"} if narration.breach else {}
+    marks[narration.focus.step] = ">"
+    shown, notes = _shown_steps(narration), {}
+    for previous, step in pairwise([0, *(each.step for each in shown)]):
+        if step > previous + 1:
+            outcome = "learn nothing either" if step > len(story.moves) + 1 else "are timeouts too"
+            notes[step] = f"(steps {previous + 1} to {step - 1} {outcome})"
+    if story.alone:
+        start = "Messages that have not arrived by now are lost. From here on, only"
+        text = (
+            f"{start if story.moves else 'Only'} {listed(story.alone)} run, on a perfect network."
+        )
+        notes[len(story.moves) + 1] = text
+    yield from _table(shown, marks, sources, notes)
+    if shown[-1].step < len(steps):
+        yield f"     ({counted(len(steps) - shown[-1].step, 'more step')})"
+
+
+def _table(
+    steps: Sequence[StepText],
+    marks: Mapping[int, str],
+    sources: Sources,
+    notes: Mapping[int, str] | None = None,
+) -> Iterator[str]:
+    """Yield steps in columns. `marks` stand before their numbers, and `notes` above them."""
+    sends = max((len(text) for step in steps for text, _ in step.sends), default=0)
+    places = max((len(sources.label(n)) for step in steps for _, n in step.sends), default=0)
     room = max(MIN_EVENT_WIDTH, report_width() - sends - places - len(" 12  L1     "))
-    events = max((len(step.event) for step in shown if len(step.event) <= room), default=room)
-    widths = (events, sends)
-    previous = 0
-    for step in shown:
-        if step.step > previous + 1:
-            yield f"     (steps {previous + 1} to {step.step - 1} learn nothing either)"
-        if story.alone and step.step == len(story.moves) + 1:
-            text = f"Only {listed(story.alone)} run, on a perfect network."
-            if story.moves:
-                text = f"Messages that have not arrived by now are lost. From here on, o{text[1:]}"
-            yield from wrapped(" " * 5, text)
-        yield from _step_lines(step, step.step == narration.focus.step, widths, sources)
-        previous = step.step
-    if previous < len(steps):
-        yield f"     ({counted(len(steps) - previous, 'more step')})"
+    events = max((len(step.event) for step in steps if len(step.event) <= room), default=room)
+    for step in steps:
+        if notes and step.step in notes:
+            yield from wrapped(" " * 5, notes[step.step])
+        yield from _step_lines(step, marks.get(step.step, " "), (events, sends), sources)
 
 
 def _shown_steps(narration: Narration) -> Sequence[StepText]:
-    """Return all steps; on a perfect network, only the first, the marked and the last attempt."""
+    """Return the steps without the middle of a long row of timeouts.
+
+    Of those on a perfect network, only the first, the marked and the last attempt are shown.
+    """
     steps, begin = narration.steps, len(narration.story.moves)
     marked = narration.focus.step - 1
     timeouts = [
         n for n, move in enumerate(narration.moves) if n >= begin and move.message == TIMEOUT
     ]
-    shown = {*range(begin), marked}
+    shown = {marked}
+    for move, row in groupby(range(begin), narration.moves.__getitem__):
+        indexes = list(row)
+        is_long = move.message == TIMEOUT and len(indexes) > MAX_TIMEOUTS_IN_ROW
+        shown.update((indexes[0], indexes[-1]) if is_long else indexes)
     for first, end in pairwise([*timeouts, len(steps)]):
         if first in (timeouts[0], timeouts[-1]) or first <= marked < end:
             shown.update(range(first, end)[:MAX_STEPS_OF_ATTEMPT])
@@ -249,10 +310,10 @@ def _shown_steps(narration: Narration) -> Sequence[StepText]:
 
 
 def _step_lines(
-    step: StepText, is_focus: bool, widths: tuple[int, int], sources: Sources
+    step: StepText, mark: str, widths: tuple[int, int], sources: Sources
 ) -> Iterator[str]:
     """Yield a step as rows of the table. What has no room in a row moves to the next."""
-    label = f"{'>' if is_focus else ' '}{step.step:2}".ljust(4) + f" {step.node} "
+    label = f"{mark}{step.step:2}".ljust(4) + f" {step.node} "
     head = f"{label}{step.event:{widths[0]}}  "
     indent = " " * (len(label) + widths[0] + 2)
     cells = [
@@ -364,7 +425,10 @@ def wrapped(label: str, text: str) -> Iterator[str]:
 
 def _search_data(searched: Searched) -> dict[str, Any]:
     stage, size, is_complete = searched
-    bounds = {**asdict(stage.bounds), "states": size} if stage.bounds else {"runs": size}
+    bounds = {
+        **(asdict(stage.bounds) if stage.bounds else {}),
+        "runs" if stage.runs else "states": size,
+    }
     return {"stage": stage.number, "title": stage.title, **bounds, "complete": is_complete}
 
 
@@ -378,6 +442,7 @@ def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
         "step": focus.step,
         "node": focus.node,
         "rule": focus.rule or None,
+        "breach": narration.breach and dict(zip(("step", "rule"), narration.breach, strict=True)),
         "detail": focus.detail or None,
         "kind": focus.kind,
         "related": [_place_data(sources.place(line)) for line in focus.related],

@@ -190,6 +190,7 @@ class ClassReport:
             "student": student.name,
             "student_id": student.id or None,
             "note": " ".join(self._notes(row)) or None,
+            "doubt": " ".join(mark.doubts) or None,
         }
 
 
@@ -202,10 +203,12 @@ def _level_text(mark: Mark) -> str:
 
 
 def _cause_lines(mark: Mark) -> Iterator[str]:
-    if mark.verdict != "passed" or mark.cut:
+    if mark.verdict != "passed" or mark.doubts:
         # The cause of a file that does not load begins with its place.
         place = f"{mark.line_file}:{mark.line}: " if mark.line_file and mark.level else ""
         yield from wrapped("    ", f"{place}{mark.cause}")
+    for doubt in mark.doubts:
+        yield from wrapped("    ", doubt)
     if mark.level_cause:
         label = f"Level {mark.missed}: " if mark.is_final else ""
         yield from wrapped("    ", label + mark.level_cause)

@@ -1,4 +1,4 @@
-"""Random runs that aim at the places where Paxos goes wrong.
+"""Random runs of a whole cluster: a second opinion on safety, which knows nothing of the rules.
 
 Uniformly random deliveries almost never choose two values, since that takes several attempts with
 just the right majorities. So the adversary follows a plot. It leaves a value with a minority, lets
@@ -16,7 +16,13 @@ from typing import Final, TypeVar
 from paxos_engine.grader.budget import MOVE_COST, Budget
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import CRASH, TIMEOUT, VALUES
-from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Move, Run, Story, confirm
+from paxos_engine.grader.story import (
+    ALL_FAULTS,
+    FaultModel,
+    Found,
+    Move,
+    Run,
+)
 
 T = TypeVar("T")
 
@@ -68,52 +74,13 @@ MAX_MOVES: Final = 400
 """A limit for code that sends very many messages."""
 
 
-class _Found(Exception):
-    """A run, or a branch of it, has a fault."""
-
-    def __init__(self, story: Story) -> None:
-        self.story = story
-
-
-def safety_run(
-    program: Program, seed: int, budget: Budget, model: FaultModel = ALL_FAULTS
-) -> Story | None:
-    """Play one run with 3 to 5 acceptors and 2 or 3 proposers; return its fault, if any."""
-    try:
-        _Adversary(program, random.Random(seed), budget, model).attack()
-    except _Found as found:
-        return found.story
-    return None
-
-
-def progress_run(program: Program, seed: int, budget: Budget) -> Story | None:
-    """Play a few attempts, and test whether a proposer can still learn a value on its own."""
-    rng = random.Random(seed)
-    adversary = _Adversary(program, rng, budget, ALL_FAULTS)
-    try:
-        adversary.obstruct()
-    except _Found as found:
-        return found.story
-    run = adversary.run
-    moves = run.moves
-    votes = {move.sender: move.message[2] for move in run.network if move.message[0] == "accepted"}
-    for end in (rng.randint(0, len(moves)), len(moves)):
-        active = [move.node for move in moves[:end] if move.node in run.proposers]
-        proposer = active[-1] if active and rng.random() < 0.6 else rng.choice(run.proposers)
-        names = rng.sample(run.acceptors, len(run.acceptors))
-        if end == len(moves) and rng.random() < 0.8:  # a majority that disagrees is the hardest
-            witnesses = [*{votes[name]: name for name in names if name in votes}.values()]
-            names = [*dict.fromkeys(witnesses + names)]
-        alone = (proposer, *sorted(names[: run.majority]))
-        story = Story(Fault.STUCK, len(run.acceptors), len(run.proposers), moves[:end], alone)
-        if found_story := confirm(program, story):
-            return found_story
-        budget.charge(MOVE_COST * 2 * end)
-    return None
+def safety_run(program: Program, seed: int, budget: Budget, model: FaultModel = ALL_FAULTS) -> None:
+    """Play one run with 3 to 5 acceptors and 2 or 3 proposers. Raises `Found` at a fault."""
+    _Adversary(program, random.Random(seed), budget, model).attack()
 
 
 class _Adversary:
-    """Decides the fate of every message of one run. Its methods raise `_Found` at a fault."""
+    """Decides the fate of every message of one run. Its methods raise `Found` at a fault."""
 
     def __init__(
         self, program: Program, rng: random.Random, budget: Budget, model: FaultModel
@@ -169,14 +136,6 @@ class _Adversary:
             self._play(m for m in self._play(own[: len(run.acceptors)]) if m.message[0] == "nack")
             self._play([move for move in self._sent("nack") if move.node == proposer][:1])
         self.attempt(proposer, int("votes" in self.faults))
-
-    def obstruct(self) -> None:
-        """Let attempts get in each other's way, since a proposer that has learned may rest."""
-        rng = self._rng
-        self.faults |= self._draw_faults() - {"high numbers"}
-        self._begin()
-        for _ in range(rng.choice((1, 2, 2, 3, 3, 4))):
-            self.attempt(self._next_proposer(), rng.choice((0, 1, 1, self.run.majority)))
 
     def _begin(self) -> None:
         if "high numbers" in self.faults:  # so that they gain a digit during the run
@@ -365,7 +324,9 @@ class _Adversary:
     def _branch(self, faults: Iterable[str] | None = None) -> _Adversary:
         """Return an adversary for a copy of the run. With `faults`, it always makes just those."""
         branch = copy.copy(self)
-        branch.run = self.run.copy()
+        branch.run = copy.copy(self.run)
+        for name in ("network", "states", "played", "chosen", "learners", "voters"):
+            setattr(branch.run, name, getattr(self.run, name).copy())
         if faults is not None:
             branch.faults, branch.fault_rate = {*faults}, 1
         return branch
@@ -374,7 +335,7 @@ class _Adversary:
         run, made = self.run, len(self.run.played)
         sent = run.play([*moves][: max(0, MAX_MOVES - made)])
         if story := run.story():
-            raise _Found(story)
+            raise Found(story)
         self._budget.charge(MOVE_COST * (len(run.played) - made))
         return sent
 

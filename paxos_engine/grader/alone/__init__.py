@@ -1,0 +1,1 @@
+"""Checks each node alone against the rules from which Paxos is proved safe."""

@@ -1,0 +1,58 @@
+"""Tests whether a proposer can learn a value once it has a majority and a perfect network."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator
+from itertools import product
+
+from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.alone.rules import RuleChecker
+from paxos_engine.grader.alone.search import NodeSearch
+from paxos_engine.grader.alone.staging import Staging
+from paxos_engine.grader.budget import MOVE_COST, Budget
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import RANKS, TIMEOUT, acceptor_names
+from paxos_engine.grader.story import Fault, Found, Move, Story, confirm
+
+
+def perfect_network_fault(program: Program) -> Story | None:
+    """Let each proposer run on its own with all of 3, 4 and 5 acceptors."""
+    for acceptors, rank in product((3, 4, 5), RANKS):
+        alone = (f"L{rank}", *acceptor_names(acceptors))
+        if story := confirm(program, Story(Fault.STUCK, acceptors, max(2, rank), (), alone)):
+            return story
+    return None
+
+
+def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget) -> None:
+    """Stage a random walk among rivals, and test progress on its way. Raises `Found`."""
+    if seed == 0 and (story := next(_lone_faults(program), None)):
+        raise Found(story)
+    rng = random.Random(seed)
+    limits = NodeBounds("L1", 4, rivals=4) if rng.random() < 0.75 else NodeBounds("A1", 4)
+    run = Staging(*nodes.walk(limits, rng, budget, rng.choice((2, 4, 8, 12))), rng).play()
+    if story := run.story():
+        raise Found(story)
+    for end in rng.choices(range(len(run.played) + 1), k=3):
+        moves = run.moves[:end]
+        active = [move.node for move in moves if move.node in run.proposers]
+        proposer = active[-1] if active and rng.random() < 0.6 else rng.choice(run.proposers)
+        alone = (proposer, *sorted(rng.sample(run.acceptors, run.majority)))
+        if story := confirm(program, Story(Fault.STUCK, len(run.acceptors), 3, moves, alone)):
+            raise Found(story)
+        budget.charge(MOVE_COST * (2 * end + len(run.played)))
+
+
+def _lone_faults(program: Program) -> Iterator[Story]:
+    """Test a proposer without rivals: its quorum for each size, and numbers that break `is`."""
+    for acceptors in (4, 5):
+        alone = ("L1", *acceptor_names(acceptors // 2 + 1))
+        if story := confirm(program, Story(Fault.STUCK, acceptors, 2, (), alone)):
+            yield story
+    if story := perfect_network_fault(program):
+        yield story
+    lost = [Move("L1", "", TIMEOUT)] * RuleChecker(program, 3).timeouts_to_large_numbers()
+    story = confirm(program, Story(Fault.STUCK, 3, 2, lost, ("L1", "A1", "A2")))
+    if story and story.fault is Fault.STUCK:  # code that keeps so many attempts may pass our limits
+        yield story
