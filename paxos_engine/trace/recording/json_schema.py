@@ -12,14 +12,14 @@ import typing
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import cache, lru_cache, reduce
-from typing import Annotated, Any, Final, Literal, NamedTuple, TypeAlias
+from typing import Annotated, Any, Final, Literal, NamedTuple, TypeAlias, cast
 
 from msgspec import DecodeError, Meta, Struct, defstruct, json
 from msgspec.structs import FieldInfo, astuple, fields
 
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Sent
 from paxos_engine.roles.messages import KINDS, Reply
-from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber, Value
+from paxos_engine.roles.values import NOOP, Batch, Command, ProposalNumber, Value, commands_of
 from paxos_engine.trace.recording.released_text import TRANSLATORS
 
 _Int: TypeAlias = Annotated[int, Meta(ge=-(2**63), le=2**63 - 1)]
@@ -49,8 +49,8 @@ class _SentLine(Struct, tag_field="event", tag=Sent.name):
     """Marks a line that is decoded a second time, by the kind of its message."""
 
 
-class _CommandCache(dict[Any, Command]):
-    """Maps a command as it was decoded to one shared `Command`.
+class _ValueCache(dict[Any, Value]):
+    """Converts a decoded command, batch or no-op, and returns the same object for equal ones.
 
     A trace repeats each command in some twenty entries. Without sharing, the copies are half of
     what views, ladders and their checkpoints hold.
@@ -58,16 +58,24 @@ class _CommandCache(dict[Any, Command]):
 
     _size = 0
 
-    def __missing__(self, raw: Any) -> Command:
+    def __missing__(self, raw: Any) -> Value:
         if self._size > MAX_CACHED_BYTES:
             self.clear()
             self._size = 0
-        self[raw] = command = Command(*astuple(raw))
-        self._size += _COMMAND_OVERHEAD_BYTES + len(command.client) + len(command.value)
-        return command
+        value: Value = NOOP
+        if type(raw) is tuple:
+            if len(raw) < 2:
+                raise ValueError("not a batch")
+            value = Batch(tuple([cast("Command", self[command]) for command in raw]))
+        elif raw is not None:
+            value = Command(*astuple(raw))
+        self[raw] = value
+        for command in commands_of(value):
+            self._size += _COMMAND_OVERHEAD_BYTES + len(command.client) + len(command.value)
+        return value
 
 
-_commands: Final = _CommandCache()
+_value: Final = _ValueCache().__getitem__
 
 
 def decode_usual(line: bytes) -> Entry | None:
@@ -155,12 +163,12 @@ def _build_schema(hint: Any) -> _Schema:
     if hint in _LEAVES:
         return _LEAVES[hint]
     if hint is Command:  # the fields of commands and replies need no conversion
-        return _Schema(_struct(fields(Command)), _commands.__getitem__)
+        return _Schema(_struct(fields(Command)), _value)
     if hint is Reply:
         return _Schema(_struct(fields(Reply)), lambda raw: Reply(*astuple(raw)))
     if hint == Value:
         command = _schema(Command).type
-        return _Schema(command | types.GenericAlias(list, command) | None, _value)
+        return _Schema(command | types.GenericAlias(tuple, (command, ...)) | None, _value)
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
     if origin in (types.UnionType, typing.Union) and arguments[1:] == (types.NoneType,):
         inner, convert = _schema(arguments[0])
@@ -186,16 +194,6 @@ def _number(raw: tuple[int, str]) -> ProposalNumber:
     if number.leader != leader or abs(number.rank) >= 2**63:
         raise ValueError("not a leader")
     return number
-
-
-def _value(raw: Any) -> Value:
-    if raw is None:
-        return NOOP
-    if type(raw) is not list:
-        return _commands[raw]
-    if len(raw) < 2:
-        raise ValueError("not a batch")
-    return Batch(tuple([_commands[command] for command in raw]))
 
 
 _LEAVES: Final[dict[Any, _Schema]] = {
