@@ -111,9 +111,10 @@ class Tab:
         found = await self.call("Runtime.evaluate", expression=expression, returnByValue=True)
         return found["result"].get("value")
 
-    async def expect_page(self, text):
+    async def expect_page(self, text, selector="body"):
+        expression = f"document.querySelector({selector!r})?.innerText"
         async with asyncio.timeout(TIMEOUT):
-            while text not in (await self.evaluate("document.body?.innerText") or ""):
+            while text not in (await self.evaluate(expression) or ""):
                 await asyncio.sleep(0.05)
 
     async def expect(self, *texts):

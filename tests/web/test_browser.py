@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import pytest
 
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
+from paxos_tui.course.pages import pages_of
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.browser import CHROMIUM, chromium
@@ -37,11 +36,11 @@ CanvasRenderingContext2D.prototype.getImageData = function (...area) {
 };"""
 
 
-async def read_the_introduction(tab):
-    while await tab.expect("Task:", "page ") != "Task:":
-        await asyncio.sleep(0.3)  # for the rest of the page
-        if "Task:" not in tab.output:
-            await tab.press("1" if "Answer with" in tab.output else "Enter")
+async def read_the_introduction(tab, lesson="two-phases"):
+    for number, page in enumerate(pages_of(COURSE.find(lesson)), 1):
+        await tab.expect_page(f"page {number} of", "#mirror")
+        await tab.press("1" if page.asks else "Enter")
+    await tab.expect_page("Task:", "#mirror")
 
 
 async def test_two_visitors_solve_reload_and_download(tmp_path):
@@ -115,6 +114,7 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             await tab.call("Page.navigate", url=f"{process.link}?lesson=majority")
             await tab.give_name("Ann")
             await tab.expect_page("Lesson 2: ")
+            await tab.expect_page(question, "#mirror")  # the text may come before the screen
             assert await tab.evaluate("!document.querySelector('.xterm canvas')") == is_private
             nodes = (await tab.call("Accessibility.getFullAXTree"))["nodes"]
             assert question in [each["name"]["value"] for each in nodes if not each["ignored"]]
@@ -124,8 +124,7 @@ async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private)
             assert question in await tab.evaluate("copied")
 
             await tab.drag((700, 12), (700, 12))
-            await tab.press("Enter")
-            await read_the_introduction(tab)
+            await read_the_introduction(tab, "majority")
             await tab.press(".")
             await tab.expect("move 1")
             tab.output = ""
