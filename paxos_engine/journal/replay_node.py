@@ -246,7 +246,7 @@ class ReplayNode:
         return self._driver.events
 
     def _turn(self, turn: Turn) -> None:
-        for payload in turn.letters:
+        for payload in turn.payloads:
             self._inbox.extend(decode_payload(payload, self._name))
         envelopes = [self._inbox.popleft() for _ in range(min(turn.taken, len(self._inbox)))]
         self.disk.load_results(turn.answers, turn.failure)

@@ -131,7 +131,7 @@ def _phrase_in_log(envelope: Envelope) -> str:
     """Return what the message log says of a message, without the reason."""
     message = RowMessage(0, 0.0, envelope.id, envelope.sender, envelope.to, envelope.message)
     row = start_row(message, FaultState())
-    row.letters.append(message)
+    row.messages.append(message)
     return " ".join(part.text for part in row_label(row) if part.tone != "why")
 
 

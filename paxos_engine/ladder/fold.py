@@ -46,8 +46,13 @@ class Ladder:
         self._faults = FaultRows(table)
         self._violations = ViolationRows(table, self._votes, self._reasons)
         self._handlers = self._make_handlers()
-        self.rungs: deque[Row] = table.rows
+        self.rows: deque[Row] = table.rows
         self.senders: dict[str, None] = self._messages.senders
+
+    @property
+    def rungs(self) -> deque[Row]:
+        """The released name of `rows`."""
+        return self.rows
 
     @property
     def dropped(self) -> int:

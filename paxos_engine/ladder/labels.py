@@ -137,7 +137,7 @@ def _in_flight(row: Row, links: list[RowMessage], at: int) -> Iterator[LabelPart
     """Label the messages that do not arrive in their row, once they are known to be delayed."""
     absent = [message for message in links if not message.fate_in_row(at)]
     if not any(0 < message.delayed <= at or message.fate_at(at) for message in absent):
-        if any(message.arrives_later(at) for message in row.letters):
+        if any(message.arrives_later(at) for message in row.messages):
             yield LabelPart("some arrive later", "why", "")  # others on the same links hide them
         return
     for has_arrived, (of_all, of_receivers, of_senders) in _ABSENCES.items():
@@ -197,7 +197,7 @@ def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator
 def _prepare(row: Row) -> Iterator[LabelPart]:
     yield LabelPart("prepare", "what")
     yield LabelPart(str(row.number), "number")
-    body = row.letters[0].body
+    body = row.messages[0].body
     if isinstance(body, Prepare) and body.disks:
         names = format_nodes(node for node, _ in body.disks)
         yield LabelPart(f"for {describe_table(body.disks)}", "count", f"for {names}")
@@ -214,14 +214,14 @@ def _prepare(row: Row) -> Iterator[LabelPart]:
 def _admission(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
     """Label the messages that a waiting disk causes with every heartbeat."""
     yield LabelPart(row.what, "what")
-    match row.letters[0].body:
+    match row.messages[0].body:
         case Rejoin(disk):
             yield LabelPart(f"with disk {disk}", "count", f"disk {disk}")
         case TakeSnapshot(up_to):
             yield LabelPart(f"up to #{up_to}", "number", f"#{up_to}")
         case Admit(number, floor):
             yield LabelPart(str(number), "number")
-            if floor and row.letters[0].to.startswith("A"):  # a leader has no use for the floor
+            if floor and row.messages[0].to.startswith("A"):  # a leader has no use for the floor
                 yield LabelPart(f"floor #{floor}", "count")
     if (tries := _tries(messages)) > 1:
         more = "+" if len(messages) >= MAX_MESSAGES_PER_ROW else ""
@@ -244,7 +244,7 @@ def _seconds(seconds: float) -> str:
 
 def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPart]:
     # With disks, the commands of node C1 carry an id such as C1-3fa9c2.
-    clients = (client for client, _ in requested_keys(row.letters[0].body))
+    clients = (client for client, _ in requested_keys(row.messages[0].body))
     forwards = any(row.node not in (client, client.partition("-")[0]) for client in clients)
     what = "forwards" if forwards else "request"
     yield LabelPart(f"{what} again" if row.again else what, "what")

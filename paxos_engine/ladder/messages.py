@@ -258,4 +258,4 @@ class MessageRows:
 
 
 def _has_arrived_before(row: Row, message: RowMessage) -> bool:
-    return any(each.to == message.to and each.fate == "delivered" for each in row.letters)
+    return any(each.to == message.to and each.fate == "delivered" for each in row.messages)

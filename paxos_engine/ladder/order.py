@@ -105,7 +105,7 @@ def _is_harmless(row: Row, message: RowMessage, later: Row, now: float) -> bool:
         return later.what in ("reply", "decision")
     if isinstance(message.body, Accept | Accepts):
         votes = later.what == "accepted" and later.number == row.number and not row.again
-        return votes and any(vote.to == message.to for vote in later.letters)
+        return votes and any(vote.to == message.to for vote in later.messages)
     reacts = later.what == "accept" and later.number == row.number
     return reacts and isinstance(message.body, Promise) and not _reports_more(row, message)
 
@@ -114,16 +114,16 @@ def _reports_more(row: Row, message: RowMessage) -> bool:
     """Return whether a promise reports a vote that none of those received in `row` did."""
     if not isinstance(message.body, Promise):
         return False
-    received = (each.body for each in row.letters if each.fate == "delivered" and not each.late)
+    received = (each.body for each in row.messages if each.fate == "delivered" and not each.late)
     known = {each[:2] for body in received if isinstance(body, Promise) for each in body.reported}
     return any(report[:2] not in known for report in message.body.reported)
 
 
 def _concerns(row: Row, scope: Spans) -> bool:
     """Return whether a row is about one of the instances in `scope`."""
-    if not row.letters:
+    if not row.messages:
         return row.what == "misses" and _overlap(row.instances, scope)
-    first = row.letters[0].body
+    first = row.messages[0].body
     spans = _scope(first) if type(first) in (Prepare, Promise) else row.instances
     return _overlap(spans, scope)
 

@@ -41,7 +41,7 @@ class Receipts(NamedTuple):
         messages = [*row.until(at)]
         if not leader:
             asker = row.number.leader if row.number is not None else ""
-            leader = asker if row.kind == "accepted" else row.letters[0].to
+            leader = asker if row.kind == "accepted" else row.messages[0].to
         replies = cls(leader, [], [], [], [])
         by_fate = {"delivered": replies.arrived, "": replies.in_flight}
         for message in messages:
@@ -160,8 +160,8 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     votes = {tally.until(until) for tally in row.tallies}
     heard = _heard(row, replies)
     # Under load a row has many votes of each acceptor, and one count does not describe them.
-    is_one_round = instances_of(row.letters[0].body) == row.instances
-    is_complete = is_one_round or len(row.letters) < MAX_MESSAGES_PER_ROW
+    is_one_round = instances_of(row.messages[0].body) == row.instances
+    is_complete = is_one_round or len(row.messages) < MAX_MESSAGES_PER_ROW
     is_even = is_complete and heard == _senders(replies.arrived)
     chosen = row.chosen_until(until)
     seems_too_few = len(heard) < row.quorum and (chosen or row.quorum <= min(votes, default=0))

@@ -116,7 +116,7 @@ class Row:
             earlier row sent; the `seq` of its messages is the entry by which they arrived.
         setting: the faults in effect at this row.
         node: the affected node, for a row without messages.
-        letters: the messages, in order.
+        messages: its messages, in order.
         instances: the instances concerned, as ascending pairs of first and last.
         number: the proposal number that it is about.
         subject: the value as submitted, or another subject of the row.
@@ -146,7 +146,7 @@ class Row:
     what: str
     setting: FaultState
     node: str = ""
-    letters: list[RowMessage] = field(default_factory=list)
+    messages: list[RowMessage] = field(default_factory=list)
     instances: tuple[tuple[int, int], ...] = ()
     number: ProposalNumber | None = None
     subject: str | bytes = ""
@@ -171,8 +171,17 @@ class Row:
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""
-        letters = [replaced.get(message.seq, message) for message in self.letters]
-        return replace(self, letters=letters, choices=[*self.choices], active={*self.active})
+        messages = [replaced.get(message.seq, message) for message in self.messages]
+        return replace(self, messages=messages, choices=[*self.choices], active={*self.active})
+
+    @property
+    def letters(self) -> list[RowMessage]:
+        """The released name of `messages`."""
+        return self.messages
+
+    @letters.setter
+    def letters(self, messages: list[RowMessage]) -> None:
+        self.messages = messages
 
     @property
     def goes_down(self) -> bool:
@@ -182,19 +191,19 @@ class Row:
     @property
     def is_round(self) -> bool:
         """Whether the row shows messages rather than another event."""
-        return bool(self.letters)
+        return bool(self.messages)
 
     @property
     def end(self) -> int:
         """The sequence number of the row's last entry."""
-        return max([self.seq, *(it.seq if it.late else it.end or it.seq for it in self.letters)])
+        return max([self.seq, *(it.seq if it.late else it.end or it.seq for it in self.messages)])
 
     @property
     def settled(self) -> int:
         """The entry at which the row's value was chosen or its reply arrived; 0 if neither."""
         if "reply" in (self.what, self.kind):
             return min(
-                (message.end for message in self.letters if message.fate_in_row()), default=0
+                (message.end for message in self.messages if message.fate_in_row()), default=0
             )
         return self.chosen
 
@@ -206,13 +215,13 @@ class Row:
     @property
     def state(self) -> tuple[object, ...]:
         """The mutable parts of the row, as a cache key for rendering."""
-        fates = tuple([(message.end, message.why, message.twice) for message in self.letters])
+        fates = tuple([(message.end, message.why, message.twice) for message in self.messages])
         return self.told, self.count, self.instances, len(self.choices), self.second, fates
 
     def changes_between(self, after: int, until: int) -> bool:
         """Return whether an entry after `after`, up to `until`, began the row or changed it."""
-        ends = (0 if message.late else message.end for message in self.letters)
-        moments = (self.seq, *(message.seq for message in self.letters), *ends)
+        ends = (0 if message.late else message.end for message in self.messages)
+        moments = (self.seq, *(message.seq for message in self.messages), *ends)
         return any(after < seq <= until for seq in moments)
 
     def tell_chosen(self, vote: int, instance: int) -> None:
@@ -246,13 +255,13 @@ class Row:
 
     def until(self, seq: int) -> Iterator[RowMessage]:
         """Yield the messages sent up to entry `seq`."""
-        return (message for message in self.letters if message.seq <= seq)
+        return (message for message in self.messages if message.seq <= seq)
 
     def takes_part(self) -> Sequence[str]:
         """Return the nodes involved in the row."""
-        if not self.letters:
+        if not self.messages:
             return [self.node] if self.node else []
-        ends = [name for message in self.letters for name in (message.sender, message.to)]
+        ends = [name for message in self.messages for name in (message.sender, message.to)]
         return [*dict.fromkeys(ends)]
 
 

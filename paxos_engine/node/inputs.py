@@ -73,7 +73,7 @@ class Turn(Struct, frozen=True, array_like=True, tag=0):
 
     Args:
         now: the time on the node's clock, in seconds.
-        letters: the datagram payloads received since the previous turn; see `wire.codec`.
+        payloads: the datagrams received since the previous turn; see `wire.codec`.
         taken: the number of messages that the turn consumed from the inbox.
         calls: the calls to the role, made after the messages.
         answers: the results of disk operations (bytes written) and sync delays (seconds), in call
@@ -82,7 +82,7 @@ class Turn(Struct, frozen=True, array_like=True, tag=0):
     """
 
     now: float
-    letters: Sequence[bytes] = ()
+    payloads: Sequence[bytes] = ()
     taken: int = 0
     calls: Sequence[Call] = ()
     answers: Sequence[int | float] = ()

@@ -66,8 +66,8 @@ def active_nodes(rows: Iterable[Row], nodes: Sequence[str]) -> list[str]:
     senders: set[str] = set()
     receivers: set[str] = set()
     for row in rows:
-        senders |= {row.node, *(message.sender for message in row.letters)}
-        receivers |= {message.to for message in row.letters}
+        senders |= {row.node, *(message.sender for message in row.messages)}
+        receivers |= {message.to for message in row.messages}
     return [name for group in (senders, receivers - senders) for name in nodes if name in group]
 
 

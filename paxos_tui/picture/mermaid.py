@@ -52,10 +52,10 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
         text = _escaped(_sentence(pieces))
         messages, kind = _one_per_link(row, header), _escaped(pieces[0].text)
         if row.what == "arrival":
-            yield from _arrivals([it for it in row.letters if it.ident not in omitted], text)
+            yield from _arrivals([it for it in row.messages if it.ident not in omitted], text)
             continue
         receivers = {message.to for message in messages}
-        omitted.update(message.ident for message in row.letters if message.to not in receivers)
+        omitted.update(message.ident for message in row.messages if message.to not in receivers)
         if not messages:
             over = _id(row.node) if row.node in nodes else f"{_id(nodes[0])},{_id(nodes[-1])}"
             yield f"    Note over {over}: {text}"

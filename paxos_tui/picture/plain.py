@@ -29,14 +29,14 @@ def rows_of(entries: Iterable[Entry]) -> Iterator[Row]:
             checker = SafetyChecker.of(entry.event)
         if checker is not None and (found := checker.observe(entry)) is not None:
             ladder.mark(entry, found)
-        while len(ladder.rungs) > BUFFERED_ROWS:
-            yield ladder.rungs.popleft()
-    yield from ladder.rungs
+        while len(ladder.rows) > BUFFERED_ROWS:
+            yield ladder.rows.popleft()
+    yield from ladder.rows
 
 
 def nodes_of(header: Header, rows: Iterable[Row]) -> list[str]:
     """Return the node names in column order, including the clients that appear in `rows`."""
-    return ordered(header, (message.sender for row in rows for message in row.letters))
+    return ordered(header, (message.sender for row in rows for message in row.messages))
 
 
 def heading(columns: Columns) -> str:
@@ -78,7 +78,9 @@ def lines(
     for row in chain(first, rest):
         drawn = [draw(row, columns, len(header.acceptors), glyphs=glyphs)]
         if row.seq in expanded:
-            drawn += [draw_message(row, message, columns, glyphs=glyphs) for message in row.letters]
+            drawn += [
+                draw_message(row, message, columns, glyphs=glyphs) for message in row.messages
+            ]
         for parts in drawn:
             yield "".join(convert(part.text) for part in parts).rstrip()
         yield from _quoted(notes.get(row.seq, ()), width)

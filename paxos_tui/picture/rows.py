@@ -111,7 +111,7 @@ def draw_message(
     """Render one message of an expanded row on its own line."""
     canvas = Canvas(columns.label_x)
     _lifelines(canvas, row, columns, glyphs)
-    _messages(canvas, replace(row, letters=[message]), at, columns, glyphs)
+    _messages(canvas, replace(row, messages=[message]), at, columns, glyphs)
     if message.fate_at(at):
         _time(canvas, message.ended, columns)
     label = message_label(message, at, single=row.single)

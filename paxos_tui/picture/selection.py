@@ -60,7 +60,7 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
         return any(instances.overlaps(*span) for span in row.instances)
 
     def is_phase_one(row: Row) -> bool:
-        body = row.letters[0].body if row.letters else None
+        body = row.messages[0].body if row.messages else None
         return isinstance(body, Prepare | Promise) and instances.overlaps(body.first, body.last)
 
     rows = [row for row in all_rows if not row.instances or is_about(row) or is_phase_one(row)]
@@ -74,9 +74,9 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
     def explains(row: Row) -> bool:
         if is_phase_one(row):
             return row.number in numbers or first <= row.seq <= last
-        if not row.letters:
+        if not row.messages:
             return first <= row.seq <= last
-        return any(commands.intersection(requested_keys(message.body)) for message in row.letters)
+        return any(commands.intersection(requested_keys(message.body)) for message in row.messages)
 
     return [row for row in rows if is_about(row) or explains(row)]
 
@@ -84,7 +84,7 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
 def _proposed_commands(row: Row, instances: Span) -> Iterator[tuple[str, int]]:
     """Yield client and sequence number of the commands that a row proposes for these instances."""
     values: dict[int, Value] = {}
-    for message in row.letters:
+    for message in row.messages:
         if isinstance(message.body, Accept):
             values[message.body.instance] = message.body.value
         elif isinstance(message.body, Accepts):

@@ -411,7 +411,7 @@ class Cursor:
 
 def _covers(ladder: Ladder, seq: int) -> bool:
     """Return whether `ladder` still holds the row of event `seq` and enough earlier rows."""
-    rows = ladder.rungs
+    rows = ladder.rows
     if not ladder.dropped:
         return True
     return len(rows) > MIN_ROWS_ABOVE and rows[MIN_ROWS_ABOVE].seq <= seq

@@ -219,7 +219,7 @@ class LabTimeline(Timeline):
 
     def _pointed_instance(self) -> int:
         if not self.follows:
-            rows = [*self.ladder().rungs]
+            rows = [*self.ladder().rows]
             earlier = reversed(rows[: self.selected_row(rows) + 1])
             return next((row.instances[0][0] for row in earlier if row.instances), self.focus)
         message = self.choices.message
@@ -266,7 +266,7 @@ class LabTimeline(Timeline):
         Events do not show all of it: a wrong rule may forget a vote without saying so.
         """
         end = self._move_ends[self.move_number]
-        if not self.follows and any(self.seq < row.seq <= end for row in self.ladder().rungs):
+        if not self.follows and any(self.seq < row.seq <= end for row in self.ladder().rows):
             return self._acceptors_within_move(instance)
         lab = self._lab_at_cursor()
         return lab.acceptors(instance) if lab is not None else None

@@ -29,7 +29,7 @@ def two_values(second="y, although"):
 def narrow_row(violation):
     ladder = Ladder()
     ladder.apply(Entry(1, 0.0, "checker", violation))
-    _, *parts = row_label(ladder.rungs[-1], brevity=Brevity.SHORT)
+    _, *parts = row_label(ladder.rows[-1], brevity=Brevity.SHORT)
     return [part.text for part in parts if part.text]
 
 

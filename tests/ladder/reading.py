@@ -22,5 +22,5 @@ def label_text(row: Row, at: int = 1 << 62) -> str:
 
 def row_contents(row: Row) -> object:
     """Return everything that a row displays, for comparison."""
-    messages = [(message.ident, message.fate, message.why, message.end) for message in row.letters]
+    messages = [(message.ident, message.fate, message.why, message.end) for message in row.messages]
     return label_text(row), row.seq, row.setting, messages

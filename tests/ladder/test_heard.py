@@ -60,11 +60,11 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
     heading, *drawn = narrow_lines
     hidden = set(heading.partition("not shown: ")[2].split(", "))
     for row, line in zip(rows, drawn, strict=True):
-        if row.what not in ("promise", "accepted") or len(row.letters) >= MAX_MESSAGES_PER_ROW:
+        if row.what not in ("promise", "accepted") or len(row.messages) >= MAX_MESSAGES_PER_ROW:
             continue
         leader = row.number.leader
         for at in (row.told, (row.told + row.end) // 2, NOW):
-            replies = [each for each in row.letters if each.to == leader]
+            replies = [each for each in row.messages if each.to == leader]
             fates = {
                 each.ident: "late" if each.late else end.event.name
                 for each in replies

@@ -40,55 +40,61 @@ def text(entries, width=120):
     return "\n".join(lines(entries[0].event, rows_of(entries), width))
 
 
-def is_harmless(letter, reaction):
+def is_harmless(message, reaction):
     """Exceptions at leaders: answers beyond a quorum, and a backup's copy of an accept."""
-    if not letter.to.startswith("L") or letter.delayed or letter.ended > letter.t + MAX_MESSAGE_GAP:
+    if (
+        not message.to.startswith("L")
+        or message.delayed
+        or message.ended > message.t + MAX_MESSAGE_GAP
+    ):
         return False
-    if isinstance(letter.body, msg.Accepted):
+    if isinstance(message.body, msg.Accepted):
         return isinstance(reaction, msg.Reply | msg.Replies | msg.Decision)
-    if isinstance(letter.body, msg.Accept | msg.Accepts):
-        return isinstance(reaction, msg.Accepted) and reaction.number == letter.body.number
+    if isinstance(message.body, msg.Accept | msg.Accepts):
+        return isinstance(reaction, msg.Accepted) and reaction.number == message.body.number
     proposes = isinstance(reaction, msg.Accept | msg.Accepts)
     return (
-        isinstance(letter.body, msg.Promise) and proposes and reaction.number == letter.body.number
+        isinstance(message.body, msg.Promise)
+        and proposes
+        and reaction.number == message.body.number
     )
 
 
 def assert_truthful(entries):
     ladder = Ladder(len(entries))
     ladder.apply_all(entries)
-    rows = [*ladder.rungs]
+    rows = [*ladder.rows]
     arrived = {e.event.message: e.seq for e in entries[::-1] if isinstance(e.event, ev.Delivered)}
     last = max((row.instances[-1][1] for row in rows if row.instances), default=0)
     columns, shown, sent = defaultdict(list), set(), set()
     for y, row in enumerate(rows):
-        for letter in row.letters if row.kind != "snapshot" else ():
-            marks = [(letter.to if row.what == "arrival" else letter.sender, letter.seq)]
-            sent.add(letter.ident)
-            if letter.fate_in_row() == "delivered":
-                assert letter.to not in row.setting.down
-                shown.add(letter.ident)
+        for message in row.messages if row.kind != "snapshot" else ():
+            marks = [(message.to if row.what == "arrival" else message.sender, message.seq)]
+            sent.add(message.ident)
+            if message.fate_in_row() == "delivered":
+                assert message.to not in row.setting.down
+                shown.add(message.ident)
                 if row.what != "arrival":
-                    marks.append((letter.to, arrived[letter.ident]))
-            spans = instances_of(letter.body)
-            if isinstance(letter.body, msg.Prepare | msg.Promise) and letter.body.last is None:
-                spans = ((letter.body.first, last),)
+                    marks.append((message.to, arrived[message.ident]))
+            spans = instances_of(message.body)
+            if isinstance(message.body, msg.Prepare | msg.Promise) and message.body.last is None:
+                spans = ((message.body.first, last),)
             for instance in (at for low, high in spans for at in range(low, high + 1)):
                 for node, seq in marks:
-                    columns[node, instance].append((seq, y, letter))
-    if all(len(row.letters) < MAX_MESSAGES_PER_ROW for row in rows):
+                    columns[node, instance].append((seq, y, message))
+    if all(len(row.messages) < MAX_MESSAGES_PER_ROW for row in rows):
         assert shown == sent & arrived.keys()
     for where, marks in columns.items():
         earlier, lowest = {}, 0
-        for _, y, letter in sorted(marks, key=lambda mark: mark[0]):
+        for _, y, message in sorted(marks, key=lambda mark: mark[0]):
             for below in earlier.keys() & range(y + 1, lowest + 1):
-                assert where[0] == letter.to
-                assert is_harmless(letter, earlier[below]), (
+                assert where[0] == message.to
+                assert is_harmless(message, earlier[below]), (
                     where,
                     label_text(rows[y]),
                     label_text(rows[below]),
                 )
-            earlier[y], lowest = letter.body, max(lowest, y)
+            earlier[y], lowest = message.body, max(lowest, y)
     assert_no_quorum_is_counted_above_its_choice(rows, entries[0].event.quorum[1])
 
 
@@ -161,7 +167,7 @@ def test_a_row_says_in_flight_only_while_one_of_its_messages_is(scenario):
     entries = played(scenario).entries
     columns = lay_out(nodes_of(entries[0].event, []), 160)
     for row in rows_of(entries):
-        for at in {each.end for each in row.letters if each.end} | {row.told}:
+        for at in {each.end for each in row.messages if each.end} | {row.told}:
             line = text_of(draw(row, columns, 3, at))
             is_under_way = any(not 0 < each.end <= at for each in row.until(at))
             assert is_under_way or not re.search("in flight|[▷◁]", line), line
@@ -189,7 +195,7 @@ def test_a_classic_prepare_and_its_promise_name_one_instance():
         ("A1", ev.Sent("m2", "L1", msg.Promise(FIRST, 2, 2, 2, None, True, 0, ()), 0)),
         ("L1", ev.Delivered("m2", "A1")),
     )
-    assert [*map(label_text, ladder_of(entries).rungs)] == [
+    assert [*map(label_text, ladder_of(entries).rows)] == [
         "prepare 1.L1 asks what was accepted in #2",
         "promise 1 of 3 nothing accepted in #2",
     ]
@@ -202,7 +208,7 @@ def test_a_leader_is_not_blamed_for_a_report_that_it_never_received():
         ("L2", ev.Proposed(1, SECOND, NOOP, ("m2", "m3"))),
         ("L2", ev.Sent("m4", "A1", msg.Accept(SECOND, 1, NOOP, 0), 0)),
     )
-    assert not ladder_of(entries).rungs[-1].wrong
+    assert not ladder_of(entries).rows[-1].wrong
 
 
 @pytest.mark.parametrize(
@@ -230,14 +236,14 @@ def test_a_ladder_and_its_copy_do_not_change_each_other(seeds):
         votes = [at for at, entry in enumerate(entries) if isinstance(entry.event, ev.Synced)]
         for at in votes[5:50:15]:
             ladder = ladder_of(entries[:at])
-            before = deepcopy(ladder.rungs)
+            before = deepcopy(ladder.rows)
             ladder.copy().apply_all(entries[at : at + 500])
-            assert ladder.rungs == before
+            assert ladder.rows == before
             kept = ladder.copy()
             ladder.apply_all(entries[at : at + 500])
-            assert kept.rungs == before
-            assert [*map(row_contents, ladder.rungs)] == [
-                *map(row_contents, ladder_of(entries[: at + 500]).rungs)
+            assert kept.rows == before
+            assert [*map(row_contents, ladder.rows)] == [
+                *map(row_contents, ladder_of(entries[: at + 500]).rows)
             ]
 
 
@@ -249,8 +255,8 @@ def test_a_copy_delivers_a_very_old_message_without_changing_the_original():
     ladder = ladder_of(entries)
     branch = ladder.copy()
     branch.apply(arrival)
-    assert (branch.rungs[0].letters[0].late, branch.rungs[-1].what) == (True, "arrival")
-    assert not ladder.rungs[0].letters[0].fate
+    assert (branch.rows[0].messages[0].late, branch.rows[-1].what) == (True, "arrival")
+    assert not ladder.rows[0].messages[0].fate
 
 
 def test_violations_do_not_cross_between_a_branch_and_the_original():
@@ -260,4 +266,4 @@ def test_violations_do_not_cross_between_a_branch_and_the_original():
     for each, rule in ((replay, "first"), (ladder, "second"), (branch, "third")):
         each.apply(entry)
         each.mark(entry, Violation(rule, ()))
-        assert [row.subject for row in each.rungs] == [rule]
+        assert [row.subject for row in each.rows] == [rule]

@@ -32,7 +32,7 @@ def delivered(entries: Iterable[Entry]) -> Iterator[Entry]:
 
 
 def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
-    rows = [label_text(row) for row in ladder_of(played("S04").entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S04").entries).rows]
     begins = rows.index("request X")
     assert rows[begins : begins + 11] == [
         "request X",
@@ -50,7 +50,7 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
 
 
 def test_of_two_reported_values_the_row_of_the_promises_says_which_one_counts() -> None:
-    rows = [label_text(row) for row in ladder_of(played("S05").entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S05").entries).rows]
     assert "promise 3 of 3 #3 Y 2.L2 from A2 outranks X 1.L1 from A1, A3" in rows
 
 
@@ -61,21 +61,21 @@ def test_a_promise_names_who_had_accepted_in_the_order_of_the_columns() -> None:
         reported = (report,) if name != "A1" else ()
         promise = Promise(number, 1, None, 1, None, True, 0, reported)
         entries.append(Entry(seq, 0.0, name, ev.Sent(f"{name}.1", "L1", promise, 0)))
-    (row,) = ladder_of(delivered(entries)).rungs
+    (row,) = ladder_of(delivered(entries)).rows
     assert "A9, A10 had accepted #3" in label_text(row)
 
 
 def test_a_client_that_asks_again_is_told_what_becomes_of_its_command() -> None:
-    rows = [label_text(rung) for rung in ladder_of(storm(942)).rungs]
+    rows = [label_text(row) for row in ladder_of(storm(942)).rows]
     shown = " ".join(row for row in rows if row.startswith("request"))
     assert "L1 redirects to L2" in " ".join(rows)
     assert "knows no primary" in shown
-    rows = [label_text(rung) for rung in ladder_of(played("S02").entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S02").entries).rows]
     assert "request again c 9 tries L1 is working on it" in rows
 
 
 def test_a_leader_that_proposes_against_the_reports_is_called_wrong() -> None:
-    rows = [label_text(rung) for rung in ladder_of(played("S04", wrong=True).entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S04", wrong=True).entries).rows]
     assert any("WRONG: " in row and "had reported X" in row for row in rows), rows
     assert any("[A SECOND VALUE IS CHOSEN]" in row for row in rows), rows
 
@@ -86,10 +86,10 @@ def test_each_chosen_instance_appears_in_exactly_one_row() -> None:
         for entry in read_trace(TRACES / f"{name}.jsonl"):
             ladder.apply(entry)
             view.apply(entry)
-        shown = [instance for row in ladder.rungs for _, instance in row.choices]
-        shown += [row.instances[0][0] for row in ladder.rungs if row.what == "chosen"]
+        shown = [instance for row in ladder.rows for _, instance in row.choices]
+        shown += [row.instances[0][0] for row in ladder.rows if row.what == "chosen"]
         assert len(shown) == len({*shown}) == view.chosen_count, name
-        for row in ladder.rungs:
+        for row in ladder.rows:
             about = sum(high - low + 1 for low, high in row.instances)
             count = len(row.choices)
             some = f"[{counted(count, 'instance')} CHOSEN]" if count < about else "[CHOSEN]"
@@ -106,11 +106,11 @@ def test_a_node_that_comes_back_votes_in_a_row_of_its_own() -> None:
         ("A3", ev.Sent("A3.1", "L1", vote, 0)),
     ]
     ladder = ladder_of(Entry(seq, 0.0, node, event) for seq, (node, event) in enumerate(happens))
-    assert [row.what for row in ladder.rungs] == ["fails", "accepted", "is back", "accepted"]
+    assert [row.what for row in ladder.rows] == ["fails", "accepted", "is back", "accepted"]
 
 
 def test_a_partition_separates_isolated_nodes_from_the_rest() -> None:
-    rows = ladder_of(read_trace(TRACES / "two_primaries.jsonl")).rungs
+    rows = ladder_of(read_trace(TRACES / "two_primaries.jsonl")).rows
     split = next(row for row in rows if row.what == "network")
     assert label_text(split) == "network splits  L2 A1 A2 | L1 A3 A4 A5"
     assert split.setting.cut_off == {"L2", "A1", "A2"}
@@ -119,10 +119,10 @@ def test_a_partition_separates_isolated_nodes_from_the_rest() -> None:
 def test_promises_that_come_late_are_counted_on_and_one_that_comes_twice_is_one() -> None:
     counts: dict[object, list[int]] = {}
     for seed in range(6):
-        for row in ladder_of(storm(seed)).rungs:
+        for row in ladder_of(storm(seed)).rows:
             if row.what == "promise":
                 (tally,) = row.tallies
-                topic = (seed, row.number, row.letters[0].body.first)  # type: ignore[attr-defined]
+                topic = (seed, row.number, row.messages[0].body.first)  # type: ignore[attr-defined]
                 counts.setdefault(topic, []).append(tally.until(row.told))
     assert any(each[0] < each[-1] for each in counts.values())
     assert all(each == sorted(each) for each in counts.values())
@@ -130,9 +130,9 @@ def test_promises_that_come_late_are_counted_on_and_one_that_comes_twice_is_one(
 
 
 def test_a_row_knows_nothing_of_what_came_after_the_moment_it_is_told_of() -> None:
-    rows = ladder_of(played("S04").entries).rungs
+    rows = ladder_of(played("S04").entries).rows
     promise = next(row for row in rows if label_text(row).startswith("promise 2 of 3 A1 had"))
-    first, second = promise.letters
+    first, second = promise.messages
     assert label_text(promise, first.seq) == "promise A1 in flight"
     assert label_text(promise, first.end).startswith("promise 1 of 3 had accepted #3 X")
     assert label_text(promise, second.end).startswith("promise 2 of 3")
@@ -145,9 +145,9 @@ def test_a_row_ends_where_a_node_comes_back_so_that_no_arrow_ends_at_one_that_is
     seeds: range,
 ) -> None:
     for seed in seeds:
-        rows = [*ladder_of(storm(seed)).rungs]
+        rows = [*ladder_of(storm(seed)).rows]
         for row in rows:
-            for before, message in pairwise(row.letters):
+            for before, message in pairwise(row.messages):
                 if message.to in row.setting.down and message.t > before.t + MAX_MESSAGE_GAP:
                     now = rows[bisect_right(rows, message.seq, key=attrgetter("seq")) - 1]
                     assert message.to in now.setting.down, (
@@ -158,8 +158,8 @@ def test_a_row_ends_where_a_node_comes_back_so_that_no_arrow_ends_at_one_that_is
 
 def test_many_commands_at_once_are_few_rows() -> None:
     ladder = ladder_of(read_trace(TRACES / "load.jsonl"))
-    commands = sum(row.count for row in ladder.rungs if row.what == "reply")
-    assert commands > 2 * len(ladder.rungs)
+    commands = sum(row.count for row in ladder.rows if row.what == "reply")
+    assert commands > 2 * len(ladder.rows)
 
 
 @seeds(6, 300)
@@ -173,11 +173,11 @@ def test_a_copy_goes_on_as_the_ladder_itself_does(seeds: range) -> None:
             copied = ladder.copy()
             ladder.apply_all(entries[at:])
             copied.apply_all(entries[at:])
-            assert [*map(row_contents, copied.rungs)] == [*map(row_contents, full.rungs)], (
+            assert [*map(row_contents, copied.rows)] == [*map(row_contents, full.rows)], (
                 seed,
                 part,
             )
-            assert [*map(row_contents, ladder.rungs)] == [*map(row_contents, full.rungs)], (
+            assert [*map(row_contents, ladder.rows)] == [*map(row_contents, full.rows)], (
                 seed,
                 part,
             )
@@ -187,12 +187,12 @@ def test_a_copy_goes_on_as_the_ladder_itself_does(seeds: range) -> None:
 def test_a_past_label_matches_a_ladder_built_up_to_that_point(seeds: range) -> None:
     for seed in seeds:
         entries = storm(seed)
-        rows = [*ladder_of(entries).rungs]
+        rows = [*ladder_of(entries).rows]
         for at in range(len(rows) // 3, len(rows) - 1, max(1, len(rows) // 5)):
             if rows[at + 1].what == "network":
                 continue  # it tells all that changed at once, from the last change on
             moment = rows[at + 1].seq - 1
-            until = [*ladder_of(e for e in entries if e.seq <= moment).rungs]
+            until = [*ladder_of(e for e in entries if e.seq <= moment).rows]
             if until[-1].count == rows[at].count:  # nothing else has joined the row since
                 assert label_text(until[-1]) == label_text(rows[at], moment), (seed, at)
 
@@ -200,8 +200,8 @@ def test_a_past_label_matches_a_ladder_built_up_to_that_point(seeds: range) -> N
 def test_rows_beyond_the_limit_are_dropped_and_counted() -> None:
     ladder = Ladder(10)
     ladder.apply_all(played("S04").entries)
-    full = len(ladder_of(played("S04").entries).rungs)
-    assert len(ladder.rungs) == 10
+    full = len(ladder_of(played("S04").entries).rows)
+    assert len(ladder.rows) == 10
     assert ladder.dropped == full - 10
 
 
@@ -209,14 +209,14 @@ def test_rows_beyond_the_limit_are_dropped_and_counted() -> None:
 def test_heartbeats_have_rows_where_somebody_asks_for_them(pulse: bool) -> None:
     ladder = Ladder(pulse=pulse)
     ladder.apply_all(read_trace(TRACES / "fresh.jsonl"))
-    assert any(row.what == "heartbeat" for row in ladder.rungs) is pulse
+    assert any(row.what == "heartbeat" for row in ladder.rows) is pulse
 
 
 def test_no_row_tells_of_a_vote_before_the_row_of_its_proposal() -> None:
     runs = [*(played(scenario).entries for scenario in BUNDLED_SCENARIOS), *map(storm, range(6))]
     for entries in runs:
         proposed: set[int] = set()
-        for row in ladder_of(entries).rungs:
+        for row in ladder_of(entries).rows:
             about = {at for low, high in row.instances for at in range(low, high + 1)}
             if row.what == "accept":
                 proposed |= about
@@ -224,7 +224,7 @@ def test_no_row_tells_of_a_vote_before_the_row_of_its_proposal() -> None:
 
 
 def test_votes_for_two_values_under_one_number_choose_nothing() -> None:
-    rows = [label_text(rung) for rung in ladder_of(played("S12", wrong=True).entries).rungs]
+    rows = [label_text(row) for row in ladder_of(played("S12", wrong=True).entries).rows]
     assert any(row.startswith("accepted #1") and "[CHOSEN]" in row for row in rows)
     assert not any("SECOND" in row for row in rows)
     view = ClusterView()
@@ -240,10 +240,10 @@ def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
         for entry in storm(seed)[:3_000]:
             before = ladder.version
             ladder.apply(entry)
-            for row in [*ladder.rungs][-8:] if ladder.version > before else []:
-                labels = [label_text(row), *map(message_label, row.letters)]
+            for row in [*ladder.rows][-8:] if ladder.version > before else []:
+                labels = [label_text(row), *map(message_label, row.messages)]
                 assert shown.setdefault((row.seq, row.state), labels) == labels
-        assert len(shown) > len(ladder.rungs)
+        assert len(shown) > len(ladder.rows)
 
 
 @pytest.mark.parametrize(
@@ -252,7 +252,7 @@ def test_a_row_whose_state_is_the_same_says_the_same(seeds: range) -> None:
 )
 def test_a_promise_does_not_call_dropped_instances_empty(dropped, told):
     promise = Promise(ProposalNumber(2, 1), 3, None, 3, None, True, dropped, ())
-    (row,) = ladder_of(delivered([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))])).rungs
+    (row,) = ladder_of(delivered([Entry(1, 0.0, "A1", ev.Sent("A1.1", "L1", promise, 0))])).rows
     assert label_text(row) == f"promise 1 of 3 {told}"
 
 
@@ -260,7 +260,7 @@ def test_an_answer_that_is_repeated_says_so():
     sent = [entry for entry in played("S04").entries if isinstance(entry.event, ev.Sent)]
     first = next(entry for entry in sent if isinstance(entry.event.body, Reply))
     second = Entry(first.seq + 1, first.t + 1, first.node, first.event)
-    rows = [label_text(row) for row in ladder_of([first, second]).rungs]
+    rows = [label_text(row) for row in ladder_of([first, second]).rows]
     assert rows == ["reply #1 session 1", "reply again #1 session 1"]
 
 
@@ -272,7 +272,7 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
         events.append((name, ev.Synced(last, last, 0)))
         events.append((name, ev.Sent(name, "L1", Accepted(number, ((1, last),)), last)))
     ladder = ladder_of(delivered(Entry(seq, seq / 1000, *each) for seq, each in enumerate(events)))
-    assert [*map(label_text, ladder.rungs)] == [
+    assert [*map(label_text, ladder.rows)] == [
         "accepted #1 1 of 3",
         "accepted #1 to #2 [1 instance CHOSEN] L1 heard A2",
         "accepted #1 already chosen L1 heard A3",

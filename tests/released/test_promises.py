@@ -15,7 +15,9 @@ from paxos_engine import (
     RIGHT,
     ClusterConfig,
     Judgement,
+    Ladder,
     NodeView,
+    Rung,
     Violation,
     connect,
     read_past,
@@ -26,6 +28,7 @@ from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.roles.events import Admitted, Sent
 from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
+from tests.bundled_scenarios import played
 from tests.distributed.harness import LocalCluster
 from tests.released.surface import lacking, moved, positions, surface
 from tests.released.write import KEYS, PADDING, RENEWED, ROUNDS, SHAPE, WRONG_RULE
@@ -57,6 +60,18 @@ def test_there_are_releases() -> None:
 def test_a_program_or_script_written_against_it_finds_all_that_it_uses(release: Path) -> None:
     old = json.loads((release / "surface.json").read_text(encoding="utf-8"))
     assert [*lacking(old, surface())] == []
+
+
+def test_rows_and_their_messages_answer_to_their_released_names() -> None:
+    ladder = Ladder()
+    ladder.apply_all(played("S04").entries)
+    assert ladder.rungs is ladder.rows
+    row = next(row for row in ladder.rungs if row.letters)
+    assert isinstance(row, Rung)
+    made = Rung(row.seq, row.t, row.what, row.setting, letters=row.letters)  # type: ignore[call-arg]
+    assert made.messages is row.messages
+    made.letters = []
+    assert not made.is_round
 
 
 @each_release

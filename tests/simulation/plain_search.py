@@ -55,9 +55,9 @@ class PlainSearch:
         self.counts_votes = counts_votes
         self.names = (*shape.leader_names, *shape.acceptor_names)
         self.leaders = shape.leader_names
-        self.letters = PacketTable()
+        self.packets = PacketTable()
         self.steps = [
-            RoleSteps(shape, name, self.letters, crashes=bounds.crashes, counts_votes=True)
+            RoleSteps(shape, name, self.packets, crashes=bounds.crashes, counts_votes=True)
             for name in self.names
         ]
 
@@ -73,7 +73,7 @@ class PlainSearch:
 
     def seen(self, state: Plain) -> ObservableState:
         roles = [steps.role(node.state) for steps, node in zip(self.steps, state, strict=True)]
-        sent = [letter.message for node in state for letter in self.letters.decode(node.sent)]
+        sent = [packet.message for node in state for packet in self.packets.decode(node.sent)]
         return ObservableState(
             tuple(sorted(held(role) for role in roles if isinstance(role, PaxosAcceptor))),
             frozenset((str(m.number), str(m.value)) for m in sent if isinstance(m, Accept)),
@@ -91,18 +91,18 @@ class PlainSearch:
         me, role = self.names[position], self.steps[position].role(state[position].state)
         group = LEADERS if me in self.leaders else ACCEPTORS
         for sender, node in zip(self.names, state, strict=True):
-            for letter in self.letters.decode(node.sent):
-                vote = letter.message if isinstance(letter.message, Accepted) else None
-                if letter.to not in (me, group):
+            for packet in self.packets.decode(node.sent):
+                vote = packet.message if isinstance(packet.message, Accepted) else None
+                if packet.to not in (me, group):
                     continue
                 if vote is None or (
                     self.counts_votes and not has_duplicate_vote(role, sender, vote)
                 ):
-                    yield Deliver(sender, letter.message)
+                    yield Deliver(sender, packet.message)
         if self.bounds.crashes:
             yield LocalEvent.CRASH
         if isinstance(role, PaxosLeader):
-            sent = self.letters.decode(state[position].sent)
+            sent = self.packets.decode(state[position].sent)
             used = {m.number for _, m in sent if isinstance(m, Prepare)}
             claims = role.state is LeaderState.FOLLOWING and not role.log.knows(1)
             if claims and len(used) < self.bounds.rounds:

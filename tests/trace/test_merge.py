@@ -124,7 +124,7 @@ def test_holes_and_late_starts_are_not_checked_but_never_unsafe(seeds: range) ->
         assert checker.violation is None
         assert checker.unchecked
         assert view.skipped
-        assert not [row for row in ladder.rungs if row.wrong or row.second]
+        assert not [row for row in ladder.rows if row.wrong or row.second]
 
 
 @pytest.mark.parametrize("is_late", [False, True])
@@ -239,5 +239,5 @@ def test_after_a_hole_the_ladder_does_not_rely_on_what_it_saw_before() -> None:
     after = [("trace", ev.Skipped(1)), ("L1", ev.Suspected(number, ""))]
     for seq, (node, event) in enumerate(before + after):
         ladder.apply(ev.Entry(seq, seq, node, event))
-    row = ladder.rungs[-1]
+    row = ladder.rows[-1]
     assert (row.setting.down, row.why) == (frozenset(), "it hears no other leader")

@@ -53,7 +53,7 @@ def test_an_earlier_copy_of_a_ladder_tells_the_same_violation():
         if isinstance(entry.event, Restarted):
             ladder.mark(entry, Violation("votes survive", (entry.seq,), "votes are gone"))
     earlier.apply_all(entries)
-    assert broken(earlier.rungs) == broken(ladder.rungs) == [("A2", "votes are gone")]
+    assert broken(earlier.rows) == broken(ladder.rows) == [("A2", "votes are gone")]
 
 
 async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():

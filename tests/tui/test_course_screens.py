@@ -20,7 +20,7 @@ def solved(name: str) -> Lab:
 
 
 def log_of(lab: Lab) -> list[str]:
-    return [label_text(row) for row in ladder_of([*lab.history(), *lab.entries]).rungs]
+    return [label_text(row) for row in ladder_of([*lab.history(), *lab.entries]).rows]
 
 
 def node_state(lab: Lab) -> dict[str, str]:

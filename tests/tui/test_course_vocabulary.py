@@ -88,5 +88,5 @@ def test_the_full_labels_of_a_wide_terminal_show_nothing_too_early(current: Less
     for _, move in current.puzzle.solution:
         lab.do(move)
     timeline = LessonTimeline(lab, session)
-    rows = [row for row in timeline.cursor.rows().rungs if row.seq > timeline.startup.seq]
+    rows = [row for row in timeline.cursor.rows().rows if row.seq > timeline.startup.seq]
     vocabulary.check("\n".join(map(label_text, rows)))

@@ -58,7 +58,7 @@ def folded(entries: list[Entry], position: int) -> ClusterView:
 
 def last_rows(ladder: Ladder, at: int) -> list[tuple[int, str]]:
     """Return the last ladder rows begun by `at`, as they were labelled then."""
-    rows = [row for row in ladder.rungs if row.seq <= at]
+    rows = [row for row in ladder.rows if row.seq <= at]
     return [
         (row.seq, " ".join(piece.text for piece in row_label(row, 5, at)))
         for row in rows[-MIN_ROWS:]

@@ -67,7 +67,7 @@ def test_the_console_names_missing_lines(tmp_path: Path, kind: str) -> None:
     assert "299 events" in status
     assert "no primary" not in status
     assert timeline.violation is None
-    assert [row.count for row in timeline.cursor.rows().rungs if row.what == "missing"] == [299]
+    assert [row.count for row in timeline.cursor.rows().rows if row.what == "missing"] == [299]
 
 
 def test_events_of_a_later_version_are_said_to_be_left_out(tmp_path: Path) -> None:

@@ -61,7 +61,7 @@ def test_what_a_person_submitted_stays_text_in_a_diagram() -> None:
     header = read_trace(TRACES / "fresh.jsonl").header
     asked = Request(Command("C1", 1, "set a;b #1 <i>\nend"))
     row = Row(1, 0.1, "request", FaultState(), "C1", subject=asked.command.value)
-    row.letters.append(RowMessage(1, 0.1, "m1", "C1", "L1", asked, fate="delivered"))
+    row.messages.append(RowMessage(1, 0.1, "m1", "C1", "L1", asked, fate="delivered"))
     *_, line = diagram(header, [row])
     assert line == "    C1->>L1: request set a#59;b #35;1 #lt;i#gt;␊end"
 

@@ -75,7 +75,7 @@ def test_a_packed_checkpoint_continues_as_the_run_did(
         view.apply_all(entries[checkpoint.place.line :])
         ladder.apply_all(entries[checkpoint.place.line :])
         assert contents(view) == contents(whole)
-        assert ladder.rungs == timeline.cursor.index.ladder.rungs, "with violations found later"
+        assert ladder.rows == timeline.cursor.index.ladder.rows, "with violations found later"
 
 
 def test_first_lines_keeps_the_first_and_a_copy_forgets_later_ones() -> None:

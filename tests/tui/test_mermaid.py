@@ -17,7 +17,7 @@ from tests.bundled_scenarios import played
 def request_diagram(value: str, client: str = "C1") -> list[str]:
     row = Row(1, 0.1, "request", FaultState(), client, subject=value)
     request = Request(Command(client, 1, value))
-    row.letters.append(RowMessage(1, 0.1, "m1", client, "L1", request, fate="delivered"))
+    row.messages.append(RowMessage(1, 0.1, "m1", client, "L1", request, fate="delivered"))
     return [*diagram(played("S04").entries[0].event, [row])]
 
 

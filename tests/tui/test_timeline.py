@@ -34,7 +34,7 @@ EVERYTHING = 1 << 30
 
 async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> None:
     async with open_run("gap") as console:
-        rows = [*console.app.timeline.cursor.rows().rungs]
+        rows = [*console.app.timeline.cursor.rows().rows]
         last = console.app.timeline.cursor.count
         await console.press("up")
         assert console.last_message() == "This is the start."
@@ -72,7 +72,7 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: 
     timeline = RecordedTimeline(sources.MemorySource(played("S02", False).entries), "S02")
     timeline.go_to_now()
     timeline.finish_seek()
-    rows = [*timeline.ladder().rungs]
+    rows = [*timeline.ladder().rows]
     for _ in range(4):
         assert timeline.move(-1)
         timeline.cursor.work(entries_replayed)
@@ -85,7 +85,7 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: 
 async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
     async with open_run("load") as console:
         timeline = console.app.timeline
-        rows = [*timeline.cursor.rows().rungs]
+        rows = [*timeline.cursor.rows().rows]
         choices = [row for row, after in pairwise(rows) if row.chosen]
         assert any(row.chosen > after.seq for row, after in pairwise(rows)), "a late vote"
         for row in choices:
@@ -288,7 +288,7 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
         assert contents(timeline.view) == contents(view)
     ladder = Ladder()
     ladder.apply_all(entries[: present + 101])
-    assert timeline.cursor._ladder.rungs == ladder.rungs
+    assert timeline.cursor._ladder.rows == ladder.rows
 
 
 def test_a_slow_run_keeps_few_recent_views(

@@ -96,7 +96,7 @@ def explanations(moment: Moment) -> Iterator[Explanation]:
         view.apply(entry)
         ladder.apply(entry)
     evidence = Evidence(view, entries, has_wrong_rule=bool(moment.wrong_rule))
-    rows = {row.sent or row.seq for row in ladder.rungs}
+    rows = {row.sent or row.seq for row in ladder.rows}
     yield from (explain_event(evidence, entry) for entry in entries if entry.seq in rows)
     for violation in moment.violations:
         yield explain_event(evidence, Entry(entries[-1].seq, view.now, "cluster", violation))

@@ -157,7 +157,7 @@ def test_a_long_wait_adds_no_rows_to_the_ladder() -> None:
     ladder.apply_all(cluster.entries)
     labels = [
         " ".join(p.text if p.short is None else p.short for p in row_label(row, 3))
-        for row in ladder.rungs
+        for row in ladder.rows
     ]
     first = next(at for at, label in enumerate(labels) if "gets a new disk" in label)
     assert labels[first + 2 : first + 4] == ["rejoin disk 2 200x+", "prepare 2.L2 for A1 needs 2"]

@@ -392,7 +392,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             columns = lay_out_overview(nodes, width)
         if not columns.hidden:
             return columns
-        rows = [*timeline.ladder().rungs]
+        rows = [*timeline.ladder().rows]
         here = timeline.selected_row(rows)
         leading = [node.name for node in timeline.view.leaders if node.leads]
         around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]

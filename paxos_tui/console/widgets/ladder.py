@@ -94,7 +94,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def rows(self, timeline: Timeline) -> list[Row]:
         """Return the rows that are shown."""
-        return [row for row in timeline.ladder().rungs if self.shows(row)]
+        return [row for row in timeline.ladder().rows if self.shows(row)]
 
     # --- painting ------------------------------------------------------------------------
 
@@ -115,7 +115,7 @@ class LadderPane(Drawn, can_focus=True):
         if timeline.follows:
             if display_key != self._newest_key:
                 self._newest, self._newest_key = {}, display_key
-            lines = self._last(painter, filter(self.shows, reversed(ladder.rungs)), height)
+            lines = self._last(painter, filter(self.shows, reversed(ladder.rows)), height)
         else:
             rows = self.rows(timeline)
             lines = self._around(painter, rows, timeline.selected_row(rows), height)

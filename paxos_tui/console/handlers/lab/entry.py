@@ -35,7 +35,7 @@ class EntryHandler(JobHandler):
             return
         at, wrong, known = self._cut_seq(), self._is_wrong, index_snapshot(timeline)
         newest, row = timeline.seq, self._row()
-        ids = [message.ident for message in row.letters] if row and at is not None else []
+        ids = [message.ident for message in row.messages] if row and at is not None else []
 
         def enter(job: Job[LabTimeline]) -> LabTimeline:
             if isinstance(origin, Scenario):
@@ -59,7 +59,7 @@ class EntryHandler(JobHandler):
         timeline, row = self.timeline, self._row()
         if timeline.is_now:
             return None
-        is_broadcast = row is not None and len({message.sender for message in row.letters}) == 1
+        is_broadcast = row is not None and len({message.sender for message in row.messages}) == 1
         return timeline.selected_seq if is_broadcast else timeline.seq
 
     def _row(self) -> Row | None:
@@ -82,10 +82,10 @@ class EntryHandler(JobHandler):
             ids, at = [line.message], line.seq
         elif lab and lab.follows and lab.choices.message:
             ids = [lab.choices.message.envelope.id]
-            sent = (message for each in timeline.ladder().rungs for message in each.letters)
+            sent = (message for each in timeline.ladder().rows for message in each.messages)
             at = next((message.seq for message in sent if message.ident in ids), 0)
         elif row is not None and row.is_round:
-            ids, at = [message.ident for message in row.letters], row.sent or row.seq
+            ids, at = [message.ident for message in row.messages], row.sent or row.seq
         else:
             self.refuse("Move the cursor to a row of messages first.")
             return
