@@ -122,9 +122,13 @@ def _no_test_takes_long(request: pytest.FixtureRequest) -> Iterator[None]:
         yield
 
 
+def _top_folder(item: pytest.Item) -> str:
+    return item.path.relative_to(Path(__file__).parent).parts[0]
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Mark the folders whose tests are about processes."""
-    if item.path.parent.name in FOLDERS_OF_PROCESSES:
+    if _top_folder(item) in FOLDERS_OF_PROCESSES:
         item.add_marker(pytest.mark.real_time)
 
 
@@ -133,7 +137,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
     """Give a test a virtual clock unless it is marked. A fixture would miss those of its module."""
     if item.get_closest_marker("real_time"):
         return (yield)
-    with on_virtual_time(), refusing_real_time(item.path.parent.name):
+    with on_virtual_time(), refusing_real_time(_top_folder(item)):
         return (yield)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import pairwise
-from pathlib import Path
 
 import pytest
 
@@ -21,9 +20,10 @@ from paxos_tui.console.frame_rate import (
     FrameRateLimiter,
     view_fingerprint,
 )
+from tests.recorded_traces import TRACES
 from tests.tui.clock import Clock
 
-TRACE = Path(__file__).parent / "traces" / "load.jsonl"
+TRACE = TRACES / "load.jsonl"
 
 
 @pytest.fixture

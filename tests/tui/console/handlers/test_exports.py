@@ -15,10 +15,11 @@ from paxos_tui.picture import mermaid
 from paxos_tui.picture.plain import rows_of
 from paxos_tui.picture.selection import Span, parse_span, select_events, select_instances
 from tests.bundled_scenarios import played
+from tests.recorded_traces import TRACES
 from tests.tui.command import call
 from tests.tui.driving import open_trace
 
-GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
+GAP = str(TRACES / "gap.jsonl")
 
 
 def test_a_range_can_be_written_in_many_ways() -> None:

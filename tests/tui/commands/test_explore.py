@@ -24,6 +24,7 @@ from paxos_engine.simulation import BREAKS_OFF, LIVENESS, Failures, Tally
 from paxos_tui.commands.reports.explore import NothingToShrink, explore, explore_shrunk
 from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
 from paxos_tui.commands.reports.explore_text import WIDTH, lines
+from tests.layers import ROOT
 from tests.tui.command import PROGRAM, call
 from tests.tui.terminals import TIMEOUT, Terminal
 
@@ -32,7 +33,7 @@ def in_another_process(command: str, directory: Path, hash_seed: str) -> None:
     """Run a printed command in a subprocess with a different hash seed."""
     words = shlex.split(command)
     assert words.pop(0) == "paxos-tui"
-    root = str(Path(__file__).parents[2])
+    root = str(ROOT)
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed, "PYTHONPATH": root}
     subprocess.run(
         [*PROGRAM, *words], cwd=directory, env=environment, capture_output=True, check=False

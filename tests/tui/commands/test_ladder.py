@@ -14,9 +14,8 @@ from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.mermaid import diagram
 from paxos_tui.picture.plain import rows_of
 from tests.bundled_scenarios import played
+from tests.recorded_traces import TRACES
 from tests.tui.command import call
-
-TRACES = Path(__file__).parent / "traces"
 
 
 @pytest.fixture(scope="module")

@@ -12,9 +12,10 @@ from paxos_engine import Entry, Explanation, Reason
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_tui.commands.reports import explain
 from tests.bundled_scenarios import played
+from tests.recorded_traces import TRACES
 from tests.tui.command import call
 
-GAP = str(Path(__file__).parent / "traces" / "gap.jsonl")
+GAP = str(TRACES / "gap.jsonl")
 
 
 @pytest.mark.parametrize(

@@ -13,6 +13,7 @@ from paxos_engine.scenarios.model import Feature
 from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
 from paxos_tui.course.pages import feedback, pseudocode
 from paxos_tui.course.session import LessonSession, Stage
+from tests.layers import ROOT
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, EXAMPLE, at_task, attempt
 
@@ -46,7 +47,7 @@ def test_every_wrong_rule_has_pseudocode_that_fits_80_columns() -> None:
 
 
 def test_a_lecturers_lesson_without_the_optional_keys_shows_rule_and_harm() -> None:
-    course = read_course(Path(__file__).parents[1] / "released" / "985a6ea" / "lessons")
+    course = read_course(ROOT / "tests/released/985a6ea/lessons")
     session, code = at_task("adopt", course), PSEUDOCODE["own-value"]
     assert not session.hidden
     assert f"WRONG {code.wrong}" in said(session)

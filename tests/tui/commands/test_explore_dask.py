@@ -15,11 +15,11 @@ import psutil
 import pytest
 
 from paxos_engine.simulation import SchedulerError, dask_players
+from tests.layers import ROOT
 from tests.tui.command import call
 
 pytestmark = pytest.mark.real_time
 
-ROOT = Path(__file__).parents[2]
 
 LOOPBACK = ("--host", "127.0.0.1", "--dashboard-address", "127.0.0.1:0")
 """Dask serves HTTP even without a dashboard."""

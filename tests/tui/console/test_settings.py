@@ -6,7 +6,6 @@ import os
 import random
 import re
 import tomllib
-from pathlib import Path
 
 import click
 import pytest
@@ -20,11 +19,12 @@ from paxos_tui.console.screens.help_pages import help_pages
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.settings import Settings, settings_path
 from paxos_tui.picture.parts import ASCII, GLYPHS
+from tests.layers import ROOT
 from tests.tui.driving import key_event, open_trace, painted, timeline_of
 from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import lesson
 
-PAGE = (Path(__file__).parents[2] / "docs/reference/console.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/reference/console.md").read_text(encoding="utf-8")
 FRENCH = PAGE.split("```toml\n")[1].split("```")[0]
 OWN_THEME = 'name = "mine"\n[colors]\nprimary = "#112233"\n'
 

@@ -1,0 +1,1 @@
+"""Tests of the course: its lessons, pages and saved progress."""
