@@ -78,7 +78,7 @@ class DeliveryCheck(InvariantCheck):
     def _rotate(self) -> None:
         """Start a new generation; of the oldest, keep only each sender's last number."""
         for sender, messages in self._old.items():
-            first, last = (_number(sender, m) for m in (next(iter(messages)), [*messages][-1]))
+            first, last = (_number(sender, m) for m in (next(iter(messages)), list(messages)[-1]))
             expected = self._evicted_up_to.get(sender, 0) + 1
             if first == expected and last == first + len(messages) - 1:
                 self._evicted_up_to[sender] = last

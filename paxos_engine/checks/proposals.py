@@ -217,7 +217,7 @@ class ProposalValueCheck(InvariantCheck):
 
         The leader has heard them, so they count, and their reports bind it.
         """
-        found = _Justification(event.promises, cited.defect, {**cited.complete}, cited.evidence)
+        found = _Justification(event.promises, cited.defect, dict(cited.complete), cited.evidence)
         if report := cited.highest_votes.get(event.instance):
             found.highest_votes[event.instance] = report
         cited_pages = (stored.pages.get(message) for message in event.promises)

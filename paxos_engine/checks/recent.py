@@ -52,7 +52,7 @@ class RecentEntries:
 
     def of_kind(self, kind: type[Any]) -> list[Entry]:
         """Return the buffered entries of one of `KINDS_KEPT`, oldest first."""
-        return [*self._rings[kind]]
+        return list(self._rings[kind])
 
     def __iter__(self) -> Iterator[Entry]:
         """Yield all buffered entries in `seq` order."""
@@ -72,7 +72,7 @@ class RecentEntries:
             violation: the violation.
             entry: the entry that revealed it.
         """
-        evidence = {*violation.evidence}
+        evidence = set(violation.evidence)
         related = [e.seq for e in self if e.seq < entry.seq and _is_related(e, entry)]
         evidence.update(related[-MAX_RELATED_ENTRIES:])
         return replace(violation, evidence=tuple(sorted(evidence)))

@@ -38,8 +38,8 @@ class SafetyWatch:
         self._reader = reader
         self._checker = checker
         self._on_violation = on_violation
-        self.on_checked: Callable[[Sequence[Entry]], object] = len  # gets each checked chunk
-        self.yield_cpu: Callable[[], object] = bool  # lets other threads run
+        self.on_checked: Callable[[Sequence[Entry]], object] = lambda chunk: None
+        self.yield_cpu: Callable[[], object] = lambda: None  # lets other threads run
         self._notified = False
         self.error = ""  # set if the checker raised an exception
         self._poller = Poller("paxos-watch", POLL_SECONDS, self._poll, self._on_failure)

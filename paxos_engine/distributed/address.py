@@ -114,7 +114,7 @@ def silence_hint(hosts: Iterable[str]) -> str:
     """Return the likely reason why no node on `hosts` answers."""
     distinct = dict.fromkeys(hosts)
     problems = unresolved_names(distinct)
-    hints = [*problems.values()][:1]
+    hints = list(problems.values())[:1]
     if len(problems) < len(distinct):
         hints.append("is paxos-tui up running, with the same key?")
     return "; ".join(hints)

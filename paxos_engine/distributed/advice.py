@@ -162,7 +162,7 @@ def _passes_by_itself(spec: ClusterSpec, servers: Nodes, compacted: int) -> bool
         any(node.leading or not lacks_history(node, compacted) for node in leaders)
         and not all(node.joining for node in leaders)
         and sum(node.name in spec.acceptors and not node.joining for node in running) >= needed
-        and len(staying & {*spec.acceptors}) >= needed
+        and len(staying & set(spec.acceptors)) >= needed
         and not staying.isdisjoint(spec.leaders)
     )
 

@@ -57,10 +57,11 @@ def _obstacle_text(obstacle: Obstacle, is_final: bool) -> str:
     """Say what keeps a new disk from being admitted."""
     kind, needed, found = obstacle
     leader = "other leader" if is_final else "running leader"
+    up_to = f" up to instance {needed}" if needed else ""
     return {
         "acceptors": f"a new disk needs {needed} other admitted acceptors, and has {found}",
         "leader": "a new disk needs another admitted leader, and has none",
-        "history": f"no {leader} has the history{f' up to instance {needed}' * bool(needed)}",
+        "history": f"no {leader} has the history{up_to}",
         "snapshots": f"a new acceptor needs the snapshots of {needed} leaders, and gets {found}",
     }[kind]
 
@@ -113,7 +114,7 @@ def _put_back(lost: Nodes) -> str:
 
 def end_process(spec: ClusterSpec, node: NodeStatus) -> Step:
     """Return the step that stops a running node."""
-    kill = f"kill {'-9 ' * (node.status == 'unresponsive')}{node.pid}"
+    kill = f"kill -9 {node.pid}" if node.status == "unresponsive" else f"kill {node.pid}"
     return Step(f"{_on_host(spec, node)}end the process of {node.name} ({kill})")
 
 
@@ -203,7 +204,7 @@ def _directory(spec: ClusterSpec, node: NodeStatus | None = None) -> str:
 
 def _on_host(spec: ClusterSpec, node: NodeStatus) -> str:
     has_several = len({address.host for address in spec.nodes.values()}) > 1
-    return f"on {spec.nodes[node.name].host}, " * has_several
+    return f"on {spec.nodes[node.name].host}, " if has_several else ""
 
 
 def _then(steps: Iterable[Step]) -> list[Step]:

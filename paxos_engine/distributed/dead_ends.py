@@ -12,14 +12,14 @@ def stuck_phase_one(spec: ClusterSpec, nodes: Nodes) -> str:
     Silent acceptors may return. A silent leader may be the primary, if the others reach it.
     """
     void = [node.name for node in nodes if node.joining or node.is_out]
-    left = len({*spec.acceptors}.difference(void))
+    left = len(set(spec.acceptors).difference(void))
     leaders = [node for node in nodes if node.name in spec.leaders]
     running = [
         node for node in leaders if node.status in ("up", "paused", "failed", "unresponsive")
     ]
     needs = [node.promises_needed for node in running]
-    silent = {*spec.leaders} - {node.name for node in leaders if node.status != "unreachable"}
-    if not needs or min(needs) <= left or any(silent - {*node.unreachable} for node in running):
+    silent = set(spec.leaders) - {node.name for node in leaders if node.status != "unreachable"}
+    if not needs or min(needs) <= left or any(silent - set(node.unreachable) for node in running):
         return ""
     return (
         f"no leader can complete phase 1, which needs {min(needs)} of {len(spec.acceptors)}"

@@ -232,7 +232,7 @@ class NodeStore:
             with storage_errors(self._data_dir):
                 disk = DurableDisk(self._data_dir, self._spec.id, self.name, create=True)
             with contextlib.closing(disk):
-                if disk.mark and disk.records() != [*records]:
+                if disk.mark and disk.records() != list(records):
                     raise StorageError(
                         f"{self._data_dir} already holds records: put back the very"
                         f" {self._state_file} that belongs to them, never an older copy"

@@ -116,7 +116,7 @@ def _filling_log(
     options = spec.options
     if primary.kept is None or 2 * primary.kept < options.retain:
         return
-    counted = {*spec.leaders} - {*options.written_off} | {primary.name}
+    counted = set(spec.leaders) - set(options.written_off) | {primary.name}
     leaders = [node for node in nodes if node.name in counted]
     unable = [
         n for n in leaders if n.status != "up" or n.size_error or not are_connected(n, primary)

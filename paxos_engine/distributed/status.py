@@ -187,7 +187,7 @@ def _missing_contact(
     """Say which contact the primary has lacked after the time `since`; empty if it lacks none."""
     up = {node.name: node for node in nodes if node.status == "up"}
     leader, needed = up[primary], spec.protocol.quorums.phase2
-    voters = {*spec.acceptors} - {node.name for node in nodes if node.joining}
+    voters = set(spec.acceptors) - {node.name for node in nodes if node.joining}
     heard = sum(leader.heard_at.get(name, since) > since for name in voters)
     if heard < needed:
         return f"{primary} needs answers from {needed} of the acceptors, and gets {heard}"
@@ -201,7 +201,7 @@ def node_note(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str
     """Say why a node does not take part, or what it still lacks; empty if there is nothing."""
     if node.reason or node.status != "up":
         is_lost = any(each.name == node.name for each in status.advice.lost)
-        return node.reason or "its disk is lost" * is_lost
+        return node.reason or ("its disk is lost" if is_lost else "")
     if is_fetching(status, node):
         total = max(compaction_point(status.nodes), *(each.applied or 0 for each in status.nodes))
         obstacle = status.advice.obstacle
@@ -238,7 +238,7 @@ def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     if node.name in spec.leaders:
         return f"a phase 1 of {primary.name}"
     # Rule 6: the snapshots of a majority of the leaders that are not written off.
-    counted = {*spec.leaders} - {*spec.options.written_off} | {primary.name}
+    counted = set(spec.leaders) - set(spec.options.written_off) | {primary.name}
     able = counted & {each.name for each in reached if not each.size_error}
     if len(able) >= majority(len(counted)):
         return f"a phase 1 of {primary.name}, and the leaders' snapshots"
@@ -253,7 +253,7 @@ def _why_no_primary(spec: ClusterSpec, nodes: Sequence[NodeStatus]) -> str:
         return "no leader is up"
     if len(behind) == len(leaders):
         others = " or ".join(name for name in spec.leaders if name not in behind)
-        return f"no leader that is up has the history{f'; it needs {others}' * bool(others)}"
+        return "no leader that is up has the history" + (f"; it needs {others}" if others else "")
     if not admitted:
         return "every leader that is up waits to be admitted"
     if late := [name for name in admitted if name in behind]:
@@ -277,7 +277,7 @@ def assess(
     quorums = spec.protocol.quorums
     needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
     admitted = {node.name for node in nodes if node.takes_part}
-    acceptors = len(admitted & {*spec.acceptors})
+    acceptors = len(admitted & set(spec.acceptors))
     clients = [up[name] for name in spec.clients if name in up and not up[name].stopping]
     conflict, reason = version_conflict(spec, nodes), ""
     if not answered:

@@ -47,7 +47,7 @@ class Brevity(IntEnum):
 
 def format_nodes(nodes: Iterable[str]) -> str:
     """Return nodes in the order of their columns, or their count if they are many."""
-    names = sorted({*nodes}, key=lambda name: (name.startswith("A"), len(name), name))
+    names = sorted(set(nodes), key=lambda name: (name.startswith("A"), len(name), name))
     return ", ".join(names) if len(names) <= MAX_LISTED + 1 else f"{len(names)} nodes"
 
 

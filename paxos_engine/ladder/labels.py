@@ -53,17 +53,17 @@ def row_label(
         brevity: how tersely replies and violations are worded.
     """
     if not rung.is_round:
-        return [*(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))]
-    messages = [*rung.until(at)]
+        return list(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))
+    messages = list(rung.until(at))
     match rung.what:
         case "request":
             return [*_request(rung, messages, at), *_in_flight(rung, rung.links(at), at)]
         case "arrival":
-            return [*_arrival(rung, messages, brevity)]
+            return list(_arrival(rung, messages, brevity))
         case "accepted":
-            return [*accepted_label(rung, acceptors, at, brevity)]
+            return list(accepted_label(rung, acceptors, at, brevity))
         case "promise":
-            return [*promise_label(rung, acceptors, at, brevity)]
+            return list(promise_label(rung, acceptors, at, brevity))
     return _with_fates(rung, _content(rung, messages), at, brevity)
 
 
@@ -87,7 +87,7 @@ def _content(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
 def _with_fates(row: Row, parts: Iterable[LabelPart], at: int, brevity: Brevity) -> list[LabelPart]:
     """Add to a label which of the row's messages have not arrived."""
     if row.what in RESPONSE_KINDS:
-        missing = [*missing_parts(row, Receipts.of(row, at), brevity)]
+        missing = list(missing_parts(row, Receipts.of(row, at), brevity))
         # What a reply says matters less than that it has not arrived.
         return [*(_optional(it) if missing and brevity else it for it in parts), *missing]
     links = row.links(at)

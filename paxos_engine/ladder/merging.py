@@ -58,10 +58,9 @@ class RowMerger:
             if new_row.kind in MERGEABLE_KINDS and self._table.merges_rows
             else ()
         )
+        wanted = (new_row.what, new_row.kind, new_row.why, new_row.again, new_row.setting)
         for row in near:
-            alike = (row.what, row.kind, row.why, row.again, row.setting) == (
-                *(new_row.what, new_row.kind, new_row.why, new_row.again, new_row.setting),
-            )
+            alike = (row.what, row.kind, row.why, row.again, row.setting) == wanted
             ours = row.node == new_row.node or new_row.kind in RESPONSE_KINDS
             same = row.number == new_row.number and (
                 fast or new_row.t < row.t + SIMULTANEOUS_SECONDS

@@ -42,8 +42,8 @@ def describe_change(
         parts.append(f"{split}{sides_text}" if sides_text else "network is whole again")
     if after.get("profile") != before.get("profile"):
         parts.append(f"network is {after.get('profile', 'calm')}")
-    cuts = [*map(tuple, after.get("cuts") or ())]
-    old = [*map(tuple, before.get("cuts") or ())]
+    cuts = list(map(tuple, after.get("cuts") or ()))
+    old = list(map(tuple, before.get("cuts") or ()))
     broken = [link for link in cuts if link not in old]
     parts += _links(broken, "cut", "{} cannot reach {} any more")
     parts += _links([link for link in old if link not in cuts], "repaired", "{} reaches {} again")

@@ -38,7 +38,7 @@ class Receipts(NamedTuple):
     @classmethod
     def of(cls, row: Row, at: int, leader: str = "") -> Receipts:
         """Return the replies to `leader` as of entry `at`; by default to the one that asked."""
-        messages = [*row.until(at)]
+        messages = list(row.until(at))
         if not leader:
             asker = row.number.leader if row.number is not None else ""
             leader = asker if row.kind == "accepted" else row.messages[0].to
@@ -214,7 +214,7 @@ def promise_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterat
     """Label a row of promises, with the reports of those that have arrived."""
     yield LabelPart("promise", "what")
     replies = Receipts.of(row, at)
-    missing = [*missing_parts(row, replies, brevity)]
+    missing = list(missing_parts(row, replies, brevity))
     is_plain = bool(replies.arrived) and _is_plain_count(row, replies, acceptors, at)
     if is_plain:
         yield _count_part(len(_heard(row, replies)), acceptors, brevity)

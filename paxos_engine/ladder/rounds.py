@@ -200,7 +200,7 @@ def requested_keys(body: msg.Message) -> Sequence[tuple[str, int]]:
         case msg.Request(command=command):
             return (_key(command),)
         case msg.Requests(commands=commands):
-            return [*map(_key, commands)]
+            return list(map(_key, commands))
     return ()
 
 

@@ -172,7 +172,7 @@ class Row:
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""
         messages = [replaced.get(message.seq, message) for message in self.messages]
-        return replace(self, messages=messages, choices=[*self.choices], active={*self.active})
+        return replace(self, messages=messages, choices=list(self.choices), active=set(self.active))
 
     @property
     def letters(self) -> list[RowMessage]:
@@ -251,7 +251,7 @@ class Row:
             known = links.setdefault((message.sender, message.to), message)
             if _PROGRESS[message.fate_in_row(seq)] > _PROGRESS[known.fate_in_row(seq)]:
                 links[message.sender, message.to] = message
-        return [*links.values()]
+        return list(links.values())
 
     def until(self, seq: int) -> Iterator[RowMessage]:
         """Yield the messages sent up to entry `seq`."""
@@ -262,7 +262,7 @@ class Row:
         if not self.messages:
             return [self.node] if self.node else []
         ends = [name for message in self.messages for name in (message.sender, message.to)]
-        return [*dict.fromkeys(ends)]
+        return list(dict.fromkeys(ends))
 
 
 _PROGRESS: Final = {"lost": 0, "": 1, "refused": 2, "delivered": 3}

@@ -44,7 +44,7 @@ class RowTable:
             waiting: the `seq` of each row that has a message in flight.
         """
         self.open.update((seq, row.copy(messages)) for seq, row in source.open.items())
-        for row in [*source.rows][-max_rows:]:
+        for row in list(source.rows)[-max_rows:]:
             if source.open.get(row.seq) is row:
                 self.rows.append(self.open[row.seq])
             else:  # a closed row changes only with its messages, so both tables can hold it

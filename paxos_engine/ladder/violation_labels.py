@@ -22,7 +22,7 @@ def violation_label(row: Row, brevity: Brevity) -> list[LabelPart]:
     if brevity >= Brevity.TERSE or not row.violation.text:
         pieces = [row.violation.rule]
     values = pieces[1::2]
-    if len({*values}) == len(values):  # equal values differ only in the ids of their commands
+    if len(set(values)) == len(values):  # equal values differ only in the ids of their commands
         pieces[:-1:2] = [re.sub(r"C\d+#\d+ $", "", words) for words in pieces[:-1:2]]
     parts = (LabelPart(it.strip(), "value" if at % 2 else "what") for at, it in enumerate(pieces))
     return [LabelPart("RULE BROKEN:", "wrong"), *parts]

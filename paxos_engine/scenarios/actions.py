@@ -183,7 +183,7 @@ def nodes_in(parsed: object) -> set[str]:
         case Submit(leader=first, client=second) | Cut(sender=first, to=second):
             nodes = {first, second}
         case NodeAction() | SlowDisks() | EventPattern():
-            nodes = {*parsed.nodes}
+            nodes = set(parsed.nodes)
         case Partition(groups):
             nodes.update(*groups)
         case GiveUp(client):

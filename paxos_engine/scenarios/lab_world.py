@@ -41,8 +41,14 @@ from paxos_engine.simulation.world import Sink
 
 HOUSEKEEPING: Final = frozenset(
     {
-        *(msg.Heartbeat, msg.HeartbeatReply, msg.PreVote, msg.PreVoteReply),
-        *(msg.CatchUpRequest, msg.CatchUpReply, msg.SnapshotRequest, msg.SnapshotChunk),
+        msg.Heartbeat,
+        msg.HeartbeatReply,
+        msg.PreVote,
+        msg.PreVoteReply,
+        msg.CatchUpRequest,
+        msg.CatchUpReply,
+        msg.SnapshotRequest,
+        msg.SnapshotChunk,
     }
 )
 """The messages that are delivered automatically, unless a `hold` names them."""
@@ -82,7 +88,7 @@ class LabWorld(ScriptedWorld):
         self._checked = checked
         self.checker = cut.checker.copy() if checked else SafetyChecker(cut.config.quorums)
         self.news: ev.Entry | None = None  # the event that ended the last `wait`
-        self.interrupt: Callable[[], bool] = bool  # ends any run when it returns True
+        self.interrupt: Callable[[], bool] = lambda: False  # ends any run when it returns True
         self._decisions = self.checker.agreement.report_decisions()
         self._automatic: deque[Envelope] = deque()
         self._network: FaultPlan | None = None  # decides fates during `run-on`
@@ -91,7 +97,7 @@ class LabWorld(ScriptedWorld):
     def _begin(self, command: str, **header: bool) -> None:
         cut = self._cut
         self.now, self.count = cut.now, cut.seq
-        self._held, self._sent = [*cut.in_flight], [*cut.sent]
+        self._held, self._sent = list(cut.in_flight), list(cut.sent)
         self.faults = FaultPlan.from_dict(cut.faults)
         self.faults.on_change = self._faults_changed
         self.cluster.written_off = cut.written_off

@@ -250,7 +250,7 @@ _RANGE_MESSAGES: Final = (Prepare, Promise, CatchUpRequest, Accepted, Accepts, D
 
 
 def _field_names(kind: type[Any]) -> set[str]:
-    names = {*kind.__struct_fields__}
+    names = set(kind.__struct_fields__)
     return names | {"instance"} if kind in _RANGE_MESSAGES else names
 
 

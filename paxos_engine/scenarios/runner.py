@@ -240,7 +240,7 @@ class _ScenarioRunner:
         self._cursor = 0  # index of the first entry that the next trigger may match
         self._rules = rule_sets()[scenario.wrong_rule if wrong else ""]  # the last not to be right
         name = shlex.quote(scenario.file)
-        command = f"paxos-tui play {name} --headless{' --wrong' * wrong}"
+        command = f"paxos-tui play {name} --headless{' --wrong' if wrong else ''}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut

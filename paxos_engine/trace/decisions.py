@@ -72,7 +72,7 @@ class VoteCounter:
         other = VoteCounter(self._quorum, self._max_instances)
         other._unsynced |= {node: deque(written) for node, written in self._unsynced.items()}
         for instance, votes in self._votes.items():
-            other._votes[instance] = {proposal: {*voters} for proposal, voters in votes.items()}
+            other._votes[instance] = {proposal: set(voters) for proposal, voters in votes.items()}
         other._chosen, other._evicted = self._chosen.copy(), self._evicted.copy()
         return other
 

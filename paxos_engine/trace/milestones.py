@@ -8,10 +8,23 @@ from paxos_engine.roles import events as ev
 
 MILESTONES: Final = frozenset(
     (
-        *(ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.GapFound, ev.GapFilled),
-        *(ev.Failed, ev.Recovered, ev.Paused, ev.Resumed, ev.Crashed, ev.Restarted),
-        *(ev.NewDisk, ev.Admitted),
-        *(ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation),
+        ev.Prepared,
+        ev.BecamePrimary,
+        ev.Yielded,
+        ev.GapFound,
+        ev.GapFilled,
+        ev.Failed,
+        ev.Recovered,
+        ev.Paused,
+        ev.Resumed,
+        ev.Crashed,
+        ev.Restarted,
+        ev.NewDisk,
+        ev.Admitted,
+        ev.FaultsChanged,
+        ev.WrittenOff,
+        ev.Skipped,
+        ev.Violation,
     )
 )
 """Event types that change the cluster's situation.

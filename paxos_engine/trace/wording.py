@@ -17,7 +17,7 @@ def counted(count: int, noun: str, verb: str = "", *, plural: str = "") -> str:
 
 def listed(names: Iterable[str]) -> str:
     """Join names as in "A1, A2 and A4"."""
-    *others, last = [*names] or ["nobody"]
+    *others, last = list(names) or ["nobody"]
     return f"{', '.join(others)} and {last}" if others else last
 
 

@@ -35,7 +35,7 @@ def explain_joining(evidence: Evidence, node: NodeView) -> Explanation:
         reasons.append(count_promises(evidence, phase, promises_heard(evidence, phase)))
     if remedy:
         reasons.append(because(f"help: {remedy[0]}", nodes=remedy[1:]))
-    return Explanation(joining_reason(node), (*reasons,), remedy)
+    return Explanation(joining_reason(node), tuple(reasons), remedy)
 
 
 def explain_wiped(evidence: Evidence, title: Reason, node: NodeView) -> Explanation:
@@ -79,7 +79,7 @@ def explain_step(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             title = because("took a snapshot", [entry], leader=sender, last=applied)
         case ev.Admitted() if view.nodes[sender].admitted == entry:
             title, *reasons = admission_reasons(view.nodes[sender])
-            return Explanation(title, (*reasons,))
+            return Explanation(title, tuple(reasons))
         case _:
             return None
     if waiting:
@@ -95,4 +95,4 @@ def _with_status(evidence: Evidence, title: Reason, name: str) -> Explanation:
         status = explain_joining(evidence, node)
         names_node = "node" in status.reasons[0].given
         return Explanation(title, status.reasons if names_node else status.lines, status.remedy)
-    return Explanation(title, (*admission_reasons(node),))
+    return Explanation(title, tuple(admission_reasons(node)))

@@ -121,7 +121,7 @@ def _no_primary(view: ClusterView, node: NodeView) -> Cause:
     if able:
         return Cause(reason)
     others = [leader for leader in view.leaders if leader is not node]
-    return Cause(reason, recovery_remedy(others, 1) or (), (*status_reasons(others),))
+    return Cause(reason, recovery_remedy(others, 1) or (), tuple(status_reasons(others)))
 
 
 def _few_acceptors(view: ClusterView, node: NodeView, primary: NodeView | None) -> Cause | None:
@@ -131,12 +131,12 @@ def _few_acceptors(view: ClusterView, node: NodeView, primary: NodeView | None) 
     if len(answering) >= needed:
         return None
     missing = [each for each in view.acceptors if not each.takes_part and each is not node]
-    details = [*status_reasons(missing)]
+    details = list(status_reasons(missing))
     if primary is not None and (cut := tuple(n.name for n in up if n not in answering)):
         details.append(because("out of its reach", leader=primary.name, nodes=cut))
     remedy = ("heal",) if len(up) >= needed else recovery_remedy(missing, needed - len(up))
     reason = because("admit: few acceptors", node=node.name, count=len(answering), needed=needed)
-    return Cause(reason, remedy or (), (*details,))
+    return Cause(reason, remedy or (), tuple(details))
 
 
 def _missing_history(
@@ -177,7 +177,7 @@ def _missing_snapshots(
     if primary in lacking and primary.applied_up_to >= floor and is_overdue and view.tells_messages:
         details.append(because("no snapshot yet", leader=primary.name, last=floor))
     short = wanted - (len(lacking) - len(down) - len(cut))
-    return Cause(reason, _snapshot_remedy(down, bool(cut), short), (*details,))
+    return Cause(reason, _snapshot_remedy(down, bool(cut), short), tuple(details))
 
 
 def _may_hide_snapshot(view: ClusterView, leader: NodeView, floor: int) -> bool:

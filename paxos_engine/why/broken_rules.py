@@ -34,7 +34,7 @@ def broken_rules(evidence: Evidence, instance: int) -> list[Reason]:
         *false_decisions(evidence, instance),
     ]
     steps.sort(key=lambda step: step[0].events[-1])
-    return [*chain(*steps[:MAX_STEPS])]
+    return list(chain(*steps[:MAX_STEPS]))
 
 
 # --- what leaders do ---------------------------------------------------------------------
@@ -76,7 +76,7 @@ def _replaced_promise(evidence: Evidence, proposal: Proposal) -> Breach:
             made = evidence.disk_since(promise.acceptor, admitted)
             if promise.entry and promise.entry.seq < made and event.number < proposed.number:
                 return [because(
-                    *("old promise", [promise.entry, admitted, entry]),
+                    "old promise", [promise.entry, admitted, entry],
                     leader=entry.node, value=proposed.value, number=proposed.number,
                     instance=proposed.instance, acceptor=promise.acceptor,
                 )]  # fmt: skip
@@ -91,7 +91,7 @@ def ignored_report(evidence: Evidence, proposal: Proposal) -> Breach:
         return []
     best = reports[0]
     return [because(
-        *("ignored", [*best.entries, entry]),
+        "ignored", [*best.entries, entry],
         leader=entry.node, value=proposed.value, higher=proposed.number, instance=proposed.instance,
         acceptors=best.acceptors, other=best.value, number=best.number,
     )]  # fmt: skip
@@ -102,7 +102,7 @@ def _reused_number(evidence: Evidence, first: Proposal, proposal: Proposal) -> B
     if before.value == proposed.value:
         return []
     wrong = because(
-        *("same number", [earlier, entry]),
+        "same number", [earlier, entry],
         leader=entry.node, value=proposed.value, other=before.value,
         number=proposed.number, instance=proposed.instance,
     )  # fmt: skip
@@ -140,7 +140,7 @@ def _late_votes(evidence: Evidence, instance: int) -> Iterator[Breach]:
             if proposal is None or all(each.acceptor != entry.node for each in heard):
                 continue  # that promise never reached the leader
             step.append(because(
-                *("relied on", [proposal[0], entry]),
+                "relied on", [proposal[0], entry],
                 leader=number.leader, value=value, number=number, instance=instance,
                 acceptor=entry.node, promised=promised, other=vote.value,
             ))  # fmt: skip
@@ -234,7 +234,7 @@ def unreported_vote(
     if vote is None or promise.entry is None:
         return []
     step = because(
-        *("kept back", [vote.accepted, promise.entry]),
+        "kept back", [vote.accepted, promise.entry],
         acceptor=vote.acceptor, value=vote.value, number=vote.number,
         instance=instance, promised=promised,
     )  # fmt: skip

@@ -42,7 +42,7 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
         return Explanation(because("too old", instance=instance))
     describe = _vote if node.role == "acceptor" else _leader_state
     title, *reasons = describe(evidence, node, instance)
-    return Explanation(title, (*reasons,))
+    return Explanation(title, tuple(reasons))
 
 
 def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
@@ -143,7 +143,7 @@ def _leader_state(evidence: Evidence, node: NodeView, instance: int) -> Iterator
         own = [entry for entry, _ in proposals if entry.node == node.name][-1:]
         kind = "proposes" if node.leads and node.number == cell.number else "proposed once"
         yield because(
-            *(kind, own),
+            kind, own,
             node=node.name, value=cell.value, instance=instance, number=cell.number,
         )  # fmt: skip
     else:
@@ -157,7 +157,7 @@ def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> R
     value = cell.value
     fields = {"node": node.name, "value": value, "instance": instance}
     since = evidence.disk_since(node.name)
-    for entry, event in reversed([*evidence.about(instance, ev.Learned)]):
+    for entry, event in reversed(list(evidence.about(instance, ev.Learned))):
         if (entry.node, event.value) != (node.name, value) or entry.seq < since:
             continue
         if wrong := learned_wrongly(evidence, entry, event):

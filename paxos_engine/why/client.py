@@ -19,7 +19,7 @@ def node_of(client: str) -> str:
 
 def client_id(evidence: Evidence, name: str) -> str:
     """Return the id that a client's commands carry, given the name of its node or the id itself."""
-    for _, submitted in reversed([*evidence.of_node(name, ev.Submitted)]):  # a restart renews it
+    for _, submitted in reversed(list(evidence.of_node(name, ev.Submitted))):  # a restart renews it
         return submitted.client
     return next((client for client in _recent_ids(evidence) if node_of(client) == name), name)
 

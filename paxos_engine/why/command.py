@@ -37,7 +37,7 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
         leader = evidence.view.leaders[sequence - 1].name
         return Explanation(because("wants", submitted, leader=leader, value=value))
     fields = {"client": client, "sequence": sequence, "value": value}
-    reasons = [*_lifecycle(evidence, client, sequence)]
+    reasons = list(_lifecycle(evidence, client, sequence))
     if sequence == 0:
         return _session(evidence, submitted, fields, reasons)
     answer = _answer(evidence, client, sequence)
@@ -45,10 +45,10 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
         replies = [entry for entry, _ in evidence.of_command(client, sequence, ev.Answered)]
         return _answered(evidence, [*submitted, *replies], answer, fields, reasons)
     if pending is None:
-        return Explanation(because("no answer seen", submitted, **fields), (*reasons,))
+        return Explanation(because("no answer seen", submitted, **fields), tuple(reasons))
     title = because("waits", submitted, t=submitted[0].t if submitted else pending.since, **fields)
     cause = first_cause(evidence.view, pending)
-    reasons = [*_lifecycle(evidence, client, sequence, in_short=cause.remedy != ())]
+    reasons = list(_lifecycle(evidence, client, sequence, in_short=cause.remedy != ()))
     if _applied(evidence, client, sequence):
         reasons.append(because("answer is missing", client=client))
     return Explanation(title, (*reasons, *cause.lines), cause.remedy or ())
@@ -96,10 +96,10 @@ def _answered(
     if answer.outcome == "chosen":
         result = {"result": _result(answer.result), "instance": answer.instance}
         title = because("answered", entries, seconds=answer.seconds, **result, **fields)
-        return Explanation(title, (*reasons,))
+        return Explanation(title, tuple(reasons))
     if answer.instance:
         title = because("session expired", entries, instance=answer.instance, **fields)
-        return Explanation(title, (*reasons,))
+        return Explanation(title, tuple(reasons))
     title = because("unknown outcome", entries, **fields)
     for late, event in _applied(evidence, answer.client, answer.sequence):
         after_all = because("was chosen after all", [late], instance=event.instance)
@@ -117,14 +117,14 @@ def _session(
             if opened.client == fields["client"] and entry.seq > since:
                 entries = [*submitted[-1:], entry]
                 title = because("has session", entries, instance=opened.session, **fields)
-                return Explanation(title, (*reasons,))
+                return Explanation(title, tuple(reasons))
     title = because("wants session" if submitted else "no answer seen", submitted[-1:], **fields)
     pending = [each for each in evidence.view.pending.values() if each.client == fields["client"]]
     if not (submitted and pending):
-        return Explanation(title, (*reasons,))
+        return Explanation(title, tuple(reasons))
     # diagnose the command that awaits the session
     cause = first_cause(evidence.view, pending[0])
-    reasons = [*_lifecycle(evidence, fields["client"], 0, in_short=cause.remedy != ())]
+    reasons = list(_lifecycle(evidence, fields["client"], 0, in_short=cause.remedy != ()))
     return Explanation(title, (*reasons, *cause.lines), cause.remedy or ())
 
 
@@ -138,7 +138,7 @@ def _lifecycle(
     submitted = [entry for entry, _ in evidence.of_command(client, sequence, ev.Submitted)]
     if submitted:
         yield because("submitted", submitted, t=submitted[0].t)
-    again = [*evidence.of_command(client, sequence, ev.Retried)]
+    again = list(evidence.of_command(client, sequence, ev.Retried))
     if submitted and again:  # without the submission, the retry count may be incomplete
         entries = [entry for entry, _ in again]
         times = "once" if len(again) == 1 else f"{len(again)} times"
@@ -175,4 +175,4 @@ def _had_effect(applied: ev.Applied) -> bool:
 
 
 def _applied(evidence: Evidence, client: str, sequence: int) -> list[tuple[ev.Entry, ev.Applied]]:
-    return [*evidence.of_command(client, sequence, ev.Applied)]
+    return list(evidence.of_command(client, sequence, ev.Applied))

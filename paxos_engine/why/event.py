@@ -73,7 +73,7 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             return Explanation(because("begins", [entry], **fields))
         case ev.FaultsChanged(plan, reason):
             title = because("network", [entry], reason=reason)
-            return Explanation(title, (*_partition_quorums(evidence, plan),))
+            return Explanation(title, tuple(_partition_quorums(evidence, plan)))
         case ev.Violation(rule, shown, text) as violation:
             if evidence.wording.is_textbook:
                 rule, text = textbook.RULES.get(rule, rule), textbook_text(violation)

@@ -162,7 +162,7 @@ class Evidence:
         starts = [(entries[0].seq, entries[0].t) for entries in self._by_command.values()]
         is_at_start = starts == [(rank, 0.0) for _, rank in wanted]
         has_timers = any(kind is ev.Suspected for _, kind in self._by_node)
-        return bool(wanted) and [*self._by_command] == wanted and is_at_start and not has_timers
+        return bool(wanted) and list(self._by_command) == wanted and is_at_start and not has_timers
 
     @property
     def quorum(self) -> tuple[int, int]:
@@ -257,13 +257,13 @@ class Evidence:
                 return entry
         if self.proposal(instance, number, value) is None:
             return None  # some votes may predate the entries
-        votes = [*self.votes_for(instance, number, value).values()]
+        votes = list(self.votes_for(instance, number, value).values())
         needed = self.quorum[1]
         return votes[needed - 1].since if len(votes) >= needed else None
 
     def proposals(self, instance: int) -> list[Proposal]:
         """Return the proposals for `instance`, in order."""
-        return [*self.about(instance, ev.Proposed)]
+        return list(self.about(instance, ev.Proposed))
 
     def proposal(
         self, instance: int, number: ProposalNumber, value: Value | None = None
@@ -300,7 +300,7 @@ class Evidence:
             is_wanted = acceptor not in found and len(found) < self.quorum[0]
             if counts and is_wanted and delivery.seq < entry.seq:
                 found[acceptor] = self._find_promise(acceptor, message, proposal)
-        return [*found.values()]
+        return list(found.values())
 
     def _find_promise(self, acceptor: str, message: str, proposal: Proposal) -> ReceivedPromise:
         """Find an acceptor's report in its promise message, or else its `Promised` event."""
@@ -316,7 +316,7 @@ class Evidence:
         known = self.view.takeovers.by_number.get(proposed.number)
         early = [each for each in (known.promises if known else ()) if each.node == acceptor]
         late = [each for each, _ in self.of_node(acceptor, ev.Promised)]
-        for promise, event in reversed([*_of_kind([*early, *late], ev.Promised)]):
+        for promise, event in reversed(list(_of_kind([*early, *late], ev.Promised))):
             matches = event.number == proposed.number and promise.seq < entry.seq
             if matches and in_range(proposed.instance, event.from_instance, event.to_instance):
                 return ReceivedPromise(

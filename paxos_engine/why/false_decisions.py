@@ -31,7 +31,7 @@ def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) ->
     """Explain why the votes that a leader counted were no durable quorum; else None."""
     if learned.source != "votes" or evidence.view.skipped:
         return None
-    needed, voters = evidence.quorum[1], tuple(sorted({*learned.voters}))
+    needed, voters = evidence.quorum[1], tuple(sorted(set(learned.voters)))
     which = {"instance": learned.instance, "number": learned.number}
     fields = {"leader": entry.node, "value": learned.value, **which}
     if not voters:
@@ -69,7 +69,7 @@ def _unsynced(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> dict[
         for found, event in evidence.about(learned.instance, ev.AcceptedValue)
         if event.number == learned.number
         and found.seq < entry.seq
-        and found.node in {*learned.voters} - on_disk
+        and found.node in set(learned.voters) - on_disk
     }
 
 
@@ -82,7 +82,7 @@ def _applied(evidence: Evidence, instance: int) -> Iterator[Reason]:
         fields = {"leader": entry.node, "instance": instance, "value": command or NOOP}
         done = [command] if command is not None else []
         if entry.node not in learned and not any(
-            [*commands_of(value)] == done or command in commands_of(value) for value in chosen
+            list(commands_of(value)) == done or command in commands_of(value) for value in chosen
         ):
             yield because("applied too early", [entry], **fields)
         if reason := applied_wrongly(evidence, entry, applied):

@@ -36,7 +36,7 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
         return Explanation(title, (*broken, *votes))
     disagreement = _leaders_differ(evidence, instance)
     if not chosen and evidence.view.is_incomplete(instance):
-        return Explanation(disagreement or unseen_instance(evidence, instance), (*broken,))
+        return Explanation(disagreement or unseen_instance(evidence, instance), tuple(broken))
     if not chosen:
         found = explain_open(evidence, instance)
         return Explanation(disagreement or found.title, (*broken, *found.reasons))
@@ -45,7 +45,7 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
     title = because(
         "holds now" if broken else "holds", [known], instance=instance, value=value, number=number
     )
-    reasons = [*_why_chosen(evidence, instance, number, value)]
+    reasons = list(_why_chosen(evidence, instance, number, value))
     if not broken:
         reasons += _why_final(evidence, instance, number, value)
     if all(reason.kind != "lower report" for reason in reasons):
@@ -122,14 +122,18 @@ def _outvoted(
         if votes and not evidence.view.is_incomplete(instance):
             sizes = {"count": len(votes), "needed": evidence.quorum[1]}
             entries = [vote.accepted for vote in votes.values()]
-            yield because("never enough", entries, acceptors=(*sorted(votes),), **sizes, **fields)
+            yield because(
+                "never enough", entries, acceptors=tuple(sorted(votes)), **sizes, **fields
+            )
         refused = {
             entry.node: entry
             for entry, refusal in evidence.about(instance, ev.Rejected)
             if refusal.number == event.number < refusal.promised and entry.node not in votes
         }
         if refused:
-            yield because("turned down", refused.values(), acceptors=(*sorted(refused),), **fields)
+            yield because(
+                "turned down", refused.values(), acceptors=tuple(sorted(refused)), **fields
+            )
 
 
 def _learners(
@@ -137,7 +141,7 @@ def _learners(
 ) -> Iterator[Reason]:
     learned = {
         entry.node: entry
-        for entry, event in reversed([*evidence.about(instance, ev.Learned)])
+        for entry, event in reversed(list(evidence.about(instance, ev.Learned)))
         if event.value == value
     }
     others = {
@@ -163,12 +167,12 @@ def _learners(
 
 def _leaders_differ(evidence: Evidence, instance: int) -> Reason | None:
     """Report two leaders that learned different values, which violates agreement."""
-    learned = [*evidence.about(instance, ev.Learned)]
+    learned = list(evidence.about(instance, ev.Learned))
     for entry, event in learned[1:]:
         first, earlier = learned[0]
         if event.value != earlier.value:
             return because(
-                *("leaders differ", [first, entry]),
+                "leaders differ", [first, entry],
                 instance=instance, leader=first.node, value=earlier.value,
                 other=entry.node, another=event.value,
             )  # fmt: skip
@@ -195,7 +199,7 @@ def explain_open(evidence: Evidence, instance: int) -> Explanation:
     else:
         entries = [proposal[0]] if proposal is not None else []
         title = because("proposed only", entries, leader=number.leader, **fields)
-    reasons = [*why_proposed(evidence, proposal)] if proposal is not None else []
+    reasons = list(why_proposed(evidence, proposal)) if proposal is not None else []
     for kind in ("votes so far", "vote unsynced", "away from it", "will refuse", "can still vote"):
         if names := groups[kind]:
             shown = [votes[name].accepted for name in names if name in votes]

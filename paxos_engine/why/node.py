@@ -56,7 +56,7 @@ def _unavailable(node: NodeView) -> Reason:
     entry = node.changed
     status = node.standing if node.standing != "up" else node.status
     return because(
-        *(status, [entry]),
+        status, [entry],
         node=node.name, t=entry.t if entry is not None else 0.0, reason=node.status_reason,
     )  # fmt: skip
 
@@ -173,7 +173,7 @@ def _follows(evidence: Evidence, node: NodeView) -> Reason:
     if node.heartbeat_at is None:
         return because("follows nobody", leader=node.name)
     sender, t = node.heartbeat_from, node.heartbeat_at
-    beats = [*evidence.of_node(node.name, ev.HeartbeatHeard)][-1:]
+    beats = list(evidence.of_node(node.name, ev.HeartbeatHeard))[-1:]
     for entry, beat in beats:
         sender, t = beat.from_, entry.t
     if sender == node.name:  # a former primary that has received no heartbeat since

@@ -83,7 +83,7 @@ def why_reproposed(evidence: Evidence, proposal: Proposal) -> Iterator[Reason]:
 
 def why_found(evidence: Evidence, instance: int, command: Command) -> Iterator[Reason]:
     """Explain the last proposal of `command`, if its promises reported an earlier vote."""
-    for proposal in reversed([*evidence.proposals(instance)]):
+    for proposal in reversed(list(evidence.proposals(instance))):
         if command in commands_of(proposal[1].value):
             if reports_of(evidence.promises_behind(proposal)):
                 yield from why_proposed(evidence, proposal)
@@ -97,7 +97,7 @@ def _why_forced(
     entry, proposed = proposal
     best = reports[0]
     yield because(
-        *("highest of several" if len(reports) > 1 else "highest report", best.entries),
+        "highest of several" if len(reports) > 1 else "highest report", best.entries,
         acceptors=best.acceptors, value=best.value, number=best.number,
         instance=proposed.instance, promised=proposed.number,
     )  # fmt: skip
@@ -116,7 +116,7 @@ def lower_reports(instance: int, reports: list[ReportedVote]) -> Iterator[Reason
     best, *others = reports
     for lower in [each for each in others if each.value != best.value][:MAX_LOWER_REPORTS]:
         yield because(
-            *("lower report", lower.entries),
+            "lower report", lower.entries,
             instance=instance, acceptors=lower.acceptors, value=lower.value, number=lower.number,
             higher=best.number, best=best.value,
         )  # fmt: skip
@@ -144,7 +144,7 @@ def _was_already_chosen(
     if evidence.proposal(instance, best.number, best.value) is not None:  # else votes may be older
         votes = evidence.votes_for(instance, best.number, best.value)
         yield because(
-            *("not chosen then", [vote.accepted for vote in votes.values()]),
+            "not chosen then", [vote.accepted for vote in votes.values()],
             number=best.number, count=len(votes), needed=evidence.quorum[1], **fields,
         )  # fmt: skip
 

@@ -20,7 +20,10 @@ IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier",
 
 _BREACHES: Final = {
     *breaches.SENTENCES,
-    *("two values", "leaders differ", "both are chosen", "rule broken"),
+    "two values",
+    "leaders differ",
+    "both are chosen",
+    "rule broken",
 }
 
 
@@ -81,10 +84,10 @@ class Explanation(NamedTuple):
         return {
             "about": self.title.text,
             "because": [
-                {"kind": each.kind, "text": each.text, "events": [*each.events]}
+                {"kind": each.kind, "text": each.text, "events": list(each.events)}
                 for each in self.lines
             ],
-            "remedy": [*self.remedy],
+            "remedy": list(self.remedy),
         }
 
 

@@ -122,7 +122,7 @@ def count_promises(evidence: Evidence, takeover: Takeover, heard: Heard) -> Reas
 
 def _describe_promises(evidence: Evidence, takeover: Takeover) -> Iterator[Reason]:
     heard = promises_heard(evidence, takeover)
-    found = [*_conclusions(evidence, takeover, heard)]
+    found = list(_conclusions(evidence, takeover, heard))
     yield count_promises(evidence, takeover, heard)
     room = MAX_DETAILS - len(found)
     for entry in takeover.dropped[-1:]:
@@ -149,10 +149,10 @@ def _conclusions(evidence: Evidence, takeover: Takeover, heard: Heard) -> Iterat
     if any(entry.seq < evidence.disk_since(entry.node, end) for entry, _ in promises):
         return  # nor does the promise of a disk that is gone
     reports = _highest_reports(takeover.number, promises)
-    for instance, (report, entries) in [*reports.items()][:MAX_REPORTS]:
+    for instance, (report, entries) in list(reports.items())[:MAX_REPORTS]:
         acceptors = tuple(sorted({entry.node for entry in entries}))
         yield because(
-            *("reports", entries),
+            "reports", entries,
             instance=instance, acceptors=acceptors, value=report.value, number=report.number,
             takeover=takeover.number,
         )  # fmt: skip
@@ -210,7 +210,7 @@ def _obligations(takeover: Takeover, promises: Promises, reports: Reports) -> It
     if named := tuple(f"#{at}" for at in islice(gaps, MAX_REPORTS)):
         entries, names = [e for e, _ in promises], {e.node for e, _ in promises}
         yield because(
-            *("gaps in reports", entries),
+            "gaps in reports", entries,
             leader=leader, instances=named, acceptors=tuple(sorted(names)), number=takeover.number,
         )  # fmt: skip
     if len(reports) == 1:
@@ -276,7 +276,7 @@ def explain_nack(
         for vote, event in evidence.about(instance, ev.AcceptedValue)
         if (vote.node, event.number) == (entry.node, promised)
     ]
-    reasons = [*_why_refused(promises, votes, number, promised)]
+    reasons = list(_why_refused(promises, votes, number, promised))
     fate = evidence.arrivals.of_nack(entry, number)
     if fate is not None and fate.state != "arrived":
         kind = "nack lost" if fate.state == "lost" else "nack under way"

@@ -75,11 +75,11 @@ def few_acceptors(wait: WaitContext) -> Cause | None:
     reason = because(
         "few acceptors", status_entries(unavailable), count=count, total=total, needed=enough
     )
-    more = [*status_reasons(unavailable)]
+    more = list(status_reasons(unavailable))
     if leader is not None:
         reached = tuple(node.name for node in wait.reachability.acceptors(leader))
         more.append(because("reaches", leader=leader.name, acceptors=reached))
-    return Cause(reason, _remedy_or_admission(view, unavailable, enough - count), (*more,))
+    return Cause(reason, _remedy_or_admission(view, unavailable, enough - count), tuple(more))
 
 
 def _remedy_or_admission(
@@ -101,7 +101,9 @@ def no_leader(wait: WaitContext) -> Cause | None:
     leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
     kind = "no admitted leader" if any(node.status == "up" for node in leaders) else "no leader"
     reason = because(kind, status_entries(leaders))
-    return Cause(reason, _remedy_or_admission(wait.view, leaders, 1), (*status_reasons(leaders),))
+    return Cause(
+        reason, _remedy_or_admission(wait.view, leaders, 1), tuple(status_reasons(leaders))
+    )
 
 
 def full_logs(wait: WaitContext) -> Cause | None:
@@ -278,7 +280,7 @@ def duel(wait: WaitContext) -> Cause | None:
     if last.number.round - first.number.round < DUEL_ROUNDS:
         return None
     reason = because(
-        *("duel", [claim.prepared for claim in (*claims[:2], *claims[-2:])]),
+        "duel", [claim.prepared for claim in (*claims[:2], *claims[-2:])],
         leaders=tuple(leaders), first=first.number.round, last=last.number.round,
         seconds=f"{last.prepared.t - first.prepared.t:.1f} s",
     )  # fmt: skip
@@ -289,7 +291,7 @@ def no_primary(wait: WaitContext) -> Cause | None:
     """Return a cause with the election's progress if there is no working primary."""
     if wait.leader is not None:
         return None
-    claims = [*reversed(wait.view.takeovers.by_number.values())]
+    claims = list(reversed(wait.view.takeovers.by_number.values()))
     preparing = {node.name for node in wait.candidates if node.phase == "preparing"}
     for claim in claims:
         if (

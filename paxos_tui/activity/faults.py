@@ -11,8 +11,17 @@ from paxos_engine.trace.wording import listed
 from paxos_tui.activity.intervals import Mark, MarkKind
 
 FAULT_EVENTS: Final = (
-    *(ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted),
-    *(ev.FaultsChanged, ev.BecamePrimary, ev.Yielded, ev.NewDisk, ev.Admitted),
+    ev.Failed,
+    ev.Paused,
+    ev.Crashed,
+    ev.Recovered,
+    ev.Resumed,
+    ev.Restarted,
+    ev.FaultsChanged,
+    ev.BecamePrimary,
+    ev.Yielded,
+    ev.NewDisk,
+    ev.Admitted,
 )
 
 _DOWN_WORDS: Final = {
@@ -95,7 +104,7 @@ class FaultTracker:
         """Return a sentence for each fault that can keep commands from being answered now."""
         header, found = self._header, []
         down = [name for name in header.acceptors if name in self._down]
-        joining = [name for name in header.acceptors if name in self._joining - {*down}]
+        joining = [name for name in header.acceptors if name in self._joining - set(down)]
         has_primary = self.primary and self.primary not in self._down and not self._has_yielded
         needed = header.quorum[1] if has_primary else max(header.quorum)
         if (up := len(header.acceptors) - len(down) - len(joining)) < needed:

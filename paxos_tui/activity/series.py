@@ -95,7 +95,7 @@ class ActivitySeries:
         """Return the outages in time order, including one that lasts until `now`."""
         stall = self._stall
         if stall is None or now - stall.start < MIN_OUTAGE_SECONDS:
-            return [*self._outages]
+            return list(self._outages)
         return [*self._outages, self._finished(stall, now, "not over")]
 
     # --- intervals -----------------------------------------------------------------------
@@ -128,7 +128,7 @@ class ActivitySeries:
     # --- outages -------------------------------------------------------------------------
 
     def _causes(self, stall: Outage) -> list[str]:
-        return [*dict.fromkeys([*stall.causes, *self._faults.obstacles()])][:MAX_CAUSES]
+        return list(dict.fromkeys([*stall.causes, *self._faults.obstacles()]))[:MAX_CAUSES]
 
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
         causes = self._causes(stall) or [self._faults.fallback_cause(stall.start)]
@@ -217,10 +217,10 @@ class ActivitySeries:
         if not event.count:
             return
         self._current().is_incomplete = True
-        self._abandon([*self._pending], "events missing")
+        self._abandon(list(self._pending), "events missing")
         self._faults.forget()
         self._is_in_hole, self._hole_at = True, self.end
-        clients = {*(self.header.ports or ())} - {*self.header.leaders, *self.header.acceptors}
+        clients = set(self.header.ports or ()) - {*self.header.leaders, *self.header.acceptors}
         self._unseen_clients |= clients.intersection(event.nodes)
 
     _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {

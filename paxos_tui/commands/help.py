@@ -104,7 +104,7 @@ def render_markdown(text: str) -> str:
     console.width = min(console.width, MAX_WIDTH)
     page = Page(text, hyperlinks=False)
     for block in page.parsed:
-        block.children = block.children and [*_as_plain_text(block.children)]
+        block.children = block.children and list(_as_plain_text(block.children))
     with console.capture() as capture:
         console.print(page)
     laid_out = "\n".join(line.rstrip() for line in capture.get().splitlines())

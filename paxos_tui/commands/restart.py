@@ -46,7 +46,7 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
         raise click.UsageError("name the nodes to restart, such as A1 L1, or all")
     with one_line_errors(RestartRefused):
         spec = load_spec(directory)
-        nodes = (*spec.nodes,) if nodes == ("ALL",) else nodes
+        nodes = tuple(spec.nodes) if nodes == ("ALL",) else nodes
         key = load_key(spec.directory)
         with Restarter(spec, key, timeout, force=force, notify=_warn) as restarter:
             try:
@@ -60,7 +60,7 @@ def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> No
     """Restart `names`. If that ends early, print the command that does the rest."""
     from paxos_engine.distributed.log_format import printable
 
-    left, problem = [*names], ""
+    left, problem = list(names), ""
     try:
         for name in names:
             began = time.monotonic()

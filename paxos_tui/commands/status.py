@@ -146,7 +146,7 @@ def _shown_version(node: dict[str, Any]) -> str | None:
 
 
 def _aligned(nodes: list[dict[str, Any]], columns: tuple[str, ...]) -> list[str]:
-    rows = [[*map(str.upper, columns)]]
+    rows = [list(map(str.upper, columns))]
     rows += [["-" if node[key] is None else str(node[key]) for key in columns] for node in nodes]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return ["  ".join(map(str.ljust, row, widths)) for row in rows]

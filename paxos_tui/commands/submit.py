@@ -45,7 +45,7 @@ class _SubmitCommand(click.Command):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if not ctx.resilient_parsing:
-            found, _, _ = self.make_parser(ctx).parse_args([*args])
+            found, _, _ = self.make_parser(ctx).parse_args(list(args))
             known = {flag for parameter in self.params for flag in parameter.opts}
             if not isinstance(found.get("words"), tuple) or not found["words"]:
                 known.update(ctx.help_option_names)

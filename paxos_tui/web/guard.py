@@ -8,9 +8,18 @@ from typing import Any, Final
 
 FORBIDDEN_EVENTS: Final = frozenset(
     (
-        *("os.exec", "os.fork", "os.posix_spawn", "os.system", "subprocess.Popen"),
-        *("os.link", "os.mkdir", "os.rename", "os.symlink"),
-        *("socket.bind", "socket.connect", "socket.sendto"),
+        "os.exec",
+        "os.fork",
+        "os.posix_spawn",
+        "os.system",
+        "subprocess.Popen",
+        "os.link",
+        "os.mkdir",
+        "os.rename",
+        "os.symlink",
+        "socket.bind",
+        "socket.connect",
+        "socket.sendto",
     )
 )
 

@@ -51,7 +51,7 @@ class ReportingSession(LessonSession):
 
     def proceed(self) -> None:
         """Go to the next page, and report a question's first answer."""
-        answered = {*self._guesses}
+        answered = set(self._guesses)
         super().proceed()
         for question in self._guesses.keys() - answered:
             choice = self._guesses[question]

@@ -119,7 +119,7 @@ def full_page(max_visitors: int) -> str:
 def console_page(visitor: Visitor, address: str, lesson: str) -> str:
     """Return the page with the console, for one of `VIEWS` and perhaps a linked lesson."""
     links = "\n".join(
-        f'<a href="./{each}"{" aria-current=page" * (each == address)}>{title}</a>'
+        f'<a href="./{each}"{" aria-current=page" if each == address else ""}>{title}</a>'
         for each, (_, title) in VIEWS.items()
     )
     return _page(

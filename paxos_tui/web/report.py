@@ -77,7 +77,7 @@ def csv_rows(report: Report, *, questions: bool) -> Iterator[list[Cell]]:
     else:
         columns = ["number", "name", "lesson", "id", "status", "solved_at", "watched_at", *counts]
         rows = [each | lesson for each in report["visitors"] for lesson in each["lessons"]]
-    yield [*columns]
+    yield list(columns)
     yield from ([row[column] for column in columns] for row in rows)
 
 

@@ -90,7 +90,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self.config = replace(spec.config, command=command, seed=0)
         if spec.machine:  # not imported here: only the leaders' machines need to have it
             self.config = replace(self.config, machine=lambda: spec.load_machine()())  # noqa: PLW0108
-        self.leaders, self.acceptors = [*spec.leaders], [*spec.acceptors]
+        self.leaders, self.acceptors = list(spec.leaders), list(spec.acceptors)
         self.nodes = [*self.leaders, *self.acceptors]
         self.quorums = spec.protocol.quorums
         self.faults = FaultPlan(on_change=self._on_faults_changed)

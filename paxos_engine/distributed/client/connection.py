@@ -163,7 +163,7 @@ class Connection:
             return
         with self._lock:
             self._closed = True
-            subscriptions = [*self._subscriptions]
+            subscriptions = list(self._subscriptions)
         self._submitter.close()
         for subscription in subscriptions:
             subscription.finish_at(self._submitter.last_instance, self._timeout)

@@ -55,7 +55,7 @@ class FailureMonitor:
                 client.close()
 
     def _failure(self) -> str:
-        spec, nodes = self._spec, [*self._replies.values()]
+        spec, nodes = self._spec, list(self._replies.values())
         broken = {
             node.name: node.reason if node.status == "broken" else "its disk is lost"
             for node in nodes

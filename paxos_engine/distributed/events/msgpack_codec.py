@@ -104,7 +104,7 @@ def _build_converter(hint: Any) -> _Converter:
         return lambda raw: tuple(map(item, raw))
     if origin is tuple or issubclass(hint, tuple):
         make = origin or hint._make
-        items = [*map(_converter, arguments or typing.get_type_hints(hint).values())]
+        items = list(map(_converter, arguments or typing.get_type_hints(hint).values()))
         return lambda raw: make([convert(each) for convert, each in zip(items, raw, strict=True)])
     fields = [(field.name, _converter(field.type)) for field in msgspec.structs.fields(hint)]
     nested = [(name, convert) for name, convert in fields if convert is not _unchanged]

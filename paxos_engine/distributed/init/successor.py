@@ -116,14 +116,14 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
         if before is not None:
             inherited |= {
                 "clients": len(before.clients),
-                "hosts": [*dict.fromkeys(address.host for address in before.nodes.values())],
+                "hosts": list(dict.fromkeys(address.host for address in before.nodes.values())),
             }
     if before is not None:
         inherited |= {**inherited_options(before), "machine": before.machine}
     elif "machine" not in given:
         old.warnings.append("assuming the key-value store: a --data-dir does not name its machine")
     spec = plan_after(directory, old.quorums, inherited | given)
-    if before and {*spec.nodes} == {*before.nodes} and not {"hosts", "base_port"} & {*given}:
+    if before and set(spec.nodes) == set(before.nodes) and not {"hosts", "base_port"} & set(given):
         spec = replace(spec, nodes=before.nodes)
     return replace(spec, predecessor=old.id)
 
@@ -217,7 +217,7 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     if not name or not (own := find(old)) or find(spec.directory):
         return []
     # It may import its neighbours. It comes last, so that an interrupted copy is repeated.
-    others = {*old.glob("*.py"), *(path.parent for path in old.glob("*/__init__.py"))} - {*own}
+    others = {*old.glob("*.py"), *(path.parent for path in old.glob("*/__init__.py"))} - set(own)
     return [path for path in (*sorted(others), *own) if not (spec.directory / path.name).exists()]
 
 

@@ -21,7 +21,7 @@ class DiskGuard:
 
     def __init__(self, spec: ClusterSpec, store: NodeStore, reserve: FileReserve) -> None:
         state = store.require_state()
-        self.role_table: Callable[[], DiskTable] = tuple
+        self.role_table: Callable[[], DiskTable] = lambda: ()
         self._store, self._reserve = store, reserve
         self._ids = DiskIds(store.name, spec.leaders + spec.acceptors, state.seen, state.disks)
         self._included: DiskTable = ()

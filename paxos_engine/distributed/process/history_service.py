@@ -98,7 +98,7 @@ class HistoryService:
         self.has_backlog = False
         if self._held:
             self._held = {at: held for at, held in self._held.items() if held[1] > now}
-        for caller, request, deadline in [*self._waiting.values()]:
+        for caller, request, deadline in list(self._waiting.values()):
             if request.instance <= applied or now >= deadline:
                 del self._waiting[caller.connection]
                 self.server.reply(caller, self._read_page(request, now))

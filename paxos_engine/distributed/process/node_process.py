@@ -244,7 +244,7 @@ class NodeProcess:
         return time.monotonic() - self._started_at
 
     def _contact(self) -> Contact:
-        leaders = {*self._spec.leaders}.difference(self._unreachable, self._pump.blocked)
+        leaders = set(self._spec.leaders).difference(self._unreachable, self._pump.blocked)
         since = time.monotonic() - self._spec.options.election_timeout - 2 * REPORT_SECONDS
         if any(self._pump.beacon_at.get(leader, since) > since for leader in leaders):
             return "primary"

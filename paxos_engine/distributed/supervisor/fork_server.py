@@ -119,7 +119,7 @@ def _child_exits() -> Iterator[socket.socket]:
 
 
 def _report_exits(supervisor: socket.socket, nodes: set[int]) -> None:
-    for pid in [*nodes]:
+    for pid in list(nodes):
         ended, status = os.waitpid(pid, os.WNOHANG)
         if ended:
             nodes.remove(pid)

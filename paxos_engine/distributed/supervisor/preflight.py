@@ -36,7 +36,7 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
     try:
         yield
     except LostDisk as error:
-        if not (lost := {*error.names} - {*spec.clients}):
+        if not (lost := set(error.names) - set(spec.clients)):
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
         with StatusPoller(spec, key, spec.nodes) as poller:
@@ -77,7 +77,7 @@ def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
             f"{unresolved[0]}: make it resolve, or edit {spec.directory / CLUSTER_FILE}"
         )
     if names:
-        return [*names]
+        return list(names)
     for problem in unresolved:
         _log.warning("%s, so its nodes are neither started nor reached", problem)
     if not local:

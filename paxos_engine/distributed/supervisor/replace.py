@@ -104,7 +104,7 @@ def replace_disks(
         old = {
             name: disk
             for name, disk in disks.items()
-            if not (disk.is_joining and is_sound(name, disk, [*nodes.values()]))
+            if not (disk.is_joining and is_sound(name, disk, list(nodes.values())))
         }
         try:
             if old:
@@ -113,7 +113,7 @@ def replace_disks(
             time.sleep(SETTLE_SECONDS)
             _check(spec, old, nodes := _poll(spec, key, names))
         numbers = {name: _highest_number(name, disk, nodes) + 1 for name, disk in old.items()}
-        for name in {*unsupervised} & {*spec.clients}:
+        for name in set(unsupervised) & set(spec.clients):
             stores[name].repair_client()
         for name, number in numbers.items():
             if name in supervised:
@@ -179,7 +179,7 @@ def _check(
 
     The acceptors that answer then include one of every earlier admission, so the numbers are new.
     """
-    sound = [name for name, disk in disks.items() if is_sound(name, disk, [*answers.values()])]
+    sound = [name for name, disk in disks.items() if is_sound(name, disk, list(answers.values()))]
     nodes = [answers.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
     nodes = [changed(n, extent=disks[n.name].extent) if n.name in disks else n for n in nodes]
     if sound:
@@ -205,14 +205,16 @@ def _sound_disk_text(spec: ClusterSpec, name: str, nodes: Nodes, lost: Collectio
     steps = []
     if name in spec.acceptors or advice.kind == "replace":
         steps.append(Step(f"move {spec.data_dir(name)} away"))
-        steps += [end_process(spec, node)] * node.is_running
+        if node.is_running:
+            steps.append(end_process(spec, node))
     elif not advice.is_final:
         steps.append(Step(f"keep {spec.data_dir(name)} until another leader has the history"))
     steps += advice_steps(spec, advice, put_back=False)
     is_held = node.status in ("broken", "crashed")
-    restart = f", and start it with {restart_command(spec, [node])}" * is_held
+    restart = f", and start it with {restart_command(spec, [node])}" if is_held else ""
+    running = ", and it still runs" if node.is_running else ""
     return (
-        f"the disk of {name} looks intact{', and it still runs' * node.is_running}: do not replace"
+        f"the disk of {name} looks intact{running}: do not replace"
         f" it{restart}; but if it was restored from a backup, it must not run: {one_line(steps)}"
     )
 

@@ -254,7 +254,7 @@ def what_it_lacks(
         return f"it is not connected to the primary, {primary.name}"
     if node.name in spec.leaders:
         is_behind = lacks_history(node, compacted) or (node.applied or 0) < (first.applied or 0)
-        return "it still fetches the history" * is_behind
+        return "it still fetches the history" if is_behind else ""
     if node.name in spec.clients:
         return "" if takes_commands(node, primary) else f"it does not hear from {primary.name}"
     is_heard = primary.heard_at.get(node.name, first.clock) > first.clock

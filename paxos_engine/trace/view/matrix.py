@@ -129,7 +129,7 @@ class Matrix:
         clone = Matrix(self._kept)
         copy_attributes(clone, self)
         clone.chosen = self.chosen.copy()
-        clone.conflicts = {instance: [*others] for instance, others in self.conflicts.items()}
+        clone.conflicts = {instance: list(others) for instance, others in self.conflicts.items()}
         clone.duplicates = {instance: done.copy() for instance, done in self.duplicates.items()}
         clone._cells = {node: cells.copy() for node, cells in self._cells.items()}
         clone._ranges = {node: ranges.copy() for node, ranges in self._ranges.items()}

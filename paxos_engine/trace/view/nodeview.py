@@ -11,9 +11,9 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber
 
 ANY_NODE_EVENTS: Final = frozenset((
-    *(ev.Header, ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation, ev.TurnsTaken),
-    *(ev.Submitted, ev.Waiting, ev.SessionOpened, ev.Retried, ev.Answered, ev.TimerRanOut),
-    *(ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused, ev.Overflowed),
+    ev.Header, ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation, ev.TurnsTaken,
+    ev.Submitted, ev.Waiting, ev.SessionOpened, ev.Retried, ev.Answered, ev.TimerRanOut,
+    ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refused, ev.Overflowed,
 ))  # fmt: skip
 """Events that may also come from a client or the cluster.
 

@@ -73,5 +73,5 @@ class PagedMap(Mapping[int, T]):
     def _writable(self, index: int) -> dict[int, T]:
         if index not in self._unshared:
             self._unshared.add(index)
-            self._pages[index] = {**self._pages.get(index, {})}
+            self._pages[index] = dict(self._pages.get(index, {}))
         return self._pages[index]

@@ -18,8 +18,13 @@ UNSEEN: Final = "not seen"
 """The phase of a leader that has not shown its role since events went missing."""
 
 _SIGNS_OF_LIFE: Final = (
-    *(ev.Delivered, ev.HeartbeatHeard, ev.Promised, ev.AcceptedValue),
-    *(ev.Prepared, ev.Proposed, ev.Learned),
+    ev.Delivered,
+    ev.HeartbeatHeard,
+    ev.Promised,
+    ev.AcceptedValue,
+    ev.Prepared,
+    ev.Proposed,
+    ev.Learned,
 )
 _STATUS_CHANGES: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
 _ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)

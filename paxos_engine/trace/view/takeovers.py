@@ -69,10 +69,10 @@ class Takeovers:
     def copy(self) -> Takeovers:
         """Return an independent copy."""
         clone = Takeovers()
-        clone._suspected = {**self._suspected}
-        clone._new_disks, clone._admitted = {**self._new_disks}, self._admitted
+        clone._suspected = dict(self._suspected)
+        clone._new_disks, clone._admitted = dict(self._new_disks), self._admitted
         for number, takeover in self.by_number.items():
-            clone.by_number[number] = replace(takeover, promises=[*takeover.promises])
+            clone.by_number[number] = replace(takeover, promises=list(takeover.promises))
         return clone
 
     def observe(self, entry: ev.Entry) -> None:

@@ -64,7 +64,7 @@ def lines(path: Path, judgement: Judgement) -> Iterator[str]:
 
 def _checks(judgement: Judgement) -> str:
     invariants = invariant_count_text(sum(rule != LINEARIZABLE for rule in judgement.rules))
-    return f"{invariants}{' and linearizability' * (LINEARIZABLE in judgement.rules)}"
+    return f"{invariants} and linearizability" if LINEARIZABLE in judgement.rules else invariants
 
 
 def _skipped_checks(judgement: Judgement) -> Iterator[str]:
@@ -118,7 +118,7 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         yield from _wrapped(str(proof), "  ")
     if others:
         names = dict.fromkeys(violation.rule for violation in others)
-        named = "; ".join([*names][:MAX_OTHER_RULES])
+        named = "; ".join(list(names)[:MAX_OTHER_RULES])
         more = "; ..." if len(names) > MAX_OTHER_RULES else ""
         yield from _wrapped(f"{counted(len(others), 'more violation')} later: {named}{more}.")
 

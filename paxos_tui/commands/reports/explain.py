@@ -208,4 +208,4 @@ def _read_window(
             kept.append(entry)
         if entry.seq == last:
             break  # damage in the next line does not matter
-    return [*kept], reached
+    return list(kept), reached

@@ -63,7 +63,7 @@ def show(
         recording = progress.enter_context(read_with_progress(file))
         rows = map(note_hole, _selected_rows(file, recording, instances, events))
         if mermaid:
-            text = "\n".join(diagram(recording.header, [*rows])) + "\n"
+            text = "\n".join(diagram(recording.header, list(rows))) + "\n"
             progress.close()
             click.echo(text, nl=False)
             if warning := length_warning(text):
@@ -89,7 +89,7 @@ def _selected_rows(
     if not (instances or events):
         return rows
     rows = select_events(rows, events) if events else rows
-    selected = select_instances(rows, instances) if instances else [*rows]
+    selected = select_instances(rows, instances) if instances else list(rows)
     if not selected:
         spans = {"--instance": instances, "--events": events}
         wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
@@ -104,7 +104,7 @@ def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
 
     header = performance.entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
-    rows = [*rows_of(performance.entries)]
+    rows = list(rows_of(performance.entries))
     notes = attach_notes(rows, NarratedScenario(performance).transcript)
     if mermaid:
         text = "\n".join(diagram(header, rows, notes))

@@ -18,7 +18,7 @@ def check_repeats(context: click.Context, arguments: Sequence[str]) -> None:
 
     It is no error, because existing scripts may rely on the last value winning.
     """
-    _, _, parameters = context.command.make_parser(context).parse_args([*arguments])
+    _, _, parameters = context.command.make_parser(context).parse_args(list(arguments))
     uses: dict[str | None, list[click.Option]] = defaultdict(list)
     for parameter in parameters:
         if isinstance(parameter, click.Option) and not parameter.multiple:
