@@ -18,8 +18,8 @@ from paxos_engine.grader.steps import INTEGER, RANKS, TIMEOUT
 from paxos_engine.grader.story import FaultModel, Move
 
 WALK_LENGTH: Final = 24
-WALK_WEIGHTS: Final = {"timeout": 3, "crash": 2, "promise": 12, "accepted": 8, "nack": 2}
-"""How likely each kind of move is in a random walk; 4 for the others."""
+WALK_WEIGHTS: Final = {"crash": 2, "promise": 12, "accepted": 8, "nack": 2}
+"""How likely each kind of move is in a random walk; 4 for the requests of proposers."""
 
 COMPARED_TIMEOUTS: Final = 12
 """The timeouts within which the numbers of proposers that hear nothing are compared."""
@@ -83,11 +83,15 @@ class NodeSearch:
         visit = self._start(peers, budget)
         # An acceptor that got all numbers would soon refuse everything.
         numbers = [number for number, _ in peers.attempts if limits.is_acceptor]
-        unused = {number for number in numbers if rng.random() < 0.5}
+        unused: set[object] = {number for number in numbers if rng.random() < 0.5}
+        # Each walk does without some faults, as in swarm testing.
+        unused |= {kind for kind in ("crash", "nack") if rng.random() < 0.5}
+        withholds_majority = rng.random() < 0.7  # of votes, after which any learn would be right
         for _ in range(length):
-            moves = [m for m in peers.moves(visit.history) if unused.isdisjoint(m.message[1:2])]
+            moves = [m for m in peers.moves(visit.history) if unused.isdisjoint(m.message[:2])]
             budget.charge(MOVE_COST * 2)
-            if moves and (after := self._advance(peers, visit, _pick(moves, visit, rng), budget)):
+            after = moves and self._advance(peers, visit, _pick(moves, visit, rng), budget)
+            if after and not (withholds_majority and peers.rules.chosen(after.history)):
                 visit = after
         return peers, [*peers.prefix, *visit.moves]
 
@@ -128,10 +132,15 @@ def _swapped(visit: _Visit, one: str, other: str) -> _Visit:
 
 
 def _pick(moves: Sequence[Move], visit: _Visit, rng: random.Random) -> Move:
-    """Choose a kind of move, and then often one that concerns the highest number."""
-    kinds = sorted({move.message[0] for move in moves})
-    (kind,) = rng.choices(kinds, [WALK_WEIGHTS.get(each, 4) for each in kinds])
-    moves = [move for move in moves if move.message[0] == kind]
+    """Choose a kind of move, and mostly a new one, which often concerns the highest number."""
     latest = max((message[1] for message in visit.history.sent), default=None)
+    has_proposed = any(message[:2] == ("accept", latest) for message in visit.history.sent)
+    weights = WALK_WEIGHTS | {"timeout": 10 if has_proposed else 2}
+    kinds = sorted({move.message[0] for move in moves})
+    (kind,) = rng.choices(kinds, [weights.get(each, 4) for each in kinds])
+    moves = [move for move in moves if move.message[0] == kind]
+    heard = {(move.sender, move.message[:2]) for move in visit.history.heard}
+    if rng.random() < 0.8:
+        moves = [move for move in moves if (move.sender, move.message[:2]) not in heard] or moves
     current = [move for move in moves if move.message[1:2] == (latest,)]
-    return rng.choice(current if current and rng.random() < 0.5 else moves)
+    return rng.choice(current if current and rng.random() < 0.6 else moves)

@@ -28,7 +28,7 @@ class Staging:
         self._peers, self._rules, self._rng = peers, peers.rules, rng
         self._moves: list[Move] = []
         for move in moves:
-            if move.message[0] == "accept" and rng.random() < 0.4:  # its promise may be needed
+            if move.message[0] == "accept" and rng.random() < 0.6:  # its promise may be needed
                 self._moves.append(move._replace(message=("prepare", move.message[1])))
             self._moves.append(move)
         self._scripts = {n: deque(m for m in self._moves if m.node == n) for n in self._run.states}
@@ -39,12 +39,16 @@ class Staging:
     def play(self) -> Run:
         """Write the scripts and play them. Then give each proposal its chance, the lowest first."""
         run, order = self._run, self._rules.order
-        for number, owner in sorted(self._attempts(), key=lambda each: (order(each[0]), each)):
+        attempts = sorted(self._attempts(), key=lambda each: (order(each[0]), each))
+        # Harm takes one attempt that is chosen, and a last one that differs. Others get few votes.
+        chosen = self._rng.choice(attempts[:-1] or [None])
+        for number, owner in attempts:
             if owner not in self._subjects:
                 timeout, limit = Move(owner, "", TIMEOUT), self._peers.bounds.lost + SPARE_TIMEOUTS
                 needed = self._rules.numbers(rank_of(owner), limit)[number]
                 self._scripts[owner] += [timeout] * (needed - self._scripts[owner].count(timeout))
-            self._cast(number, owner)
+            votes = run.majority if (number, owner) == chosen else self._rng.randrange(run.majority)
+            self._cast(number, owner, votes, is_last=(number, owner) == attempts[-1])
         for *_, cue in sorted(self._agenda, key=lambda each: (order(each[0]), each[1])):
             self._scripts[cue.node].append(cue)
         for node in (*self._subjects, *run.states):
@@ -73,14 +77,14 @@ class Staging:
         count = min(len(others), self._rng.choice((0, 1, 1, 2)))
         return needed.union(self._rng.sample(others, count))
 
-    def _cast(self, number: Number, owner: str) -> None:
+    def _cast(self, number: Number, owner: str, votes: int, *, is_last: bool) -> None:
         """Choose who promises an attempt, mostly those that know of no vote, and who votes."""
         run, rng, is_below = self._run, self._rng, self._rules.is_below
         prepare, accept = ("prepare", number), ("accept", number)
         names = rng.sample(run.acceptors, len(run.acceptors))
-        if rng.random() < 0.7:
-            votes = [cue for *_, cue in self._agenda if cue.message[0] == "accept"]
-            names.sort(key={c.node for c in votes if is_below(c.message[1], number)}.__contains__)
+        if rng.random() < (0.3 if is_last else 0.8):  # so that the attempts differ in their values
+            cast = [cue for *_, cue in self._agenda if cue.message[0] == "accept"]
+            names.sort(key={c.node for c in cast if is_below(c.message[1], number)}.__contains__)
         # An acceptor whose own moves get this far has either this prepare, or no time for it.
         asked = {move.node for move in self._moves if move[1:] == (owner, prepare)}
         busy = {m.node for m in self._moves if m.sender and not is_below(m.message[1], number)}
@@ -89,8 +93,9 @@ class Staging:
         self._scripts[owner] += [Move(owner, name, ("promise", number)) for name in promisers]
         promises = [move for move in self._moves if move.message[0] == "promise"]
         excused = busy | {m.sender for m in promises if self._rules.hides(m.message, number)}
-        voters = [name for name in rng.sample(names, len(names)) if name not in excused]
-        del voters[rng.choice((0, 1, run.majority - 1, run.majority)) :]
+        names = names if rng.random() < 0.5 else rng.sample(names, len(names))
+        votes -= sum(m[1] == owner and m.message[:2] == accept for m in self._moves)
+        voters = [name for name in names if name not in excused][: max(0, votes)]
         for phase, request, receivers in ((0, prepare, promisers + voters), (1, accept, voters)):
             cues = [Move(name, owner, request) for name in receivers if name not in busy]
             self._agenda.update({(number, phase, cue): None for cue in cues})
