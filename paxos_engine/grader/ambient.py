@@ -51,12 +51,12 @@ class Ambient:
         def guarded_open(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
             if isinstance(file, str | bytes | os.PathLike):
                 path = os.path.abspath(os.fsdecode(file))
-                if {*mode} & {*"r+"} and path in self._written:
+                if set(mode) & set("r+") and path in self._written:
                     raise Misuse(
                         f"the code keeps state in the file {os.path.basename(path)},"
                         " which all nodes share: use node.save"
                     )
-                if {*mode} & {*"wax+"}:
+                if set(mode) & set("wax+"):
                     self._written.add(path)
             return real_open(file, mode, *arguments, **options)
 

@@ -19,16 +19,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.grader.budget import LOOKUP_COST, TURN_COST, Budget
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import (
-    ACCEPTOR,
-    CRASH,
-    TIMEOUT,
-    Input,
-    Message,
-    Step,
-    acceptor_names,
-    answer_input,
-)
+from paxos_engine.grader.steps import ACCEPTOR, CRASH, TIMEOUT, Input, Message, Step, acceptor_names
 from paxos_engine.grader.story import Fault, Found, Move, Story, confirm, run_alone
 
 PROPOSERS: Final = ("L1", "L2")
@@ -102,7 +93,7 @@ class ExhaustiveSearch:
         self, program: Program, bounds: Bounds, budget: Budget, *, crashes: bool = True
     ) -> None:
         self._program, self._bounds, self._budget = program, bounds, budget
-        self._crash: list[Mail] = [("", CRASH)] * crashes
+        self._crash: list[Mail] = [("", CRASH)] if crashes else []
         self._acceptors = acceptor_names(bounds.acceptors)
         self._names = (*PROPOSERS, *self._acceptors)
         self._nodes: list[tuple[int, frozenset[Mail]]] = []
@@ -139,7 +130,7 @@ class ExhaustiveSearch:
         for visited, visit in enumerate(queue):
             if visited % REPORT_EVERY == 0:
                 report(visited, len(queue))
-            successors = [*self._successors(visit)]
+            successors = list(self._successors(visit))
             for cluster, node, path in successors:
                 if (key := self._key(cluster)) not in self._seen:
                     self._seen.add(key)
@@ -193,7 +184,7 @@ class ExhaustiveSearch:
 
     def _turns(self, node: int, mail: Sequence[Mail], *, is_proposer: bool) -> _Turns:
         start, sent = self._nodes[node]
-        inputs = [_input(each, is_proposer=is_proposer) for each in mail]
+        inputs = [Move("", *each).input for each in mail]
         turns, layer = _Turns({}, {}, {start: ()}), [start]
         while layer:
             states, layer = layer[:MANY_SILENT_STATES], layer[MANY_SILENT_STATES:]
@@ -214,7 +205,7 @@ class ExhaustiveSearch:
                         layer.append(step.after)
             if known < MANY_SILENT_STATES <= len(turns.silent):
                 for each in dict.fromkeys(turns.silent[layer[-1]]):
-                    self._check_growth(layer[-1], _input(each, is_proposer=is_proposer))
+                    self._check_growth(layer[-1], Move("", *each).input)
         return turns
 
     def _outgoing(self, step: Step, receiver: str, turns: _Turns, path: Path) -> set[Mail]:
@@ -373,7 +364,3 @@ class ExhaustiveSearch:
                 if any((request[0], answer) not in self._nodes[earlier][1] for answer in answers)
             )
         return moves
-
-
-def _input(mail: Mail, *, is_proposer: bool) -> Input:
-    return answer_input(*mail) if is_proposer and mail[0] else mail[1]

@@ -208,7 +208,7 @@ def check_classes(
                 raise CodeError(f"class {role} has no method {wanted}")
             if inspect.isfunction(inspect.getattr_static(kind, name)):
                 where = label(line := first_line(inspect.unwrap(method).__code__))
-                title = f"{where}: " * bool(where) + f"{role}.{name}"
+                title = f"{where}: {role}.{name}" if where else f"{role}.{name}"
                 _check_method(method, len(parameters) + 1, title, wanted, line)
 
 

@@ -147,4 +147,4 @@ def _import_roots(folder: Path) -> list[str]:
     root = folder
     while (root / "__init__.py").is_file() and root != root.parent:
         root = root.parent
-    return [*dict.fromkeys((str(folder), str(root)))]
+    return list(dict.fromkeys((str(folder), str(root))))

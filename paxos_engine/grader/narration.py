@@ -77,7 +77,7 @@ class Focus:
     @property
     def where(self) -> str:
         """The call in words. In a story, `__init__` runs only after a crash."""
-        return f"in {self.method}" + ", after a restart" * (self.method == "__init__")
+        return "in __init__, after a restart" if self.method == "__init__" else f"in {self.method}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,9 +119,9 @@ def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]
             event = "times out"
         else:
             event = f"gets {message_text(move.message)}"
-            event += f" from {move.sender}" * (senders.get(move.message[1]) != {move.sender})
-            event += " again" * (move in delivered)
-        note = f"{chosen} is chosen{' too' * has_chosen}" if chosen else ""
+            event += "" if senders.get(move.message[1]) == {move.sender} else f" from {move.sender}"
+            event += " again" if move in delivered else ""
+        note = f"{chosen} is chosen{' too' if has_chosen else ''}" if chosen else ""
         if move.message[0] == "nack" and not program.has_on_nack:
             note = "there is no on_nack"
         delivered.add(move)
@@ -163,4 +163,5 @@ def _focus(evidence: Evidence, story: Story) -> Focus:
     )
     states = program.describe(before), program.describe(step.after)
     method = method_name(move.input)
-    return Focus(number, move.node, method, line, rule, detail, *states, crashes, kind, (*related,))
+    others = tuple(related)
+    return Focus(number, move.node, method, line, rule, detail, *states, crashes, kind, others)

@@ -198,11 +198,12 @@ def _reduce_instance(obj: Any, base: Any) -> Reduced:
         return _new, arguments, (object, None, attributes(obj)), None, None, _fill
     items: Any = None
     if issubclass(base, dict):
-        items = [*base.items(obj)]
+        items = list(base.items(obj))
     elif base is set:
-        items = {*set.__iter__(obj)}
+        items = set(set.__iter__(obj))
     elif base is not object:
-        items = ([*base.__iter__(obj)], obj.maxlen) if base is deque else [*base.__iter__(obj)]
+        items = list(base.__iter__(obj))
+        items = (items, obj.maxlen) if base is deque else items
     state = attributes(obj)
     if base is defaultdict:
         state["default_factory"] = obj.default_factory
@@ -262,7 +263,7 @@ def _reduce_count(count: object) -> Reduced:
 _REDUCERS: Final[dict[type, Callable[[Any], Reduced]]] = {
     CellType: _reduce_cell,
     MethodType: lambda method: (MethodType, (method.__func__, method.__self__)),
-    MappingProxyType: lambda proxy: (MappingProxyType, (*gc.get_referents(proxy),)),
+    MappingProxyType: lambda proxy: (MappingProxyType, tuple(gc.get_referents(proxy))),
     itertools.count: _reduce_count,
     weakref.ref: lambda reference: (weakref.ref, (reference(),)),
     type(threading.Lock()): lambda _: (threading.Lock, ()),

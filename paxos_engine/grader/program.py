@@ -144,7 +144,7 @@ class Program:
         """Return each state's step for each input; the child is asked once for all that are new."""
         known = self._steps
         try:
-            return [[*map(known[state].__getitem__, inputs)] for state in states]
+            return [list(map(known[state].__getitem__, inputs)) for state in states]
         except KeyError:
             distinct = dict.fromkeys(inputs)
             self._compute(

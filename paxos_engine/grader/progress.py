@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator
 from itertools import product
 
 from paxos_engine.grader.alone.peers import NodeBounds
@@ -16,10 +15,10 @@ from paxos_engine.grader.steps import RANKS, TIMEOUT, acceptor_names
 from paxos_engine.grader.story import Fault, Found, Move, Story, confirm
 
 
-def perfect_network_fault(program: Program) -> Story | None:
-    """Let each proposer run on its own with all of 3, 4 and 5 acceptors."""
+def perfect_network_fault(program: Program, *, needs_all: bool = True) -> Story | None:
+    """Let each proposer run on its own with all of 3, 4 and 5 acceptors, or a majority of them."""
     for acceptors, rank in product((3, 4, 5), RANKS):
-        alone = (f"L{rank}", *acceptor_names(acceptors))
+        alone = (f"L{rank}", *acceptor_names(acceptors if needs_all else acceptors // 2 + 1))
         if story := confirm(program, Story(Fault.STUCK, acceptors, max(2, rank), (), alone)):
             return story
     return None
@@ -27,7 +26,7 @@ def perfect_network_fault(program: Program) -> Story | None:
 
 def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget) -> None:
     """Stage a random walk among rivals, and test progress on its way. Raises `Found`."""
-    if seed == 0 and (story := next(_lone_faults(program), None)):
+    if seed == 0 and (story := _lone_fault(program)):
         raise Found(story)
     rng = random.Random(seed)
     limits = NodeBounds("L1", 4, rivals=4) if rng.random() < 0.75 else NodeBounds("A1", 4)
@@ -44,15 +43,11 @@ def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget)
         budget.charge(MOVE_COST * (2 * end + len(run.played)))
 
 
-def _lone_faults(program: Program) -> Iterator[Story]:
+def _lone_fault(program: Program) -> Story | None:
     """Test a proposer without rivals: its quorum for each size, and numbers that break `is`."""
-    for acceptors in (4, 5):
-        alone = ("L1", *acceptor_names(acceptors // 2 + 1))
-        if story := confirm(program, Story(Fault.STUCK, acceptors, 2, (), alone)):
-            yield story
-    if story := perfect_network_fault(program):
-        yield story
+    if story := perfect_network_fault(program, needs_all=False) or perfect_network_fault(program):
+        return story
     lost = [Move("L1", "", TIMEOUT)] * RuleChecker(program, 3).timeouts_to_large_numbers()
     story = confirm(program, Story(Fault.STUCK, 3, 2, lost, ("L1", "A1", "A2")))
-    if story and story.fault is Fault.STUCK:  # code that keeps so many attempts may pass our limits
-        yield story
+    # Code that keeps all these attempts may only exceed our limit on its size.
+    return story if story and story.fault is Fault.STUCK else None

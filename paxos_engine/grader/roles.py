@@ -133,7 +133,7 @@ class UserAcceptor(UserRole, PaxosAcceptor):
 
     def restore(self, records: Iterable[Record], mark: int) -> None:
         """Call the user's `__init__` with what a crash has left."""
-        records = [*records]
+        records = list(records)
         for record in records:
             self._remember(record)
         self._restart(records, mark)

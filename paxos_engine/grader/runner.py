@@ -142,7 +142,7 @@ class Runner:
             self._module = self._modules.load()
         except BaseException as error:
             where = self._sources.label(line := self._line_of(error))
-            raise CodeError(f"{where}: " * bool(where) + error_text(error), line) from None
+            raise CodeError((f"{where}: " if where else "") + error_text(error), line) from None
         finally:
             sys.settrace(None)
             self._status[IN_USER_CODE] = False
@@ -196,7 +196,7 @@ class Runner:
             after = self._intern(result, memory)
         except _CodeFailed as failed:
             error, line = failed.text, failed.line
-        step = Step(after, tuple(self._sent), tuple(sorted({*self._lines})), self._output.text)
+        step = Step(after, tuple(self._sent), tuple(sorted(set(self._lines))), self._output.text)
         if origin := self._changed():
             error, line = self._sharing(before, given, origin, step)
         elif not error and not self._repeats(before, given, step, result):
@@ -226,11 +226,11 @@ class Runner:
             if event == "return":
                 results.append(value_text(argument))
             elif event == "line" and len(moments) < MAX_MOMENTS:
-                add(self._line_in(frame), [*self._user_frames(frame)])
+                add(self._line_in(frame), list(self._user_frames(frame)))
 
         self._probed(self._states[state], given, probe)
         add(0, [])
-        return [*map(tuple, moments)]
+        return list(map(tuple, moments))
 
     def returned(self, state: int, given: Input) -> str:
         """Return what a call returns as text; empty for None and truth values."""
@@ -507,6 +507,6 @@ class Runner:
         line = next(((a or b)[0] for a, b in pairs if a != b), min(self._lines, default=0))
         self._ambient.shift = 0
         if uses:
-            line = line if line in uses else [*uses][-1]
+            line = line if line in uses else list(uses)[-1]
             return f"{text}, because it uses {uses[line]}: count rounds instead", line
         return f"{text}: use no clock, random numbers, id() or state outside self", line

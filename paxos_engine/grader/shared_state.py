@@ -50,15 +50,10 @@ _PYTHONS_NAMES: Final = frozenset(
 _LOGGER_NAMES: Final = frozenset({*vars(logging.Logger("")), "manager"})
 _DISPATCH_CACHE: Final = ("dispatch_cache", "cache_token")  # of `functools.singledispatch`
 
-_OPAQUE: Final = (
-    *(CodeType, FrameType, PurePath, logging.Handler, logging.Formatter),
-    random.Random,  # if it matters, a repeated call differs
-)
-_MACHINERY: Final = (
-    *("typing.", "typing_extensions.", "annotationlib."),
-    *("rich.console.", "loguru.", "structlog."),
-    "paxos_engine.",
-)
+# `Random` is among them, since a repeated call differs if it matters.
+_OPAQUE: Final = (CodeType, FrameType, PurePath, logging.Handler, logging.Formatter, random.Random)
+_TYPING: Final = ("typing.", "typing_extensions.", "annotationlib.")
+_MACHINERY: Final = (*_TYPING, "rich.console.", "loguru.", "structlog.", "paxos_engine.")
 _FIXED: Final = (tuple, frozenset, MethodType, BuiltinFunctionType, property)
 _CONTAINERS: Final = (list, set, deque)
 _MISSING: Final = object()
@@ -116,7 +111,7 @@ class SharedState:
     def add_foreign(self, obj: object, name: str) -> None:
         """Watch an object that is not the user's for new attributes."""
         self._foreign.append(
-            _Scope(Origin(f"{name}.{{}}"), vars(obj), {**vars(obj)}, _PYTHONS_NAMES, obj)
+            _Scope(Origin(f"{name}.{{}}"), vars(obj), dict(vars(obj)), _PYTHONS_NAMES, obj)
         )
         self._sized.append(vars(obj))
         self._expected = None
@@ -124,7 +119,7 @@ class SharedState:
     def changed(self) -> Origin | None:
         """Return something that has changed."""
         now = (
-            [*map(len, self._sized)],
+            list(map(len, self._sized)),
             [*itertools.chain(*self._views), *gc.get_referents(*self._objects)],
         )
         expected = self._expected
@@ -158,7 +153,7 @@ class SharedState:
         for scope in self._scopes:
             for name in self._changed_names(scope):
                 return _named(scope.origin, name)
-            if scope.owner is scope.live and [*scope.live] != [*scope.first]:
+            if scope.owner is scope.live and list(scope.live) != list(scope.first):
                 return scope.origin
         for origin, holder, first in self._holders:
             now = gc.get_referents(holder)
@@ -209,7 +204,7 @@ class SharedState:
     def _watch_scope(
         self, owner: Any, origin: Origin, ignored: frozenset[str] = _PYTHONS_NAMES
     ) -> None:
-        self._watch_mapping(_Scope(origin, vars(owner), {**vars(owner)}, ignored, owner))
+        self._watch_mapping(_Scope(origin, vars(owner), dict(vars(owner)), ignored, owner))
 
     def _watch_mapping(self, scope: _Scope) -> None:
         live = scope.live

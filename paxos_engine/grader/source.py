@@ -59,7 +59,7 @@ class Sources:
     def label(self, line: int) -> str:
         """Return "line 12" for the graded file, "proposer.py:12" for another, or nothing for 0."""
         index, number = divmod(line, LINES_PER_FILE)
-        return f"{self._names[index]}:{number}" if index else f"line {number}" * bool(line)
+        return f"{self._names[index]}:{number}" if index else f"line {number}" if line else ""
 
     def ranges(self, lines: Iterable[int]) -> str:
         """Format ascending lines as in "47, 49-53, proposer.py:3-5, 8"."""

@@ -252,9 +252,9 @@ def _is_catching_up(before: Run, after: Run) -> bool:
     """Return whether a proposer on its own was still raising its number to outbid many others."""
     old = _numbers(before.played)
     new = _numbers(after.played[len(before.played) :])
-    if len({*old}) <= FEW_NUMBERS or len({*new}) < MAX_TIMEOUTS // 2:
+    if len(set(old)) <= FEW_NUMBERS or len(set(new)) < MAX_TIMEOUTS // 2:
         return False
-    return new[-1] > new[len(new) // 2] and sum(number > max(old) for number in {*new}) < 3
+    return new[-1] > new[len(new) // 2] and sum(number > max(old) for number in set(new)) < 3
 
 
 def _numbers(played: Sequence[Played]) -> list[tuple[int, int]]:

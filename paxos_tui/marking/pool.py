@@ -42,7 +42,7 @@ def mark_all(
     solutions: Sequence[Solution], jobs: int, time_limit: float
 ) -> Generator[tuple[int, Mark], None, None]:
     """Yield the index and the mark of each solution as it is done. Closing ends all workers."""
-    waiting = [*enumerate(solutions)][::-1]
+    waiting = list(enumerate(solutions))[::-1]
     running: dict[_Job, int] = {}
     selector = selectors.DefaultSelector()
     try:
@@ -118,7 +118,7 @@ class _Job:
     def is_over(self) -> bool:
         """Return whether the worker is done, has ended or has used up its time."""
         if time.monotonic() > self._deadline:
-            limit = f"{self._time_limit:g} second{'s' * (self._time_limit != 1)}"
+            limit = f"{self._time_limit:g} second{'' if self._time_limit == 1 else 's'}"
             self._end("incomplete", f"the time limit of {limit} was reached")
         return self.mark.is_done
 

@@ -105,7 +105,7 @@ def _mark_of(program: Program, result: Grade) -> Mark:
         cause = "this is the skeleton, with all its methods still empty"
     elif narration and narration.focus.detail:
         focus = narration.focus
-        cause = f"{focus.where}: " * (focus.kind == "error") + focus.detail
+        cause = f"{focus.where}: {focus.detail}" if focus.kind == "error" else focus.detail
     elif result.error:
         cause = result.error.error
     missed = missed_level(program, result) if result.story or result.error else None

@@ -154,7 +154,7 @@ class _Adversary:
             self._play([Move(self._proposer, "", CRASH)])
         self._phase_one(gives_up=not voters and not run.chosen and self._rng.random() < 0.5)
         self._branch().deliver_all_accepts()
-        accepts = [move for move in [*run.network][known:] if move.message[0] == "accept"]
+        accepts = [move for move in list(run.network)[known:] if move.message[0] == "accept"]
         if accepts:
             self._phase_two(accepts[0], voters)
         if self._uses("late answers"):
@@ -264,7 +264,7 @@ class _Adversary:
         """Make some of this run's faults, in any order."""
         run, rng = self.run, self._rng
         kinds = ("late prepare", "late accept", "late answers", "acceptor crash", "noise")
-        for kind in self._shuffled([*filter(self._uses, kinds)]):
+        for kind in self._shuffled(list(filter(self._uses, kinds))):
             if kind == "acceptor crash":
                 self._play(Move(name, "", CRASH) for name in run.acceptors if rng.random() < 0.8)
             elif kind == "late answers":
@@ -308,9 +308,9 @@ class _Adversary:
         """Make moves without any plan, for the faults that no plot foresees."""
         run, rng = self.run, self._rng
         for _ in range(rng.randint(1, 6)):
-            moves = [*run.network][-rng.choice((4, 12, MAX_MOVES)) :]
+            moves = list(run.network)[-rng.choice((4, 12, MAX_MOVES)) :]
             moves.append(Move(rng.choice(run.proposers), "", TIMEOUT))
-            moves.append(Move(rng.choice([*run.states]), "", CRASH))
+            moves.append(Move(rng.choice(list(run.states)), "", CRASH))
             self._play([rng.choice(moves)])
 
     def _draw_faults(self) -> set[str]:
@@ -328,12 +328,12 @@ class _Adversary:
         for name in ("network", "states", "played", "chosen", "learners", "voters"):
             setattr(branch.run, name, getattr(self.run, name).copy())
         if faults is not None:
-            branch.faults, branch.fault_rate = {*faults}, 1
+            branch.faults, branch.fault_rate = set(faults), 1
         return branch
 
     def _play(self, moves: Iterable[Move]) -> list[Move]:
         run, made = self.run, len(self.run.played)
-        sent = run.play([*moves][: max(0, MAX_MOVES - made)])
+        sent = run.play(list(moves)[: max(0, MAX_MOVES - made)])
         if story := run.story():
             raise Found(story)
         self._budget.charge(MOVE_COST * (len(run.played) - made))

@@ -73,7 +73,7 @@ def test_each_level_is_searched_and_not_guessed_from_the_first_fault(
     *earlier, mark = marks(write(tmp_path, edits))
     assert (mark.verdict, mark.level, mark.is_final) == (verdict, level, True)
     assert bool(mark.level_cause) == has_own_cause
-    assert [*map(mark.reaches, Level)] == ([True] * level + [False] + [None] * 5)[:6]
+    assert list(map(mark.reaches, Level)) == ([True] * level + [False] + [None] * 5)[:6]
     assert all(each.level <= level for each in earlier)
 
 
@@ -88,7 +88,7 @@ def test_stale_answers_arrive_without_any_duplicate(
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     with loaded(tmp_path, edits) as program:
         moves = [m for m in grade_level(program, Level.LOSS).story.moves if m.sender]
-    assert len(moves) == len({*moves})
+    assert len(moves) == len(set(moves))
 
 
 def test_a_mark_has_the_steps_of_a_doubt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

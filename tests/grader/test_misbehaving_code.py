@@ -179,7 +179,7 @@ def test_any_bytes_give_text_or_a_refusal(tmp_path: Path) -> None:
     for _ in range(200):
         path.write_bytes(rng.choice(starts) + rng.randbytes(rng.randrange(40)))
         try:
-            assert not {"\r", "\0"} & {*read_source(path)}
+            assert not {"\r", "\0"} & set(read_source(path))
         except CodeError as error:
             assert str(error) == "this is not a text file"  # noqa: PT017 - either result is right
     path.write_bytes(b"#" * (MAX_FILE_BYTES + 1))

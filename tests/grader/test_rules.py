@@ -81,6 +81,11 @@ def test_a_harmless_breach_is_only_a_doubt(tmp_path: Path, edits, rule: Rule, st
 
 
 KEEP_THE_RULES = {name: edits for name, edits in OTHER_STYLES.items() if edits != SHARES_NUMBERS}
+KEEP_THE_RULES["asserts one value"] = {
+    "self.begin(None)": "self.begin(None); self.learned = None",
+    "self.node.accept(": "assert self.learned in (None, self.proposal); self.node.accept(",
+    "self.node.learn(self.proposal)": "self.learned = self.proposal; self.node.learn(self.learned)",
+}
 KEEP_THE_RULES["puts the rank first, and compares from the end"] = {
     "self.round, self.node.rank": "self.node.rank, self.round",
     ACCEPT_CHECK: "value):\n        if number[::-1] < self.promised[::-1]",
@@ -97,6 +102,12 @@ def test_a_correct_style_keeps_every_rule(tmp_path: Path, name: str) -> None:
     assert (result.rules_kept, result.cut) == (list(Rule), [])
 
 
+def test_peers_report_no_other_value_above_a_chosen_one(tmp_path: Path) -> None:
+    with loaded(tmp_path, KEEP_THE_RULES["asserts one value"]) as p:
+        result = grade(p, stages=[Stage(2, NodeBounds("L1", 2, acceptors=2, rivals=1))])
+    assert result.rules_kept == list(Rule)
+
+
 def test_a_harmless_breach_hides_no_other(tmp_path: Path) -> None:
     """Half of two promises meets every majority, but half of the votes is none."""
     with loaded(tmp_path, RARE_BUGS["half of an even number is a quorum"]) as program:
@@ -109,10 +120,10 @@ def test_a_harmless_breach_hides_no_other(tmp_path: Path) -> None:
 
 def test_walks_find_a_bug_of_a_node_with_endless_states(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
-    edits = UNSAFE["message_log", "takes earlier numbers too"]
+    edits = UNSAFE["message_log", "keeps its value for the next attempt"]
     (path := tmp_path / "mine.py").write_text(variant(edits, "message_log"))
     with Program(path) as program:
-        result = grade(program, stages=[Stage(2, NodeBounds("L2", 4, rivals=4), runs=40)])
+        result = grade(program, stages=[Stage(2, NodeBounds("L2", 4, rivals=4), runs=60)])
     assert result.verdict == "unsafe"
 
 
@@ -126,7 +137,7 @@ def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits)
         result = grade(program, stages=[Stage(3, runs=1, progress=True)])
         focus = narrate(program, result.story).focus
     assert (result.verdict, focus.line) == ("stuck", line_with(program.path, " is not "))
-    assert "`is` compares objects" in focus.detail
+    assert "Use ==: `is`" in focus.detail
 
 
 def test_a_guard_with_is_lets_a_second_value_through(tmp_path: Path, monkeypatch) -> None:

@@ -28,7 +28,7 @@ CORRECT = {
     **{name: variant({}, name) for name in STYLES},
     **{name: style(name) for name in ("counters", "missing", "typed")},
 }
-CHANGES_PER_STYLE = 12
+CHANGES_PER_STYLE = 24
 
 SAFETY_STAGES = [stage for stage in STAGES if stage.number != 3]
 

@@ -28,11 +28,7 @@ class Doubt(NamedTuple):
 
 
 class Doubts:
-    """Its methods raise `Found` if a broken rule does real harm.
-
-    Attributes:
-        shortest: the shortest way that is known to break each rule.
-    """
+    """The `shortest` known way to break each rule. Methods raise `Found` if one does harm."""
 
     def __init__(self) -> None:
         self.shortest: dict[Rule, Doubt] = {}

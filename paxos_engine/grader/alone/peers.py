@@ -15,7 +15,6 @@ from paxos_engine.grader.steps import (
     TIMEOUT,
     VALUES,
     Message,
-    Number,
     acceptor_names,
 )
 from paxos_engine.grader.story import FaultModel, Move, rank_of
@@ -100,24 +99,23 @@ class Peers:
 
     def _requests(self) -> list[Move]:
         """Return the requests of two proposers, each of which proposes its own value."""
-        moves: dict[Number, list[Move]] = {}
-        for number, owner in self.attempts:
-            requests = ("prepare", number), ("accept", number, VALUES[rank_of(owner) - 1])
-            if len(moves) < self.bounds.numbers and owner != "L3":
-                moves.setdefault(number, [Move(self.bounds.node, owner, each) for each in requests])
-        return [move for pair in moves.values() for move in pair]
+        owners = {number: owner for number, owner in self.attempts if owner != "L3"}
+        return [
+            Move(self.bounds.node, owner, request)
+            for number, owner in list(owners.items())[: self.bounds.numbers]
+            for request in (("prepare", number), ("accept", number, VALUES[rank_of(owner) - 1]))
+        ]
 
     def _consistent_answers(
         self, name: str, sent: frozenset[Message], said: frozenset[Message]
     ) -> list[Move]:
         """Return the answers of one acceptor that agree with what it has said already."""
-        answers = [
-            answer
+        return [
+            Move(self.bounds.node, name, answer)
             for answer in self._answers(sent)
             if (self.model.duplicates or answer not in said)
             and not any(self._denies(answer, each) or self._denies(each, answer) for each in said)
         ]
-        return [Move(self.bounds.node, name, answer) for answer in answers]
 
     def _denies(self, promise: Message, other: Message) -> bool:
         """Return whether a promise hides the vote that another answer casts or reports."""
@@ -130,7 +128,7 @@ class Peers:
         proposals = [(node, message) for message in sorted(sent) if message[0] == "accept"]
         for number, owner in self.attempts[: self.bounds.rivals]:
             proposals.append((owner, ("accept", number, VALUES[rank_of(owner) - 1])))
-        answers: dict[Message, None] = {}
+        answers = []
         for request in sorted(m for m in sent if self.bounds.votes or m[0] == "prepare"):
             number = request[1]
             own = (node, ("prepare", number))
@@ -143,8 +141,8 @@ class Peers:
                 requests = (*past, (node, request))
                 for answer in self._last_answers(requests):
                     self.causes.setdefault(answer, requests)
-                    answers[answer] = None
-        return list(answers)
+                    answers.append(answer)
+        return list(dict.fromkeys(answers))
 
     def _last_answers(self, requests: tuple[Request, ...]) -> list[Message]:
         step = self.program.start(ACCEPTOR, 0)

@@ -6,6 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from functools import cache, cmp_to_key
+from itertools import product
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.program import Program
@@ -107,6 +108,12 @@ class RuleChecker:
         votes = {(move.sender, move.message[-2:]) for move in history.heard}
         counts = Counter(vote for _, vote in votes if vote[1] is not None)
         return [vote for vote, count in counts.items() if count >= self.majority]
+
+    def is_possible(self, history: History) -> bool:
+        """Return whether the answers agree: once a value is chosen, higher numbers have it too."""
+        votes = [move.message[-2:] for move in history.heard if move.message[-1] is not None]
+        pairs = product(self.chosen(history), votes)
+        return not any(a[1] != b[1] and self.is_below(a[0], b[0]) for a, b in pairs)
 
     def _broken(self, history: History, move: Move, message: Message) -> Rule | None:
         match message:

@@ -109,6 +109,8 @@ class NodeSearch:
         if step.after == visit.state and not (step.sent or step.error):
             return None
         history, breach = peers.rules.check(visit.history, move, step)
+        if not peers.rules.is_possible(history):
+            return None
         moves = (*visit.moves, move)
         if breach:
             self.doubts.add_breach(peers, moves, breach.rule, budget)

@@ -44,7 +44,5 @@ def _with_identity_hint(evidence: Evidence, cause: Cause) -> Cause:
     is_large = any(s.message[1][0] > MAX_CACHED_INTEGER for s in evidence.sent("prepare"))
     if not (place and is_large and _IDENTITY.search(place.code.partition("#")[0])):
         return cause
-    hint = (
-        f"`is` compares objects, and equal integers above {MAX_CACHED_INTEGER} can be two: use =="
-    )
+    hint = f"Use ==: `is` may tell equal integers apart once they are above {MAX_CACHED_INTEGER}"
     return cause._replace(text=f"{cause.text}. {hint}")

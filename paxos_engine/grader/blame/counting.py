@@ -47,7 +47,7 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     trail, test = evidence.trail(node), quorum_test(evidence.ran(action))
     counters = trail.inputs(test)
     does = f"{'proposes' if kind == 'accept' else 'learns'} {action.message[-1]}"
-    has = f"only {counted(len({*senders}), noun)}" if senders else f"no {noun}"
+    has = f"only {counted(len(set(senders)), noun)}" if senders else f"no {noun}"
     outcome = f"{does} with {has} for {number_text(number)}"
     if evidence.move(action.step).message[0] != _ANSWERS[kind][0]:
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines_of(action), _RULES[kind])
@@ -106,7 +106,7 @@ def _other_answer(
 ) -> Cause | None:
     """Blame another kind of answer, if the proposer counts an acceptor that is no sender."""
     node, kind, trail = action.node, action.message[0], evidence.trail(action.node)
-    counters = {*trail.inputs(test)}
+    counters = set(trail.inputs(test))
     for other in acceptor_names(evidence.acceptors):
         if other in senders or (point := _counts(evidence, action, test, other)) is None:
             continue
@@ -120,7 +120,7 @@ def _other_answer(
         first = begins[-1] if begins else point
         ran = evidence.ran(begins[-1]) if begins else []
         since = max(point.index, count.index if (count := quorum_test(ran)) else 0)
-        resets = [p for p in ran if p.index >= since and counters & {*p.changed}]
+        resets = [p for p in ran if p.index >= since and counters & set(p.changed)]
         reset = missing_reset(trail, begins[-1], counters) if begins else None
         lines = lines_of(*resets[-1:], reset, first, point, test)
         return Cause(first.step, "other answer", text, lines, _RULES[kind])
@@ -156,7 +156,7 @@ def _counts_elsewhere(evidence: Evidence, action: Sent, test: Point, acceptor: s
     names = [name for name in count.statement.reads if name[0] == "."]
     held = [name for name in names if has_answered(evidence, trail, name, count, acceptor)]
     inner = [n for n in held if not is_object(count.text(n))] or held
-    counted_too = [n for n in noted & {*count.statement.reads} if not is_object(count.text(n))]
+    counted_too = [n for n in noted & set(count.statement.reads) if not is_object(count.text(n))]
     return bool(noted and inner) and noted.isdisjoint(inner) and not counted_too
 
 
@@ -294,7 +294,7 @@ def _reuser(evidence: Evidence, begin: Sent, step: int) -> Point | None:
     """Return the statement that builds a new attempt from what the answer of a step has set."""
     noted = {name for point in evidence.trail(begin.node).of(step) for name in point.changed}
     for point in evidence.ran(begin):
-        if point.changed and noted & {*point.statement.reads} - {*point.changed}:
+        if point.changed and noted & set(point.statement.reads) - set(point.changed):
             return point
     return None
 

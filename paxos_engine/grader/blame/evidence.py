@@ -87,7 +87,7 @@ class Evidence:
 
     def without(self, sent: Sent, left_out: Iterable[int]) -> list[Message]:
         """Return what a node would send in place of `sent`, had it missed some steps."""
-        steps, missed = self.steps(sent.node, 1, sent.step), {*left_out}
+        steps, missed = self.steps(sent.node, 1, sent.step), set(left_out)
         if sent.step in missed:
             return []
         return self.replay(self.played[steps[0] - 1].before, (n for n in steps if n not in missed))

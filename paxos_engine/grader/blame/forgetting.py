@@ -67,7 +67,7 @@ def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: s
         text = f"has saved {subject}, but does not restore it"
         fields = [n for n in lost if any(f"{n[1:]}={lost[n]}" in lost[whole] for whole in names)]
         fields.sort(key=lambda name: len(lost[name]))
-        readers = _restorers(trail, crash, [*fields, *names] or [*lost], disk)
+        readers = _restorers(trail, crash, [*fields, *names] or list(lost), disk)
         return cause(crash, "not restored", text, *readers, save)
     return cause(step, "saved in part", f"leaves {subject} out of what it saves", save)
 
@@ -156,7 +156,7 @@ def _read_before_written(points: list[Point]) -> set[str]:
     read: set[str] = set()
     written: set[str] = set()
     for point in points:
-        read |= {*point.statement.reads} - written
+        read |= set(point.statement.reads) - written
         written |= point.statement.writes
     return read
 

@@ -140,7 +140,7 @@ class Statements:
         for index, part in enumerate(map(_first_operand, parts)):
             if isinstance(part, ast.Compare) and isinstance(part.ops[0], ast.Eq):
                 statement.idle = Idle.COMPARES
-                statement.meant = {*map(_target, (*parts[:index], part.left))} - {""}
+                statement.meant = set(map(_target, (*parts[:index], part.left))) - {""}
                 return
         match value:
             case ast.Attribute(owner, name) if name in _MUTATORS:
@@ -150,9 +150,9 @@ class Statements:
             ):
                 statement.idle = Idle.NOT_CALLED
             case ast.Call(ast.Attribute(_, name) | ast.Name(name)) if name in _PURE_CALLS:
-                statement.idle, statement.meant = Idle.UNUSED, {*_reads(value)}
+                statement.idle, statement.meant = Idle.UNUSED, set(_reads(value))
             case ast.Attribute() | ast.Subscript() | ast.BinOp() | ast.Compare():
-                statement.idle, statement.meant = Idle.UNUSED, {*_reads(value)}
+                statement.idle, statement.meant = Idle.UNUSED, set(_reads(value))
 
     def _add(self, node: ast.stmt | ast.match_case, function: str, guard: int) -> Statement:
         parts = [each for each in ast.iter_child_nodes(node) if isinstance(each, ast.expr)]

@@ -63,7 +63,7 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
                 )
             return Cause(n, f"{kind} refused", text, ())
     heard = {n: evidence.move(n).sender for n in attempt if evidence.move(n).message[:2] == answer}
-    senders = sorted({*heard.values()})
+    senders = sorted(set(heard.values()))
     if len(senders) < len({evidence.move(n).node for n in attempt}) - 1:
         return Cause(attempt[0], "endless", f"{proposer} begins an exchange that does not end", ())
     missing = "does not call node.learn" if kind == "accept" else "sends no accept"
@@ -163,7 +163,7 @@ def _uncounted(evidence: Evidence, stall: Cause, attempt: range, trail: Trail) -
         recorder = trail.recorder(earlier, trail.inputs(test))
         for point in trail.of(step):
             is_again = recorder is None or point.statement is recorder.statement
-            is_counted = point.statement.writes & {*trail.inputs(test)}
+            is_counted = point.statement.writes & set(trail.inputs(test))
             if (
                 is_again
                 and is_counted

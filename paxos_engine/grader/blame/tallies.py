@@ -55,4 +55,4 @@ def _is_absent(text: str, acceptor: str) -> bool:
 
 def _entries(text: str, acceptor: str) -> set[str]:
     """Return an acceptor's entries in a collection: its name, with a plain value if it has one."""
-    return {*re.findall(rf"'{acceptor}'(?:: ({_SCALAR}))?", text)}
+    return set(re.findall(rf"'{acceptor}'(?:: ({_SCALAR}))?", text))

@@ -241,7 +241,7 @@ class Trail:
         while chain:
             point, guard = chain[-1], self._guard_of(chain[-1], quorum)
             source = self._source(point, wrong.__eq__)
-            replaced = point.statement.writes & {*point.changed}
+            replaced = point.statement.writes & set(point.changed)
             replaces = any(is_right(point.text(name)) for name in replaced)
             # An object may hold the right value in a field that the statement does not touch.
             has_right = point.sees(lambda text: is_right(text) and not is_object(text))
@@ -319,7 +319,7 @@ class Trail:
     def recorder(self, step: int, names: Iterable[str] = ()) -> Point | None:
         """Return the first statement of a step that changes an attribute, at best one of these."""
         changes = [(point, name) for point in self.of(step) for name in point.changed]
-        wanted = {*names}
+        wanted = set(names)
         for point, name in sorted(changes, key=lambda change: change[1] not in wanted):
             ran = self.points[: point.index + 1][::-1]
             return next((p for p in ran if p.step == step and name in p.statement.writes), point)

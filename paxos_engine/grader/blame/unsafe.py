@@ -165,9 +165,8 @@ def _one_number(evidence: Evidence, number: Number) -> Cause:
     if again:
         text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
         origin = evidence.trail(node).number_origin(again[0].step, again[0].message)
-        return Cause(
-            again[0].step, "number repeated", text, lines_of(origin, again[0]), Rule.ONE_VALUE
-        )
+        lines = lines_of(origin, again[0])
+        return Cause(again[0].step, "number repeated", text, lines, Rule.ONE_VALUE)
     if crashes := evidence.crashes_that_matter(first, second):
         effect = f"proposes {second.message[2]} under the same number"
         return forgotten(evidence, first, crashes[0], second, effect)
@@ -196,7 +195,7 @@ def _guards_of_proposal(evidence: Evidence, first: Sent, second: Sent) -> list[P
         point
         for point in ran[: ran.index(test)]
         if (point.statement.is_condition or point.statement.compares)
-        and marks & {*point.statement.reads}
+        and marks & set(point.statement.reads)
     ]
     return [trail.caller(point) for point in (*guards[:1], test)]
 
@@ -209,8 +208,6 @@ def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
         for proposal in (first, second)
     )
     common = sorted(ones.keys() & others.keys())
-    if not common:
-        return too_few(evidence, second if len(others) < evidence.majority else first, number)
     earlier, later = sorted((ones[common[0]], others[common[0]]))
     name = number_text(number)
     if crashes := evidence.crashes_that_matter(earlier, later):
@@ -258,7 +255,7 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         return Cause(said.step, "vote is no promise", text, lines, "accepting a number promises it")
     # A misspelt name makes an attribute that `__init__` does not have.
     known = {f".{name}" for point in trail.of(0) for name in point.after.attributes}
-    is_lost = not any(known & {*point.changed} for point in notes) and reader is None
+    is_lost = not any(known & set(point.changed) for point in notes) and reader is None
     is_seen = test is not None and test.sees(is_number(said.message[1]))
     if said.message[0] == "promise" and is_lost and not is_seen:
         text = (
@@ -339,7 +336,7 @@ def _overwriter(evidence: Evidence, promise: Sent, step: int) -> Point | None:
     compared = {
         name for point in points if point.statement.orders for name in point.statement.reads
     }
-    return next((point for point in found if not compared >= {*point.changed}), None)
+    return next((point for point in found if not compared >= set(point.changed)), None)
 
 
 def _false_report(evidence: Evidence, promise: Sent) -> Cause:
@@ -401,7 +398,7 @@ def _inventor(evidence: Evidence, promise: Sent) -> Point | None:
         if (
             0 < point.step <= promise.step
             and evidence.move(point.step).sender
-            and reported & {*names}
+            and reported & set(names)
         ):
             return point
     return None

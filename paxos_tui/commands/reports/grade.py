@@ -99,7 +99,8 @@ class GradeReport:
             return "no fault was found"
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
-            return f"{self.program.sources.label(focus.line)}: " * bool(focus.line) + focus.detail
+            place = self.program.sources.label(focus.line)
+            return f"{place}: {focus.detail}" if place else focus.detail
         if story.fault is Fault.STUCK:
             return (
                 f"{story.alone[0]} learns nothing in {MAX_TIMEOUTS} timeouts,"
@@ -349,13 +350,14 @@ def _node_lines(focus: Focus) -> Iterator[str]:
             yield from wrapped("  saved       ", before.durable)
             if after and focus.kind != "error":
                 yield from _state_lines(focus.node, "after", after)
-        elif after and (changed := [*_changes(dict(before.attributes), dict(after.attributes))]):
+        elif after and (changed := list(_changes(dict(before.attributes), dict(after.attributes)))):
             yield from _attribute_lines("  changed     ", changed)
     for step, node in focus.crashes:
         text = f"{focus.node} crashes in step {step}"
         if node is not None:
             text += f", and restarts with saved={node.durable}"
-            text += ". Its last save came after a send, and is lost" * (node.disk != node.durable)
+            if node.disk != node.durable:
+                text += ". Its last save came after a send, and is lost"
         yield from wrapped("  crash       ", f"{text}.")
 
 
@@ -369,7 +371,7 @@ def _changes(before: dict[str, str], after: dict[str, str]) -> Iterator[tuple[st
     """Yield the attributes that have changed; of an object, only the fields that have."""
     for name, text in after.items():
         old, new = _fields(before.get(name, "")), _fields(text)
-        fields = [*_changes(old, new)] if old.keys() == new.keys() else []
+        fields = list(_changes(old, new)) if old.keys() == new.keys() else []
         if 0 < len(fields) < len(new) or any("." in field for field, _ in fields):
             yield from ((f"{name}.{field}", value) for field, value in fields)
         elif text != before.get(name):
@@ -402,7 +404,7 @@ def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Itera
         else:
             rows.append(text)
     for index, row in enumerate(rows, 1):
-        yield from wrapped(label, row + "," * (index < len(rows)))
+        yield from wrapped(label, f"{row}," if index < len(rows) else row)
         label = " " * len(label)
 
 
