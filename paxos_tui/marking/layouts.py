@@ -63,6 +63,16 @@ def _blackboard_students(uploads: Sequence[Upload], entries: Sequence[Entry]) ->
     return [replace(upload, student=students[upload.student]) for upload in uploads]
 
 
+def _canvas_attempts(uploads: Sequence[Upload], entries: Sequence[Entry]) -> list[Upload]:
+    """Each file has a number of its own, so only two files of one name are two attempts."""
+    by_number = sorted(uploads, key=lambda upload: upload.attempt)
+    latest = {(each.student, each.file_name): each.attempt for each in by_number}
+    return [
+        replace(each, attempt="1" if each.attempt == latest[each.student, each.file_name] else "0")
+        for each in uploads
+    ]
+
+
 def _gradescope_students(uploads: Sequence[Upload], entries: Sequence[Entry]) -> list[Upload]:
     """Read the names from the metadata. Each member of a group gets the group's upload."""
     metadata = next((entry for entry in entries if entry.path.name == GRADESCOPE_METADATA), None)
@@ -122,7 +132,8 @@ LAYOUTS: Final = (
     Layout(
         "Canvas",
         r".*/((?P<name>\S*?)_)??((?i:late)_)?(?P<id>\d+|anon_[^\W_]+)"
-        r"_(\d+_|(?=(text|link)\.html$))(?P<file>.+)",
+        r"_((?P<attempt>\d+)_|(?=(text|link)\.html$))(?P<file>.+)",
+        _canvas_attempts,
     ),
     Layout("Gradescope", r".*/(?P<name>submission_(?P<attempt>\d+))", _gradescope_students),
     Layout("GitHub Classroom", r"(?P<title>.+)-submissions/(?P=title)-(?P<id>.+)"),

@@ -194,3 +194,11 @@ def test_damaged_gradescope_metadata_costs_only_the_names(tmp_path: Path, metada
     found = find_submissions([tmp_path])
     assert [row.student.name for row in found.graded] == ["submission_1"]
     assert "submission_metadata.yml cannot be read" in found.warnings[0]
+
+
+def test_of_two_canvas_files_with_one_name_the_later_counts(tmp_path: Path) -> None:
+    names = ["ada_101_999_mine.py", "ada_101_1000_mine.py", "ada_101_998_other.py"]
+    write(tmp_path, dict.fromkeys(names, BOTH))
+    found = find_submissions([tmp_path])
+    assert {each.main.path.name for each in found.graded[0].solutions} == set(names[1:])
+    assert found.ignored == {tmp_path / names[0]: "a later attempt counts"}
