@@ -72,17 +72,19 @@ def transfer_marks(results: Sequence[Result], gradebook: Gradebook) -> Transfer:
 def _enter(transfer: Transfer, gradebook: Gradebook, result: Result, enrolled: Enrolled) -> None:
     student, before = _student(enrolled), gradebook.cell(enrolled)
     solutions = result.submission.solutions
+    has_mark = before not in ("", "-")
+    stays = f", so {before} stays" if has_mark else ""
     if before.casefold() in _EXEMPT:
         transfer.left_out.append((student, f"the gradebook says {before}"))
     elif all(each.problem for each in solutions):
-        transfer.left_out.append((student, "nothing could be graded"))
+        transfer.left_out.append((student, f"nothing could be graded{stays}"))
     elif any(each.problem for each in solutions) and result.mark.level < Level.PROGRESS:
-        transfer.left_out.append((student, "a file that could not be read may be better"))
+        transfer.left_out.append((student, f"a file that could not be read may be better{stays}"))
     elif not result.mark.is_final:
-        transfer.left_out.append((student, "grading did not finish"))
+        transfer.left_out.append((student, f"grading did not finish{stays}"))
     else:
         score = transfer.scores[enrolled.row] = gradebook.score(result.mark.level)
-        if before not in ("", "-") and parse_number(before) != parse_number(score):
+        if has_mark and parse_number(before) != parse_number(score):
             transfer.replaced.append(student)
 
 

@@ -164,3 +164,10 @@ def test_a_damaged_gradebook_is_read_or_refused(tmp_path, text):
 def test_an_unclear_gradebook_is_refused_with_the_cause(tmp_path, text, column, words):
     with pytest.raises(GradebookError, match=words):
         _read(tmp_path, text, column)
+
+
+def test_an_earlier_mark_that_stays_is_named(tmp_path):
+    sheet = _read(tmp_path, _read(tmp_path, WORKSHEET).filled({1: "12.00"}))
+    column, data, _ = _fill(sheet, [("zd1",)], Mark("incomplete", level=2))
+    assert column[0] == "12.00"
+    assert data["left_out"][0]["reason"] == "grading did not finish, so 12.00 stays"
