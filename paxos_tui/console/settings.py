@@ -118,7 +118,7 @@ class Settings:
     def _add_keys(self, action: str, keys: object) -> None:
         is_theme_key = action.lower() == "theme" and not str(keys).startswith("paxos-")
         if action.lower() in _OPTIONS and not is_theme_key:
-            self.add_problem(f"{action}: move this line above [keys]")
+            self.add_problem(f"{action}: move this line above [keys], or delete it if one is there")
             return
         for key in keys if isinstance(keys, list) else [keys]:
             try:
