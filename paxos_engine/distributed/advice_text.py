@@ -76,7 +76,7 @@ def _rescue_step(spec: ClusterSpec, rescue: Rescue) -> Step:
     """Return the step that saves what the running leaders have."""
     command = f"paxos-tui backup {_directory(spec)} FILE"
     return Step(
-        "before you stop anything, save the leaders' memory to a safe disk with",
+        "right now, before you stop anything, save the leaders' memory to a safe disk with",
         command if rescue == "with quorum" else f"{command} --without-quorum",
     )
 

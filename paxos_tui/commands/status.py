@@ -51,16 +51,19 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.status import cluster_status
+    from paxos_engine.distributed.supervisor.preflight import retirement
 
     with one_line_errors():
         spec = load_spec(directory)
+        retired = retirement(spec)
         found = cluster_status(spec, load_key(spec.directory), timeout)
     nodes = [_node_fields(spec, found, node) for node in found.nodes]
     # The notes of the nodes say what they wait for.
     only_waits = found.advice.kind == "wait" and not found.advice.lost
-    steps = [] if only_waits else advice_steps(spec, found.advice)
+    steps = [] if only_waits or retired else advice_steps(spec, found.advice)
+    reason = found.reason if found.can_choose else retired or found.reason
     if as_json:
-        summary = {"can_choose": found.can_choose, "reason": found.reason, "primary": found.primary}
+        summary = {"can_choose": found.can_choose, "reason": reason, "primary": found.primary}
         advice = one_line(steps)
         for node in nodes:  # `reason` has always said what helps a node without a disk
             is_lost = any(each.name == node["name"] for each in found.advice.lost)
@@ -79,7 +82,7 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
         else:
-            click.echo(f"\nThe cluster cannot choose: {found.reason}")
+            click.echo(f"\nThe cluster cannot choose: {printable(reason)}")
         for risk in found.unchecked if strict else ():
             click.echo(f"Not checked: {risk.text}.")
         for risk in found.warnings:

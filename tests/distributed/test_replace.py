@@ -36,6 +36,7 @@ from paxos_tui.commands.status import table_lines
 from tests.distributed.commands import mistake, run
 from tests.distributed.disks import LAST, learned
 from tests.storage.powercut import every_crash_state
+from tests.tui.command import call
 from tests.work_budget import one_in
 
 pytestmark = pytest.mark.usefixtures("short_logs")
@@ -178,6 +179,8 @@ def test_all_names_are_checked_before_any_disk_changes(spec: ClusterSpec) -> Non
     assert contents(spec.directory) == before
     (spec.directory / "retired").write_text("its successor is elsewhere")
     assert "is retired" in mistake("replace", spec.directory, "A1")
+    status = json.loads(call("status", str(spec.directory), "--json", "--timeout", "0.1").stdout)
+    assert (status["advice"], status["reason"].endswith("successor is elsewhere")) == ("", True)
 
 
 @pytest.mark.parametrize(

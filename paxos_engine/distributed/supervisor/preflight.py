@@ -52,11 +52,18 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         raise StorageError(f"{error}: {one_line(steps)}") from error
 
 
+def retirement(spec: ClusterSpec) -> str:
+    """Say that a cluster has a successor, or return nothing if it has none."""
+    if not (marker := spec.directory / RETIRED_NAME).exists():
+        return ""
+    note = read_small_file(marker).partition("\n")[0]
+    return f"{spec.directory} is retired and must not run again: {note}"
+
+
 def check_not_retired(spec: ClusterSpec) -> None:
     """Refuse a cluster that has a successor."""
-    if (marker := spec.directory / RETIRED_NAME).exists():
-        note = read_small_file(marker).partition("\n")[0]
-        raise StorageError(f"{spec.directory} is retired and must not run again: {note}")
+    if reason := retirement(spec):
+        raise StorageError(reason)
 
 
 def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
