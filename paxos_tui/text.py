@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import unicodedata
 from functools import lru_cache
 from typing import Final
@@ -28,11 +27,6 @@ _UNICODE_VERSIONS: Final = ("14.0.0", "latest")
 
 VALUE_WIDTH = 30
 """Cells of the command that are shown before its result."""
-
-_CLAUSE_BOUNDARY: Final = re.compile(
-    r"(?= \(|[:;,] | under | for (?:instance|every|what) | in instance | with )"
-)
-"""Matches the positions at which a sentence can be cut and remain grammatical."""
 
 
 class Quoted(str):
@@ -125,17 +119,3 @@ def answer_text(value: str | bytes, outcome: str, result: str) -> str:
     if outcome != "chosen":
         return f"{command}: outcome unknown ({visible(result, 60)})"
     return f"{command} -> {visible(result, 60)}"
-
-
-def shorten_sentence(text: str, width: int) -> str:
-    """Cut `text` at the last clause boundary that fits `width`; keep it all if none does."""
-    if cell_len(text) <= width:
-        return text
-    shorter = [text[: end.start()] for end in _CLAUSE_BOUNDARY.finditer(text)]
-    fitting = [part for part in shorter if cell_len(part) <= width and _is_balanced(part)]
-    return fitting[-1] if fitting else text
-
-
-def _is_balanced(part: str) -> bool:
-    """Return whether the quotes and parentheses in `part` are balanced."""
-    return part.count("'") % 2 == 0 and part.count("(") == part.count(")")

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from typing import Final
+from collections.abc import Callable, Mapping
+from itertools import accumulate
+from string import Formatter
+from typing import Any, Final, TypeAlias
 
 from msgspec.structs import asdict
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
-from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.value_text import brief, value_text
-from paxos_engine.trace.wording import counted, listed
+from paxos_engine.roles.values import ZERO, Value
+from paxos_engine.trace.value_text import brief_clauses, value_text
+from paxos_engine.trace.wording import counted, cut_clauses, list_clauses, listed
 
 MAX_REPORTS: Final = 3
+
+BodyLookup: TypeAlias = Callable[[str], msg.Message | None]
+_FORMATTER: Final = Formatter()
 
 MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
     msg.Accept: "an accept",
@@ -36,39 +41,67 @@ MESSAGE_NAMES: Final[dict[type[msg.Message], str]] = {
 
 CRASH_CAUSES: Final = {"crash": "a crash", "power cut": "a power cut", "wipe": "a disk wipe"}
 
+CRASH_LOSSES: Final = {
+    **dict.fromkeys(("crash", "power cut"), "its memory"),
+    "wipe": "its memory and its disk",
+}
+"""What each kind of crash takes from a node, without the details in the event."""
+
+_PROPOSAL: Final = "{value}| for instance {instance}| under {number}"
+_SKIPS: Final = "skips {command}| in instance {instance}|, because "
+
 SENTENCES: Final = {
+    "header": "starts| with {nodes}|: phase 1 needs {quorum[0]}|, and phase 2 needs {quorum[1]}",
     "delivered": "receives {message} from {from_}",
-    "lost": "never receives {message} from {from_}: {reason}",
-    "refused": "drops {message} from {from_} as invalid ({reason})",
+    "lost": "never receives {message} from {from_}|: {reason}",
+    "refused": "drops {message} from {from_} as invalid| ({reason})",
     "duplicated": "will receive {message} from {from_} twice",
-    "delayed": "has not received {message} from {from_} yet: {delay}",
-    "overflow": "loses {count} of its datagrams: its receive buffer is full",
+    "delayed": "has not received {message} from {from_} yet|: it is {delay}",
+    "overflow": "loses {count} of its datagrams|: its receive buffer is full",
     "timer": "handles a timer",
-    "chosen": "casts the deciding vote for instance {instance} under {number}",
+    "prepared": "begins phase 1| under {number}{for_instances}| ({reason})",
+    "proposed": "proposes " + _PROPOSAL + "|,| with promises from {acceptors}",
+    "accepted": "accepts " + _PROPOSAL,
+    "rejected": (
+        "answers {number}| for instance {instance}| with a nack|, because it has promised"
+        " {promised}"
+    ),
+    "primary": "leads| under {number}| ({reason})",
+    "yielded": "gives way to {number}| ({reason})",
+    "chosen": "casts the deciding vote| for instance {instance}| under {number}",
+    "learned": "learns that {value} is chosen| for instance {instance}| under {number}| ({how})",
+    "synced": "has synced {records} to disk so far",
+    "compacted": "drops everything up to instance {up_to}",
+    "submitted": "submits command {sequence}|, {command.value!r:.60}",
+    "answered": "gets the answer {result!r:.60} to command {sequence}|, from instance {instance}",
     "waiting": "has {commands} left to submit",
-    "silent": "must stop its heartbeats to other leaders, because too few acceptors answer it",
-    "silent over": "sends heartbeats to other leaders again, because enough acceptors answer it",
+    "silent": "must stop its heartbeats to other leaders|, because too few acceptors answer it",
+    "silent over": "sends heartbeats to other leaders again|, because enough acceptors answer it",
     "turns": "records the inputs of the nodes",
-    "heartbeat": "receives a heartbeat from {from_}, which is primary under {number}",
-    "gap_found": "finds a gap in instance {instance}",
-    "gap_filled": "fills the gap in instance {instance} with {outcome}",
-    "catch_up": "asks {peer} for what was chosen in {instances}",
-    "session": "now has a session, opened in instance {session}",
-    "retried": "sends command {sequence} again, to {to} ({reason})",
-    "suspected": "hears no primary, and tries to take over",
-    "failed": "fails: it neither sends nor receives, but keeps its memory",
-    "recovered": "recovers: it sends and receives again",
+    "heartbeat": "receives a heartbeat from {from_}|, which is primary| under {number}",
+    "gap_found": "finds a gap| in instance {instance}",
+    "gap_filled": "fills the gap| in instance {instance}| with {outcome}",
+    "catch_up": "asks {peer}| for what was chosen{in_instances}",
+    "session": "now has a session|, opened| in instance {session}",
+    "retried": "sends command {sequence} again|, to {to}| ({reason})",
+    "suspected": "hears no primary|, and tries to take over",
+    "failed": "fails|: it neither sends nor receives|, but keeps its memory",
+    "recovered": "recovers|: it sends and receives again",
     "paused": "is paused",
     "resumed": "resumes after a pause",
+    "crashed": "stops because of an error| ({kind})",
     "faults_changed": "changes: {reason}",
-    "written_off": "changes which leaders are written off: {reason}",
-    "new_disk": "gets the empty disk {disk}, which does not count until it is admitted",
-    "admitted": "is admitted with disk {disk} under {number}, for all after instance {floor}",
-    "promise_dropped": "drops the promise of {acceptor} for {number}: its disk was replaced",
+    "written_off": "changes which leaders are written off|: {reason}",
+    "new_disk": "gets the empty disk {disk}|, which does not count until it is admitted",
+    "admitted": "is admitted| with disk {disk}| under {number}|, for all after instance {floor}",
+    "promise_dropped": "drops the promise of {acceptor} for {number}|: its disk was replaced",
     "skipped": "is missing {events} here",
-    "violation": "finds an invariant violated: {rule}",
+    "violation": "finds an invariant violated|: {rule}",
 }
-"""Event name -> a template that follows the node's name; placeholders are event fields."""
+"""Event name -> a template that follows the node's name; `_template` has the special cases.
+
+Placeholders are fields of the event or of its message. Where room is short, it may end at a `|`.
+"""
 
 LOSSES: Final = {
     "cut": "the link is cut",
@@ -89,11 +122,7 @@ GAP_VALUES: Final = {
 """What filled a gap, by the outcome in the event."""
 
 
-def tell(
-    event: ev.Event,
-    about: int | None = None,
-    body_of: Callable[[str], msg.Message | None] | None = None,
-) -> str:
+def tell(event: ev.Event, about: int | None = None, body_of: BodyLookup | None = None) -> str:
     """Describe `event` in one line, to follow the name of its node.
 
     Args:
@@ -101,16 +130,35 @@ def tell(
         about: the instance of interest; a long list of reported votes is reduced to it.
         body_of: looks up a message by its id, so that the line can name its kind.
     """
-    name = f"{event.name} over" if getattr(event, "over", False) else event.name
-    if template := SENTENCES.get(name):
-        fields = asdict(event) | _worded_fields(event)
-        if "message" in fields:
-            body = body_of(fields["message"]) if body_of is not None else None
-            fields["message"] = message_name(body) if body is not None else "a message"
-        text = template.format_map(fields)
-    else:
-        text = _protocol_text(event, about) or _log_text(event) or _environment_text(event)
-    return " ".join((text or event.name).splitlines())
+    return "".join(event_clauses(event, about, body_of))
+
+
+def short_forms(event: ev.Event, body_of: BodyLookup | None = None) -> list[str]:
+    """Return each way to describe `event`, from the fewest clauses to all that `tell` says."""
+    forms = list(accumulate(event_clauses(event, body_of=body_of)))
+    if isinstance(event, ev.Crashed) and event.kind in CRASH_LOSSES and not event.exit_reason:
+        forms.insert(-1, f"{forms[-2]}, and loses {CRASH_LOSSES[event.kind]}")
+    return forms
+
+
+def event_clauses(
+    event: ev.Event,
+    about: int | None = None,
+    body_of: BodyLookup | None = None,
+    *,
+    has_clients: bool = True,
+) -> list[str]:
+    """Return the clauses that `tell` joins. Unless `has_clients`, a value is only its content."""
+    fields, clauses = _fields(event, about, body_of), [""]
+    for words, name, spec, conversion in _FORMATTER.parse(_template(event, fields)):
+        field = _FORMATTER.get_field(name, (), fields)[0] if name else ""
+        if isinstance(field, Value):
+            field = brief_clauses(field) if has_clients else value_text(field)
+        if not isinstance(field, list):
+            field = [format(_FORMATTER.convert_field(field, conversion), spec or "")]
+        for first, *rest in (words.split("|"), field):
+            clauses[-1:] = [clauses[-1] + first, *rest]
+    return [" ".join(clause.splitlines()) for clause in clauses]
 
 
 def decision_text(event: ev.Event) -> str:
@@ -158,105 +206,65 @@ def message_name(body: msg.Message) -> str:
     return MESSAGE_NAMES.get(type(body), f"a {msg.KINDS[type(body)]}")
 
 
-def _message_details(body: msg.Message, about: int | None) -> str:
-    match body:
-        case msg.Prepare(number, first, last):
-            return f" under {number} for {instance_range(first, last)}"
-        case msg.Promise(number, first, last):
-            reports = _reports(body.reported, about)
-            return f" of {number} for {instance_range(first, last)}, and reports {reports}"
-        case msg.Accept(number, instance, value):
-            return f" for instance {instance} under {number}: {brief(value)}"
-        case msg.Accepts(number, first):
-            return f" for {instance_range(first, body.last)} under {number}"
-        case msg.Accepted(number, intervals) | msg.Decision(number, intervals):
-            return f" for {listed(instance_range(*each) for each in intervals)} under {number}"
-        case msg.Nack(number, _, promised):
-            return f" of {number}, because it has promised {promised}"
-        case msg.Request(command):
-            return f": {brief(command)}"
-        case msg.Reply(_, sequence, _, result):
-            return f" to command {sequence}: {result!r:.60}"
-        case msg.Redirect(primary=str(primary)):
-            return f" to {primary}"
-    return ""
-
-
-def _protocol_text(event: ev.Event, about: int | None) -> str:
+def _template(event: ev.Event, fields: Mapping[str, Any]) -> str:
     match event:
-        case ev.Sent(_, to, body):
-            return f"sends {to} {message_name(body)}{_message_details(body, about)}"
-        case ev.Prepared(number, first, last, reason):
-            return f"begins phase 1 under {number} for {instance_range(first, last)} ({reason})"
-        case ev.Promised(number, first, last, reported):
-            has = _reports(reported, about)
-            return f"promises {number} for {instance_range(first, last)}, and reports {has}"
-        case ev.Proposed(instance, number, value, promises):
-            acceptors = listed(dict.fromkeys(each.partition(".")[0] for each in promises))
-            what = f"{brief(value)} for instance {instance} under {number}"
-            return f"proposes {what}, with promises from {acceptors:.80}"
-        case ev.AcceptedValue(instance, number, value):
-            return f"accepts {brief(value)} for instance {instance} under {number}"
-        case ev.Rejected(instance, number, promised):
-            what = f"{number} for instance {instance}"
-            return f"answers {what} with a nack, because it has promised {promised}"
-        case ev.BecamePrimary(number, reason):
-            return f"leads under {number} ({reason})"
-        case ev.Yielded(number, reason):
-            return f"gives way to {number} ({reason})"
-    return ""
-
-
-def _log_text(event: ev.Event) -> str:
-    match event:
-        case ev.Learned(instance, number, value, source, voters, peer):
-            how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
-            what = f"{brief(value)} is chosen for instance {instance} under {number}"
-            return f"learns that {what} ({how})"
-        case ev.Applied(instance, command, result, state, duplicate_of):
-            what = brief(command) if command else "the no-op"
-            if duplicate_of is not None or event.expired:
-                why = "its session has expired" if event.expired else "it counts as a duplicate"
-                return f"skips {what} in instance {instance}, because {why}"
-            result_text = f" with result {result!r}" if result is not None else ""
-            return f"applies {what} in instance {instance}{result_text} (state hash {state})"
-        case ev.SnapshotMade(kind, applied, state):
+        case ev.Sent(body=body):
+            return "sends {to} {message}" + _message_template(body, fields)
+        case ev.Promised():
+            return "promises {number}{for_instances}|, and reports " + _reports_template(fields)
+        case ev.Applied(expired=True):
+            return _SKIPS + "its session has expired"
+        case ev.Applied(duplicate_of=int()):
+            return _SKIPS + "it counts as a duplicate"
+        case ev.Applied(result=result):
+            returned = "" if result is None else "| with result {result!r}"
+            return "applies {command}| in instance {instance}" + returned + "| (state hash {state})"
+        case ev.SnapshotMade(kind):
             verb = "installs" if kind == "installed" else "takes"
-            return f"{verb} a snapshot after instance {applied} (state hash {state})"
-        case ev.Dropped(up_to):
-            return f"drops everything up to instance {up_to}"
-        case ev.Submitted(_, sequence, command):
-            return f"submits command {sequence}, {command.value!r:.60}"
-        case ev.Answered(_, sequence, instance, result, outcome):
-            if outcome != "chosen":
-                return (
-                    f"stops waiting for command {sequence}: its outcome is unknown ({result:.60})"
-                )
-            return f"gets the answer {result!r:.60} to command {sequence}, from instance {instance}"
-    return ""
-
-
-def _environment_text(event: ev.Event) -> str:
-    match event:
-        case ev.Header(acceptors, _, quorum):
-            return (
-                f"starts with {counted(len(acceptors), 'acceptor')}: phase 1 needs {quorum[0]},"
-                f" and phase 2 needs {quorum[1]}"
-            )
-        case ev.Synced(mark):
-            return f"has synced {counted(mark, 'record')} to disk so far"
+            return verb + " a snapshot after instance {applied}| (state hash {state})"
+        case ev.Answered(outcome=outcome) if outcome != "chosen":
+            return "stops waiting for command {sequence}|: its outcome is unknown| ({result:.60})"
         case ev.Crashed(exit_reason=reason) if reason:
-            return f"goes down ({reason}), and loses its memory and its unsynced records"
-        case ev.Crashed(kind, forgotten) if kind in CRASH_CAUSES:
-            return f"goes down in {CRASH_CAUSES[kind]}, and loses {forgotten}"
-        case ev.Crashed(kind):
-            return f"stops because of an error ({kind})"
-        case ev.Restarted(promised, accepted, applied, _, note):
-            promise = "no promise" if promised == ZERO else f"a promise of {promised}"
-            held = f"{promise} and votes in {counted(accepted, 'instance')}"
-            held = held if promised is not None else f"{counted(applied, 'instance')} applied"
-            return f"restarts with {held}{f' ({note})' if note else ''}"
+            return "goes down| ({exit_reason})|, and loses its memory and its unsynced records"
+        case ev.Crashed(kind) if kind in CRASH_CAUSES:
+            return "goes down in " + CRASH_CAUSES[kind] + "|, and loses {forgotten}"
+        case ev.Restarted(note=note):
+            return "restarts| with {held}| ({note})" if note else "restarts| with {held}"
+        case ev.Skipped(reason=reason) if reason:
+            return "is missing events| ({reason}) here"
+    name = f"{event.name} over" if getattr(event, "over", False) else event.name
+    return SENTENCES.get(name, event.name)
+
+
+def _message_template(body: msg.Message, fields: Mapping[str, Any]) -> str:
+    match body:
+        case msg.Prepare():
+            return "| under {number}{for_instances}"
+        case msg.Promise():
+            return " of {number}{for_instances}|, and reports " + _reports_template(fields)
+        case msg.Accept():
+            return "| for instance {instance}| under {number}|: {value}"
+        case msg.Accepts() | msg.Accepted() | msg.Decision():
+            return "{for_instances}| under {number}"
+        case msg.Nack():
+            return " of {number}|, because it has promised {promised}"
+        case msg.Request():
+            return "|: {command}"
+        case msg.Reply():
+            return " to command {sequence}|: {result!r:.60}"
+        case msg.Redirect(primary=str()):
+            return " to {primary}"
     return ""
+
+
+def _reports_template(fields: Mapping[str, Any]) -> str:
+    count = len(fields["reported"])
+    shown = [
+        f"{{reported[{n}].value}} for #{{reported[{n}].instance}}| under {{reported[{n}].number}}"
+        for n in range(min(count, MAX_REPORTS))
+    ]
+    more = f" and {count - MAX_REPORTS} more" if count > MAX_REPORTS else ""
+    return "|, ".join(shown) + more or ("nothing for #{about}" if "about" in fields else "nothing")
 
 
 def instance_range(first: int, last: int | None) -> str:
@@ -266,33 +274,67 @@ def instance_range(first: int, last: int | None) -> str:
     return f"instance {first}" if first == last else f"instances {first} to {last}"
 
 
-def _reports(reported: Iterable[msg.AcceptedReport], about: int | None) -> str:
-    reports = list(reported)
-    if about is not None and len(reports) > MAX_REPORTS:
-        reports = [report for report in reports if report.instance == about]
-        if not reports:
-            return f"nothing for #{about}"
-    if not reports:
-        return "nothing"
-    shown = [f"{brief(r.value)} for #{r.instance} under {r.number}" for r in reports[:MAX_REPORTS]]
-    more = f" and {len(reports) - MAX_REPORTS} more" if len(reports) > MAX_REPORTS else ""
-    return ", ".join(shown) + more
+def _fields(event: ev.Event, about: int | None, body_of: BodyLookup | None) -> dict[str, Any]:
+    fields = asdict(event) | _instance_fields(event) | _worded_fields(event)
+    if isinstance(event, ev.Sent):
+        body = event.body
+        fields |= asdict(body) | _instance_fields(body) | {"message": message_name(body)}
+    elif "message" in fields:
+        found = body_of(fields["message"]) if body_of is not None else None
+        fields["message"] = message_name(found) if found is not None else "a message"
+    if about is not None and len(fields.get("reported", ())) > MAX_REPORTS:
+        reports = [report for report in fields["reported"] if report.instance == about]
+        fields |= {"reported": reports, "about": about}
+    return fields
 
 
-def _worded_fields(event: ev.Event) -> dict[str, str]:
+def _instance_fields(subject: ev.Event | msg.Message) -> dict[str, list[str]]:
+    match subject:
+        case ev.Prepared(_, first, last) | ev.Promised(_, first, last):
+            return {"for_instances": _range_clauses("for", (first, last))}
+        case msg.Prepare() | msg.Promise() | msg.Accepts():
+            return {"for_instances": _range_clauses("for", (subject.first, subject.last))}
+        case msg.Accepted(_, intervals) | msg.Decision(_, intervals):
+            return {"for_instances": _range_clauses("for", *intervals)}
+        case ev.CatchUpAsked(first=first, last=last):
+            return {"in_instances": _range_clauses("in", (first, last))}
+    return {}
+
+
+def _range_clauses(preposition: str, *spans: tuple[int, int | None]) -> list[str]:
+    """Word ranges of instances. A sentence does not end just before "instances 2 to 6"."""
+    head, *rest = list_clauses(instance_range(*span) for span in spans)
+    is_plural = any(last not in (first, None) for first, last in spans[:1])
+    return [f" {preposition} {head}", *rest] if is_plural else ["", f" {preposition} {head}", *rest]
+
+
+def _worded_fields(event: ev.Event) -> dict[str, Any]:
+    """Return the placeholders that are not plain fields, each as text or as a list of clauses."""
     match event:
+        case ev.Proposed(promises=promises):
+            acceptors = dict.fromkeys(each.partition(".")[0] for each in promises)
+            return {"acceptors": cut_clauses(list_clauses(acceptors), 80)}
+        case ev.Learned(source=source, voters=voters, peer=peer):
+            how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
+            return {"how": how}
+        case ev.Applied(command=None):
+            return {"command": "the no-op"}
+        case ev.Header(acceptors=names):
+            return {"nodes": counted(len(names), "acceptor")}
+        case ev.Synced(mark):
+            return {"records": counted(mark, "record")}
+        case ev.Restarted(promised, accepted, applied):
+            promise = "no promise" if promised == ZERO else f"a promise of {promised}"
+            held = f"{promise} and votes in {counted(accepted, 'instance')}"
+            return {"held": f"{counted(applied, 'instance')} applied" if promised is None else held}
         case ev.Lost(reason=reason):
             return {"reason": LOSSES.get(reason, reason)}
-        case ev.Delayed(by="hold"):
-            return {"delay": "it is held back"}
-        case ev.Delayed(seconds=seconds):
-            return {"delay": f"it is delayed by {seconds:.3f} s"}
+        case ev.Delayed(by=by, seconds=seconds):
+            return {"delay": "held back" if by == "hold" else f"delayed by {seconds:.3f} s"}
         case ev.GapFilled(outcome=outcome):
             return {"outcome": GAP_VALUES.get(outcome, outcome)}
-        case ev.CatchUpAsked(first=first, last=last):
-            return {"instances": instance_range(first, last)}
         case ev.Waiting(count=count):
             return {"commands": counted(count, "command")}
-        case ev.Skipped(count, reason):
-            return {"events": f"events ({reason})" if reason else counted(count, "event")}
+        case ev.Skipped(count):
+            return {"events": counted(count, "event")}
     return {}

@@ -6,7 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from paxos_engine.roles.values import NOOP, Command, Value, commands_of
+from paxos_engine.roles.values import NOOP, Batch, Command, Value, commands_of
+from paxos_engine.trace.wording import cut_clauses
 
 QUOTED_VALUE: Final = re.compile(r"""(?<![^ ])('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
 """Matches the content of a command, as `brief` quotes it."""
@@ -37,8 +38,20 @@ def _text(value: Value) -> str:
 
 def brief(value: Value) -> str:
     """Format a value with its client, truncated to 60 characters."""
-    text = str(value)
-    return text if len(text) <= 60 else f"{text[:57]}..."
+    return "".join(brief_clauses(value))
+
+
+def brief_clauses(value: Value) -> list[str]:
+    """Return what `brief` joins: a batch has a clause for its size, and one for each command."""
+    if isinstance(value, Batch):
+        commands = (f"{',' if n else ':'} {each}" for n, each in enumerate(value.commands))
+        clauses = [f"{len(value.commands)} commands", *commands]
+    else:
+        clauses = [str(value)]
+    if sum(map(len, clauses)) > 60:
+        clauses = cut_clauses(clauses, 57)
+        clauses[-1] += "..."
+    return clauses
 
 
 def format_instance_range(first: int, last: int | None) -> str:

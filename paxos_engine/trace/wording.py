@@ -17,8 +17,27 @@ def counted(count: int, noun: str, verb: str = "", *, plural: str = "") -> str:
 
 def listed(names: Iterable[str]) -> str:
     """Join names as in "A1, A2 and A4"."""
-    *others, last = list(names) or ["nobody"]
-    return f"{', '.join(others)} and {last}" if others else last
+    return "".join(list_clauses(names))
+
+
+def list_clauses(names: Iterable[str]) -> list[str]:
+    """Return what `listed` joins, as in "A1" and ", A2 and A4"."""
+    first, *others = list(names) or ["nobody"]
+    clauses = [first, *(f", {name}" for name in others[:-1])]
+    if others:
+        clauses[-1] += f" and {others[-1]}"
+    return clauses
+
+
+def cut_clauses(clauses: Iterable[str], length: int) -> list[str]:
+    """Return the clauses in the first `length` characters; the last may be incomplete."""
+    kept = []
+    for clause in clauses:
+        if length <= 0:
+            break
+        kept.append(clause[:length])
+        length -= len(clause)
+    return kept
 
 
 def first_clause(text: str) -> str:

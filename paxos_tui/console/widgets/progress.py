@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.trace.event_text import tell
+from rich.cells import cell_len
+
+from paxos_engine.trace.event_text import short_forms
 from paxos_tui.console.widgets.lines import Line
 from paxos_tui.picture.parts import Part, width_of
-from paxos_tui.text import shorten_sentence, visible
+from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import Timeline
 
 MIN_BAR, MAX_BAR = 8, 30
@@ -37,8 +39,9 @@ class Progress(Line):
         head = [Part(state, "primary" if playing else "strong"), Part(count)]
         free = width - width_of([*head, Part(foot)])
         bar = progress_bar(timeline.position, timeline.count, min(MAX_BAR, free - EVENT_WIDTH))
-        event = tell(entry.event, body_of=timeline.view.messages.body_of)
-        event_text = shorten_sentence(f"{entry.node} {event}", free - width_of(bar))
+        forms = short_forms(entry.event, timeline.view.messages.body_of)
+        texts = [f"{entry.node} {form}" for form in reversed(forms)]
+        event_text = next((it for it in texts if cell_len(it) <= free - width_of(bar)), texts[0])
         self.set_parts([*head, *bar, Part(foot, "plain"), Part(visible(event_text), "dim")])
 
 

@@ -8,8 +8,8 @@ import pytest
 
 from paxos_engine import Command, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.event_text import tell
-from paxos_tui.text import shorten_sentence
+from paxos_engine.roles.values import Batch
+from paxos_engine.trace.event_text import short_forms, tell
 from tests.tui.driving import recorded
 from tests.tui.record_traces import STATES
 
@@ -55,18 +55,26 @@ def test_an_event_is_told_in_words(event: Event, said: str) -> None:
     assert tell(event) == said
 
 
-@pytest.mark.parametrize(
-    ("room", "told"),
-    [
-        (80, "A3 accepts C1#6 'pay Ann, Bob' for instance 7 under 1.L2 (its record 8)"),
-        (60, "A3 accepts C1#6 'pay Ann, Bob' for instance 7 under 1.L2"),
-        (45, "A3 accepts C1#6 'pay Ann, Bob' for instance 7"),
-        (30, "A3 accepts C1#6 'pay Ann, Bob'"),
-    ],
-)
-def test_where_there_is_little_room_a_sentence_ends_sooner(room: int, told: str) -> None:
-    full_text = "A3 accepts C1#6 'pay Ann, Bob' for instance 7 under 1.L2 (its record 8)"
-    assert shorten_sentence(full_text, room) == told
+def test_a_sentence_may_end_after_a_clause_but_never_within_a_value() -> None:
+    vote = ev.AcceptedValue(7, NUMBER, Command("C1", 6, "Ann's | {x}, under Bob"), 8)
+    head = """accepts C1#6 "Ann's | {x}, under Bob\""""
+    assert short_forms(vote) == [head, f"{head} for instance 7", tell(vote)]
+    assert tell(vote) == f"{head} for instance 7 under 3.L2"
+
+
+def test_a_batch_may_end_after_any_command() -> None:
+    batch = Batch((Command("C1", 1, "x"), Command("C1", 2, "y" * 60)))
+    assert short_forms(ev.AcceptedValue(7, NUMBER, batch, 8))[:3] == [
+        "accepts 2 commands",
+        "accepts 2 commands: C1#1 'x'",
+        f"accepts {str(batch)[:57]}...",
+    ]
+
+
+def test_a_crash_may_leave_out_the_details_of_what_is_lost() -> None:
+    crash = ev.Crashed("power cut", "its memory, and 1 vote not yet on disk")
+    head = "goes down in a power cut"
+    assert short_forms(crash) == [head, f"{head}, and loses its memory", tell(crash)]
 
 
 @pytest.mark.parametrize("state", STATES)
