@@ -11,7 +11,7 @@ from typing import Final
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.trace.event_text import tell
+from paxos_engine.trace.event_text import event_clauses
 
 _RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
 
@@ -20,7 +20,12 @@ MAX_LINES: Final = 12
 
 
 def explain(
-    violation: Violation, entries: Iterable[Entry], hole: str = "", *, causes: Sequence[str] = ()
+    violation: Violation,
+    entries: Iterable[Entry],
+    hole: str = "",
+    *,
+    causes: Sequence[str] = (),
+    has_clients: bool = True,
 ) -> list[str]:
     """Describe a violation and its evidence in at most `MAX_LINES` lines.
 
@@ -29,6 +34,7 @@ def explain(
         entries: all or part of the trace; only the evidence entries are described.
         hole: a description of entries missing before the violation; empty if none are.
         causes: sentences about what led to it, which come before the evidence.
+        has_clients: whether values name their clients; a user's own Paxos has none.
     """
     wanted = set(violation.evidence)
     by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
@@ -43,7 +49,7 @@ def explain(
         events = "event" if len(missing) == 1 else "events"
         lines.append(f"(Too long ago to be shown here: {events} {numbers}{more}.)")
     about = last_instance(found)
-    event_lines = [_line(entry, about) for entry in found]
+    event_lines = [_line(entry, about, has_clients) for entry in found]
     return [*lines, *_clipped(event_lines, MAX_LINES - len(lines))]
 
 
@@ -65,8 +71,9 @@ def last_instance(found: list[Entry]) -> int | None:
     return instance if isinstance(instance, int) else None
 
 
-def _line(entry: Entry, about: int | None) -> str:
-    return f"Event {entry.seq}, {entry.t:.3f} s: {entry.node} {tell(entry.event, about)}"
+def _line(entry: Entry, about: int | None, has_clients: bool) -> str:
+    text = "".join(event_clauses(entry.event, about, has_clients=has_clients))
+    return f"Event {entry.seq}, {entry.t:.3f} s: {entry.node} {text}"
 
 
 def _clipped(lines: list[str], max_lines: int) -> list[str]:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
 from paxos_engine.checks.base import (
     DURABILITY_EVENTS,
@@ -71,8 +69,3 @@ class OutcomeCheck(InvariantCheck):
         fields = {"instance": vote.instance, "number": vote.number, "other_number": number}
         fields |= {"value": value_text(vote.value), "other": value_text(first)}
         return new_violation(ONE_VALUE, "two values", sorted((*votes, *voters.values())), **fields)
-
-
-def without_clients(text: str) -> str:
-    """Write `C1#1 'X'` as `X`: a user's proposer has its value from no client."""
-    return re.sub(r"C1#\d '(\w)'", r"\1", text)

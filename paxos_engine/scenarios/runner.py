@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.checks.explain import explain
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
@@ -43,7 +43,7 @@ from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.trial import describe_defects
 from paxos_engine.simulation.world import Sink
-from paxos_engine.why.violation import explain_with_causes
+from paxos_engine.why.violation import find_causes
 
 SETTLE_SECONDS: Final = 10.0
 """Virtual seconds allowed after the last step for in-flight messages to arrive."""
@@ -332,7 +332,7 @@ class _ScenarioRunner:
             begins,
             tuple(self._narration),
             violations,
-            self._reworded(self._explanation or self._explain_at_end(violations)),
+            self._explanation or self._explain_at_end(violations),
             stopped,
             () if stopped else tuple(found),
             None if self._origin else turns,
@@ -477,23 +477,22 @@ class _ScenarioRunner:
             return found, f"whether what clients saw is linearizable is {error}"
         return (found if violation is None else (*found, violation)), ""
 
-    def _reworded(self, lines: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(map(without_clients, lines)) if self._rules.is_user_code else lines
+    def _describe(self, violation: Violation) -> tuple[str, ...]:
+        """Describe a violation and the wrong steps before it."""
+        causes, has_clients = find_causes(violation, self._entries), not self._rules.is_user_code
+        return tuple(explain(violation, self._entries, causes=causes, has_clients=has_clients))
 
     def _explain_at_end(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
         """Explain a violation that was unexpected, or found only in the complete trace."""
         found = _main_violation(violations, self._expected)
-        if found is None:
-            return ()
-        return tuple(explain_with_causes(found, self._entries))
+        return () if found is None else self._describe(found)
 
     def _explain(self, checker: SafetyChecker, entry: Entry) -> None:
         """Explain the main violation as soon as it is found, while its evidence is buffered."""
         wanted = self._expected.violates
         found = next((v for v in checker.violations if not wanted or v.rule == wanted), None)
         if found is not None:
-            extended = checker.recent.with_related(found, entry)
-            self._explanation = tuple(explain_with_causes(extended, self._entries))
+            self._explanation = self._describe(checker.recent.with_related(found, entry))
 
 
 def _timeout_text(step: ScenarioStep) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from paxos_engine.checks.explain import explain, last_instance
+from paxos_engine.checks.explain import last_instance
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.broken_rules import broken_rules
@@ -23,8 +23,3 @@ def find_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
     view = ClusterView()
     view.apply_all(run)
     return [reason.text for reason in broken_rules(Evidence(view, run), instance)[:MAX_CAUSES]]
-
-
-def explain_with_causes(violation: Violation, run: Sequence[Entry]) -> list[str]:
-    """Describe a violation and the wrong steps before it. This needs the whole run so far."""
-    return explain(violation, run, causes=find_causes(violation, run))

@@ -5,11 +5,11 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.checks.outcomes import without_clients
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.rule_set import SOME_WRONG_RULE, RuleSet
@@ -130,9 +130,8 @@ class LabTimeline(Timeline):
         worst = next(iter(self._violations), None)
         if worst != index.violation:
             index.violation = worst
-            index.explanation = explain(worst, checker.recent) if worst else []
-            if self.rules.is_user_code:
-                index.explanation = [*map(without_clients, index.explanation)]
+            describe = partial(explain, has_clients=not self.rules.is_user_code)
+            index.explanation = describe(worst, checker.recent) if worst else []
 
     def play_moves(self, moves: Iterable[str]) -> None:
         """Have the console make `moves` one by one, slowly enough to follow."""

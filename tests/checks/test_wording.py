@@ -7,11 +7,12 @@ import re
 
 import pytest
 
-from paxos_engine import Entry, Ladder, Violation
+from paxos_engine import Entry, Ladder, Violation, explain
 from paxos_engine.checks import agreement
 from paxos_engine.checks.base import new_violation
 from paxos_engine.ladder.label_parts import Brevity
 from paxos_engine.ladder.labels import row_label
+from paxos_engine.roles.events import AcceptedValue
 from paxos_engine.trace.recording.json_codec import from_line, to_line
 from paxos_engine.trace.violation_text import SENTENCES, sentence_parts, textbook_text
 from paxos_tui.timeline.verdict import describe_violation
@@ -90,3 +91,10 @@ def test_a_released_recording_has_the_same_narrow_row_and_verdict(monkeypatch):
 def test_an_unknown_kind_or_unusable_fields_leave_the_text(fields):
     found = stored(text="it broke", **fields)
     assert (narrow_row(found), textbook_text(found)) == (["it broke"], "it broke")
+
+
+def test_an_explanation_without_clients_shows_values_by_their_content():
+    vote = Entry(1, 0.0, "A1", AcceptedValue(1, n(1), cmd("X"), 1))
+    found = Violation("a rule", (1,), "it broke")
+    assert explain(found, [vote])[-1].endswith("accepts C1#1 'X' for instance 1 under 1.L1")
+    assert "accepts X for instance 1" in explain(found, [vote], has_clients=False)[-1]
