@@ -10,6 +10,7 @@ from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Reply
+from paxos_engine.roles.sessions import EXPIRED
 
 SLOW_REPLY_SECONDS: Final = 0.2
 """The latency from which a reply row shows how long the client waited."""
@@ -37,7 +38,8 @@ class ClientRows:
         """Complete the reply's row, or add a row if the client gives up."""
         if isinstance(event, ev.Answered) and event.outcome != "chosen":
             why = event.result if event.instance else ""  # without one, no leader gave a reason
-            self._table.add_event_row(entry, "gives up", why=why)
+            short = "session expired" if why == EXPIRED else ""
+            self._table.add_event_row(entry, "gives up", why=why, short_why=short)
         elif (reply := self.replies.get(entry.node)) is not None:
             reply.end = entry.seq  # a reply counts as arrived once the client has handled it
 

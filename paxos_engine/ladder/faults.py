@@ -32,11 +32,13 @@ class FaultRows:
     def on_node_down(self, entry: ev.Entry, event: ev.Failed | ev.Paused | ev.Crashed) -> None:
         """Add a row for a node that fails, is paused or crashes."""
         words_of = {"fail": "fails", "pause": "is paused", "crash": "crashes"}
-        lost = f"it loses {event.forgotten}" if isinstance(event, ev.Crashed) else ""
-        kind = event.kind
-        if isinstance(event, ev.Crashed) and event.exit_reason:
-            kind, lost = event.exit_reason, "it loses its memory"
-        self._table.add_event_row(entry, words_of.get(kind, f"goes down: {kind}"), why=lost)
+        kind, lost, short = event.kind, "", ""
+        if isinstance(event, ev.Crashed):
+            short = "it loses its memory" if kind in ("crash", "power cut") else ""
+            lost = short if event.exit_reason else f"it loses {event.forgotten}"
+            kind = event.exit_reason or kind
+        what = words_of.get(kind, f"goes down: {kind}")
+        self._table.add_event_row(entry, what, why=lost, short_why=short)
         self._update_fault_state(down=self._table.fault_state.down | {entry.node})
 
     def on_node_up(self, entry: ev.Entry, event: ev.Event) -> None:
@@ -45,26 +47,28 @@ class FaultRows:
         last = self._table.last
         is_new = last is not None and (last.event, last.node) == (ev.NewDisk, entry.node)
         why = "joining, so it does not count yet" if is_new else ""
-        self._table.add_event_row(entry, "is back", why=why)
+        self._table.add_event_row(entry, "is back", why=why, short_why="joining" if is_new else "")
 
     def on_new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
         """Add a row for a node that gets a new disk."""
-        self._table.add_event_row(entry, "gets a new disk", why=f"disk {event.disk}, empty")
+        disk = f"disk {event.disk}"
+        self._table.add_event_row(entry, "gets a new disk", why=f"{disk}, empty", short_why=disk)
 
     def on_admitted(self, entry: ev.Entry, event: ev.Admitted) -> None:
         """Add a row for a new disk that counts from now on."""
-        why = f"under {event.number}"
+        why = short = f"under {event.number}"
         header = self._table.header
         if event.floor and header is not None and entry.node in header.acceptors:
             why += f", compacted up to #{event.floor}"
         elif event.floor and event.has_history:
             why += f", has the history up to #{event.floor}"
-        self._table.add_event_row(entry, "is admitted", why=why)
+        self._table.add_event_row(entry, "is admitted", why=why, short_why=short)
 
     def on_promise_dropped(self, entry: ev.Entry, event: ev.PromiseDropped) -> None:
         """Add a row for a leader that drops the promise of a replaced disk."""
+        what = f"drops {event.acceptor}'s promise"
         why = f"old disk, replaced by disk {event.disk}"
-        self._table.add_event_row(entry, f"drops {event.acceptor}'s promise", why=why)
+        self._table.add_event_row(entry, what, why=why, short_why="old disk")
 
     def on_faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
         """Add a row that describes a change of the network."""

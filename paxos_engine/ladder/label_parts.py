@@ -7,6 +7,7 @@ from enum import IntEnum
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.trace.value_text import format_instance_range
 from paxos_engine.trace.wording import counted
 
 Tone: TypeAlias = Literal["what", "value", "number", "why", "count", "chosen", "wrong"]
@@ -45,22 +46,22 @@ class Brevity(IntEnum):
     MINIMAL = 4
 
 
-def format_nodes(nodes: Iterable[str]) -> str:
+def format_nodes(nodes: Iterable[str], separator: str = ", ") -> str:
     """Return nodes in the order of their columns, or their count if they are many."""
     names = sorted(set(nodes), key=lambda name: (name.startswith("A"), len(name), name))
-    return ", ".join(names) if len(names) <= MAX_LISTED + 1 else f"{len(names)} nodes"
+    return separator.join(names) if len(names) <= MAX_LISTED + 1 else f"{len(names)} nodes"
 
 
-def format_range(first: int, last: int | None) -> str:
+def format_range(first: int, last: int | None, preposition: str = "in") -> str:
     """Format the instances that phase 1 covers."""
     if last is None:
         return f"from #{first} on"
-    return f"in #{first}" if first == last else f"in #{first} to #{last}"
+    return f"{preposition} {format_instance_range(first, last)}"
 
 
 def format_instances(row: Row) -> str:
     """Format a row's instances as `#4` or `#4 to #9`; empty if it has none."""
-    spans = [f"#{low}" if low == high else f"#{low} to #{high}" for low, high in row.instances]
+    spans = [format_instance_range(low, high) for low, high in row.instances]
     if len(spans) > MAX_LISTED:
         first, last = row.instances[0][0], row.instances[-1][1]
         return f"{instance_count(row):,} instances between #{first} and #{last}"

@@ -33,7 +33,7 @@ from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.events import BecamePrimary
 from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
-from paxos_engine.trace.wording import counted, first_clause
+from paxos_engine.trace.wording import counted
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
 
@@ -208,7 +208,8 @@ def _prepare(row: Row) -> Iterator[LabelPart]:
         yield LabelPart("asks what was accepted", "why", "")
     elif isinstance(body, Prepare):
         asked = format_range(body.cursor, body.last)
-        yield LabelPart(f"asks what was accepted {asked}", "why", asked.replace("in ", "for "))
+        short = format_range(body.cursor, body.last, "for")
+        yield LabelPart(f"asks what was accepted {asked}", "why", short)
 
 
 def _admission(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
@@ -401,4 +402,4 @@ def _event(row: Row) -> Iterator[LabelPart]:
             if row.instances:
                 yield LabelPart(f"up to #{row.instances[-1][1]}", "number")
             if row.why:
-                yield LabelPart(row.why, "why", row.short_why or first_clause(row.why))
+                yield LabelPart(row.why, "why", row.short_why or row.why)

@@ -67,6 +67,7 @@ class LeaderRows:
                 entry,
                 "has lost its quorum",
                 why=f"hears {heard}, needs {counted(event.needed, 'acceptor')}",
+                short_why=f"hears {heard}",
             )
 
     def on_snapshot(self, entry: ev.Entry, event: ev.SnapshotMade) -> None:

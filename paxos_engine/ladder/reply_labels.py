@@ -108,11 +108,10 @@ def _heard_part(
     """Label the acceptors that the leader has heard in this row: "L2 heard A2, A3"."""
     if not (heard := _heard(row, replies)):
         return
-    names = format_nodes(heard)
     if brevity is Brevity.FULL:
-        yield LabelPart(f"{replies.leader} heard {names}", "count")
+        yield LabelPart(f"{replies.leader} heard {format_nodes(heard)}", "count")
     elif brevity is Brevity.SHORT:
-        yield LabelPart(f"heard {names.replace(',', '')}", "count")
+        yield LabelPart(f"heard {format_nodes(heard, ' ')}", "count")
     else:
         # Beside [CHOSEN], "1/5" would read as the number of votes.
         is_fraction = acceptors and row.kind != "accepted"

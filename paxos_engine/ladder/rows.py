@@ -136,7 +136,7 @@ class Row:
         quorum: for votes, how many choose a value; for a prepare, how many promises admit its new
             disk. It is 0 if unknown.
         single: whether it belongs to the textbook case, which has no log, clients or clock.
-        short_why: `why` in a narrow row, if that is not its first clause.
+        short_why: `why` in a narrow row, if it has a shorter form.
         event: the type of the event that a row without messages shows, however `what` words it.
         short: what a narrow row says instead of `what` or `subject`.
     """
