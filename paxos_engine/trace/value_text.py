@@ -12,6 +12,8 @@ from paxos_engine.trace.wording import cut_clauses
 QUOTED_VALUE: Final = re.compile(r"""(?<![^ ])('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")(?= |$)""")
 """Matches the content of a command, as `brief` quotes it."""
 
+_COMMAND_ID: Final = r"C\d+#\d+ "
+
 
 def words(value: Value) -> str | bytes:
     """Return the commands of a value as text, as clients submitted them.
@@ -52,6 +54,19 @@ def brief_clauses(value: Value) -> list[str]:
         clauses = cut_clauses(clauses, 57)
         clauses[-1] += "..."
     return clauses
+
+
+def without_ids(stored: str) -> str:
+    """Return a value that a violation stores as `brief` wrote it, without its commands' ids."""
+    return re.sub(_COMMAND_ID, "", stored)
+
+
+def split_contents(stored: str, *, with_ids: bool = True) -> list[str]:
+    """Divide such a value into what surrounds its quoted contents and those contents, by turns."""
+    pieces = QUOTED_VALUE.split(stored)
+    if not with_ids:
+        pieces[:-1:2] = [re.sub(f"{_COMMAND_ID}$", "", before) for before in pieces[:-1:2]]
+    return pieces
 
 
 def format_instance_range(first: int, last: int | None) -> str:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from string import Formatter
 from typing import Final
 
 from paxos_engine.roles.events import Violation
+from paxos_engine.trace.value_text import without_ids
 from paxos_engine.trace.wording import counted
 
 _WHERE: Final = "<[instance |#]{instance}: >"
@@ -168,9 +168,7 @@ def sentence_parts(
     return parts
 
 
-def textbook_text(violation: Violation, show_value: Callable[[str], str] = str) -> str:
+def textbook_text(violation: Violation) -> str:
     """Word a violation for the textbook case, which has neither instances nor clients."""
-    return "".join(
-        re.sub(r"C1#\d+ ", "", show_value(text)) if is_value else text
-        for text, is_value in sentence_parts(violation, textbook=True)
-    )
+    parts = sentence_parts(violation, textbook=True)
+    return "".join(without_ids(text) if is_value else text for text, is_value in parts)
