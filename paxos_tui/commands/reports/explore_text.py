@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import shlex
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
 from typing import Final
 
 from paxos_engine.scenarios import WRONG_RULES
@@ -73,14 +75,8 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
             yield f"  saved    {saved.file}"
             if saved.size:
                 yield from _wrapped(f"  size     {saved.size}", 11)
-            yield from _command(saved.command)
-
-
-def _command(command: str) -> Iterator[str]:
-    """Yield `command` on two lines that can be pasted into a shell."""
-    words, file = command.rsplit(" --record ", 1)
-    yield f"  again    {words} \\"
-    yield f"             --record {file}"
+            yield f"  again    {report.request.command(saved.seed, shrunk=bool(saved.size))} \\"
+            yield f"             --record {shlex.quote(Path(saved.file).name)}"
 
 
 def _good(tally: Tally) -> str:

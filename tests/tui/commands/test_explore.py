@@ -84,9 +84,8 @@ def test_failures_are_told_the_most_frequent_first_with_file_and_command() -> No
         "seldom": Failures(1, [9], "once"),
         "often": Failures(12, [*range(7, 17)], "a long story " * 12),
     }
-    saved = SavedFailure(
-        "often", 7, "d/failure-seed7.jsonl.gz", "paxos-tui explore --record f", "small"
-    )
+    run, record = "paxos-tui explore --runs 1 --seed 7 --shrunk", "--record failure-seed7.jsonl.gz"
+    saved = SavedFailure("often", 7, "d/failure-seed7.jsonl.gz", f"{run} {record}", "small")
     output = report_of(tally, saved=[saved])
     assert output.index("often: 12 runs") < output.index("seldom: 1 run\n")
     for words in (
@@ -95,7 +94,7 @@ def test_failures_are_told_the_most_frequent_first_with_file_and_command() -> No
         "first    once",
         "saved    d/failure-seed7.jsonl.gz\n",
         "size     small\n",
-        "again    paxos-tui explore \\\n             --record f",
+        f"again    {run} \\\n             {record}\n",
         "6.7 minutes of virtual time",
         "50.0 runs and 60,000 events a second",
     ):
