@@ -1,4 +1,4 @@
-"""English plurals, lists and abbreviations."""
+"""English plurals and lists."""
 
 from __future__ import annotations
 
@@ -38,8 +38,3 @@ def cut_clauses(clauses: Iterable[str], length: int) -> list[str]:
         kept.append(clause[:length])
         length -= len(clause)
     return kept
-
-
-def first_clause(text: str) -> str:
-    """Abbreviate any sentence to what precedes its first comma."""
-    return text.partition(", ")[0]

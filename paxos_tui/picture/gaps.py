@@ -9,7 +9,6 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import ClusterView, GapLine, words
-from paxos_engine.trace.wording import first_clause
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.text import Quoted, fit, visible
@@ -87,9 +86,9 @@ def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
             Part(f"#{gap.instance:<{digits}}  ", "strong"),
             Part(Quoted(fit(action, longest)), _paint(gap)),
         ]
-        reason = _reason(gap)
-        if width_of(row) + 2 + len(reason) > width:
-            reason = first_clause(reason)
+        reason, response = _reason(gap)
+        if response and width_of(row) + 2 + len(full := f"{reason}, so {response}") <= width:
+            reason = full
         rows.append(clipped([*row, Part(f"  {reason}", "dim")], width))
     return rows
 
@@ -113,19 +112,20 @@ def _action(gap: GapLine, *, is_short: bool) -> str:
     return gap.outcome
 
 
-def _reason(gap: GapLine) -> str:
+def _reason(gap: GapLine) -> tuple[str, str]:
+    """Return the cause of what happened to a gap, and what the leader did about it, if anything."""
     leader = gap.node
     if gap.outcome == "open":
         if gap.reason == "missed":
-            return f"{leader} missed it, so it asks another leader"
-        return f"{leader} knows no chosen value for it, so it proposes one"
+            return f"{leader} missed it", "it asks another leader"
+        return f"{leader} knows no chosen value for it", "it proposes one"
     return {
-        "no-op": f"no promise reported a value, so {leader} proposed a no-op",
-        "found": f"a promise reported it under {gap.found_number}, so {leader} proposed it again",
-        "own": f"no promise reported a value, so {leader} proposed its own again",
-        "catch-up": f"{leader} missed it, so it asked another leader",
-        "learned": f"{leader} heard that it was chosen",
-        "covered by a snapshot": f"{leader} got it with a snapshot",
-        "left to the next primary": f"{leader} stopped leading",
-        "forgotten in a crash": f"{leader} lost its memory",
-    }.get(gap.outcome, "events are missing")
+        "no-op": ("no promise reported a value", f"{leader} proposed a no-op"),
+        "found": (f"a promise reported it under {gap.found_number}", f"{leader} proposed it again"),
+        "own": ("no promise reported a value", f"{leader} proposed its own again"),
+        "catch-up": (f"{leader} missed it", "it asked another leader"),
+        "learned": (f"{leader} heard that it was chosen", ""),
+        "covered by a snapshot": (f"{leader} got it with a snapshot", ""),
+        "left to the next primary": (f"{leader} stopped leading", ""),
+        "forgotten in a crash": (f"{leader} lost its memory", ""),
+    }.get(gap.outcome, ("events are missing", ""))

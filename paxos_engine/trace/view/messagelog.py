@@ -54,6 +54,7 @@ class LogLine:
     cached: str = ""
     outcome: str = ""  # the name of the event that `fate` describes
     short_delays: str = ""  # `delays`, abbreviated
+    failure: str = ""  # `fate` without the delays, if the message was lost or refused
 
     def copy(self) -> LogLine:
         """Return an independent copy."""
@@ -184,9 +185,10 @@ class MessageLog:
             case Delivered():
                 line.fate = f"delivered{line.delays}"
             case Lost(reason=reason):
-                line.fate = f"lost: {reason}{line.delays}"
+                line.failure = f"lost: {reason}"
+                line.fate = line.failure + line.delays
             case Refused(reason=reason):
-                line.fate = f"refused: {reason}"
+                line.fate = line.failure = f"refused: {reason}"
             case Delayed(by=by, seconds=seconds):
                 ms = f"{seconds * 1000:.0f}"
                 line.delays += ", held" if by == "hold" else f", delayed {ms} ms"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, LogLine
-from paxos_engine.trace.wording import first_clause
 from paxos_tui.console.widgets.drawn import DrawnLine
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.parts import Part
@@ -129,4 +128,6 @@ def fate_text(line: LogLine, width: int) -> str:
     if line.outcome == "delivered":
         short = f"delivered{line.short_delays}"
         return short if len(short) <= width else f"arrived{line.short_delays}"
-    return line.short_delays.lstrip(", ") if line.outcome == "delayed" else first_clause(line.fate)
+    return (
+        line.short_delays.lstrip(", ") if line.outcome == "delayed" else line.failure or line.fate
+    )
