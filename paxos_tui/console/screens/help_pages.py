@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
@@ -189,7 +188,10 @@ def _settings(settings: Settings) -> Iterator[Section]:
 
 def _describe(timeline: Timeline, action: Action) -> str:
     """Return what a key does; the line of the key 1 stands for all acceptors."""
-    return re.sub("(acceptor )?A1$", "an acceptor", help_text(timeline, action))
+    if action.key_label == "1":
+        title = "fail or recover an acceptor"
+        action = action._replace(title=title, help=title.capitalize())
+    return help_text(timeline, action)
 
 
 def _key_section(title: str, keys: Iterable[tuple[str, str]]) -> Section:
