@@ -153,7 +153,7 @@ def primary_paint(primary: str, leaders: Sequence[str]) -> str:
     return PRIMARY_PAINTS[leaders.index(primary) % len(PRIMARY_PAINTS)]
 
 
-def format_duration(seconds: float) -> str:
+def format_duration(seconds: float, minutes: str = " min") -> str:
     """Format a duration in at most seven cells, to about two digits: "2 ms", "0.5 s", "3 min"."""
     if seconds < 0.00995:
         return f"{round(seconds * 1000, 1):g} ms"
@@ -161,9 +161,9 @@ def format_duration(seconds: float) -> str:
         return f"{seconds * 1000:.0f} ms"
     if seconds < 99.95:
         return f"{round(seconds, 1):g} s"
-    for limit, unit, name in ((999.5, 1, "s"), (59_000, 60, "min"), (3e6, 3600, "h")):
+    for limit, unit, name in ((999.5, 1, " s"), (59_000, 60, minutes), (3e6, 3600, " h")):
         if seconds < limit:
-            return f"{seconds / unit:.0f} {name}"
+            return f"{seconds / unit:.0f}{name}"
     return f"{seconds / 86_400:.0f} d"
 
 

@@ -121,7 +121,7 @@ def _short_span(seconds: float) -> str:
     """Format the length of the time axis in about five cells."""
     if seconds < 9.95:
         return f"{max(0.1, round(seconds, 1)):g} s"
-    return f"{seconds:.0f} s" if seconds < 999.5 else format_duration(seconds).replace(" min", "m")
+    return f"{seconds:.0f} s" if seconds < 999.5 else format_duration(seconds, minutes="m")
 
 
 def _wait_bar(interval: Interval, signs: ChartSigns) -> Part:
