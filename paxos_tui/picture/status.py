@@ -215,5 +215,5 @@ def failed_primary(view: ClusterView) -> str | None:
 def wiped_text(nodes: Sequence[str], standing: str = "wiped") -> str:
     """Return why nodes without a usable disk do not recover, and which key helps."""
     which = "it" if len(nodes) == 1 else "each"
-    advice = f"Select {which} and press D to give it a new disk."
+    advice = f"Select {which} and press D to give it a new disk"
     return f"{names(nodes)} {_are(nodes)} {standing}. {advice}"

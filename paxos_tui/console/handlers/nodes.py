@@ -34,7 +34,7 @@ class NodeHandler(ClusterHandler):
         except ValueError as error:
             text = sentence(error)
             if self._needs_disk(node):
-                text = wiped_text([node], self._why_down(node))
+                text = sentence(wiped_text([node], self._why_down(node)))
             self.dialogs.show_status(text, warning=True)
             return False
         return True
@@ -71,7 +71,7 @@ class NodeHandler(ClusterHandler):
         diskless = [node for node in still_down if self._needs_disk(node)]
         if diskless and len(diskless) == len(still_down):
             standing = " or ".join(sorted({*still_down.values()}))
-            self.dialogs.show_status(wiped_text(diskless, standing), warning=True)
+            self.dialogs.show_status(sentence(wiped_text(diskless, standing)), warning=True)
         elif still_down:
             listed = ", ".join(f"{node} ({why})" for node, why in still_down.items())
             hint = "D gives a new disk" if diskless else "Every other node is up"

@@ -29,6 +29,7 @@ from paxos_tui.console.handlers.submit import (
     validate_lines,
 )
 from paxos_tui.picture.status import failed_primary, wiped_text
+from paxos_tui.text import sentence
 
 MAX_VALUES: Final = 100
 """The most values that one key submits. Each becomes a row to deliver."""
@@ -130,7 +131,7 @@ class FaultHandler(LabHandler):
             self._do_for(lambda lab: "\n".join(_revive(lab, node) for node in down))
         elif lost := [node for node in nodes if node.needs_disk]:
             standing = " or ".join(sorted({node.standing for node in lost}))
-            self.refuse(wiped_text([node.name for node in lost], standing))
+            self.refuse(sentence(wiped_text([node.name for node in lost], standing)))
         else:
             self.refuse("There is no node to recover.")
 
@@ -233,7 +234,7 @@ def _primary(lab: Lab) -> str:
 def _revive(lab: Lab, node: str) -> str:
     if lab.needs_disk(node):
         standing = "broken" if lab.status(node) == "broken" else "wiped"
-        raise LabError(wiped_text([node], standing).rstrip("."))
+        raise LabError(wiped_text([node], standing))
     verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
     return f"{verb} {node}"
 
