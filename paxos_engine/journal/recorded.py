@@ -95,13 +95,15 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """
-    return load_past(path, [rules], lambda seq: None)
+    return load_past(path, [rules], lambda seq: None, str(path))
 
 
-def load_past(path: Path | str, known: Sequence[Rules], progress: Callable[[int], object]) -> Past:
-    """Like `read_past`, for a run under any of the `known` rules; reports the entries read."""
+def load_past(
+    path: Path | str, known: Sequence[Rules], progress: Callable[[int], object], name: str
+) -> Past:
+    """Like `read_past`, under any `known` rules; reports the entries read. Errors say `name`."""
     file = PinnedFile(Path(path))
-    recording = Recording(file_lines(file), str(path))
+    recording = Recording(file_lines(file), name)
     past: RecordedPast | None = None
     entries: list[Entry] = []
     for entry in recording.with_skips():
@@ -128,11 +130,11 @@ def load_past(path: Path | str, known: Sequence[Rules], progress: Callable[[int]
         elif _has_skips(entries):
             cause = "some of its lines are missing"
         raise JournalError(
-            f"{path} does not have the turns of its nodes, so they cannot be played again: {cause}"
+            f"{name} does not have the turns of its nodes, so they cannot be played again: {cause}"
         )
     past.take((), entries)
     if recording.damage:
-        past.error = f"{path} is {recording.damage}"
+        past.error = f"{name} is {recording.damage}"
     return past
 
 

@@ -32,7 +32,7 @@ from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
-_last_recording: Final[dict[tuple[Path, int, int, int], Past]] = {}
+_last_recording: Final[dict[tuple[Path, str, int, int, int], Past]] = {}
 """The recording that was last cut. Its checkpoints make the next cut of it quick."""
 
 
@@ -152,18 +152,20 @@ def recording_origin(path: Path, at: int | None, progress: Progress | None = Non
     return past_origin(recorded_past(path, at, progress), at, progress)
 
 
-def recorded_past(path: Path, at: int | None, progress: Progress | None = None) -> Past:
-    """Load the journal of a recording, reporting progress towards `at`. Raises LabError."""
+def recorded_past(
+    path: Path, at: int | None, progress: Progress | None = None, name: str = ""
+) -> Past:
+    """Load a recording's journal, reporting progress towards `at`. A LabError calls it `name`."""
     rules = [each.classes for each in rule_sets().values()]
-    report = progress or _ignore
+    report, name = progress or _ignore, name or str(path)
     try:
         stat = path.stat()
-        version = (path.resolve(), stat.st_ino, stat.st_size, stat.st_mtime_ns)
+        version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns)
         past = _last_recording.get(version) or load_past(
-            path, rules, lambda seq: report(min(seq, at or seq), at or 0)
+            path, rules, lambda seq: report(min(seq, at or seq), at or 0), name
         )
     except OSError as error:
-        raise LabError(f"{path} cannot be read: {error.strerror or error}") from error
+        raise LabError(f"{name} cannot be read: {error.strerror or error}") from error
     except (JournalError, TraceFormatError) as error:
         raise LabError(str(error)) from error
     _last_recording.clear()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import CancelledError
-from pathlib import Path
 from typing import TypeVar
 
 from paxos_engine.lab import Lab, LabError
@@ -26,10 +25,7 @@ class JobHandler(Handler):
             try:
                 result = job.future.result()
             except LabError as error:
-                reason, origin = str(error), self.timeline.origin
-                if isinstance(origin, Path):  # a long path would push the reason off the line
-                    reason = reason.replace(str(origin), "this file")
-                self.refuse(sentence(reason))
+                self.refuse(sentence(error))
             except CancelledError:
                 self.dialogs.show_status("Cancelled.")
             else:

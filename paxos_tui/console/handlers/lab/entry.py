@@ -8,6 +8,7 @@ from paxos_engine.lab import Lab
 from paxos_engine.lab.what_if import what_if
 from paxos_engine.ladder.rows import Row
 from paxos_engine.scenarios import Scenario
+from paxos_engine.scenarios.origins import recorded_past
 from paxos_tui.console.handlers.lab.base import JobHandler
 from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.message_log import MessageLogPane
@@ -17,6 +18,8 @@ TYPE_AHEAD_SECONDS = 2.0
 """If the lab opens within this time, it gets the keys that were pressed meanwhile."""
 
 NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxos-tui lab."
+
+THIS_FILE = "this file"  # in errors, where a long path would push the reason off the line
 
 
 class EntryHandler(JobHandler):
@@ -41,7 +44,9 @@ class EntryHandler(JobHandler):
             if isinstance(origin, Scenario):
                 lab = Lab.from_scenario(origin, newest if at is None else at, wrong=wrong)
             elif isinstance(origin, Path):
-                lab = Lab.from_recording(origin, at, job.report)
+                lab = Lab.from_past(
+                    recorded_past(origin, at, job.report, THIS_FILE), at, job.report
+                )
             else:
                 origin.wait_for(newest)
                 lab = Lab.from_past(origin, at, job.report)
@@ -95,7 +100,10 @@ class EntryHandler(JobHandler):
         wrong, known = self._is_wrong, index_snapshot(timeline)
 
         def compare(job: Job[LabTimeline]) -> LabTimeline:
-            result = what_if(source, ids, at=at, wrong=wrong, progress=job.report)
+            run = source
+            if isinstance(run, Path):
+                run = recorded_past(run, None, job.report, THIS_FILE)
+            result = what_if(run, ids, at=at, wrong=wrong, progress=job.report)
             opened = LabTimeline(result.lab, "what if", known, job.report)
             details = [line for line in result.lines if line not in result.summary]
             opened.remark = " ".join([result.summary, "Tab compares the branches.", *details])
