@@ -173,10 +173,10 @@ def _call_form(method: str) -> str:
     return f"node.{method}({', '.join(parameters)})"
 
 
-def with_hint(error: BaseException, text: str) -> str:
+def with_hint(error: BaseException, text: str, *, tuple_hint: bool = True) -> str:
     """Return the text of an exception, with advice if it comes from mistaking the interface."""
     if isinstance(error, AttributeError) and type(error.obj) is tuple:
-        if [type(part) for part in error.obj] == [int, int]:
+        if tuple_hint and [type(part) for part in error.obj] == [int, int]:
             return f"{text}. {PLAIN_TUPLES}"
     elif isinstance(error, TypeError) and (types := _COMPARISON.match(text)):
         if advice := _COMPARISON_ADVICE.get(frozenset(types.groups())):

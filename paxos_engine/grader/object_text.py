@@ -20,7 +20,7 @@ MAX_DEPTH: Final = 3
 _ADDRESS: Final = re.compile(r" at 0x[0-9a-f]+")
 
 
-def error_text(error: BaseException) -> str:
+def error_text(error: BaseException, *, tuple_hint: bool = True) -> str:
     """Return an exception as one line."""
     if isinstance(error, SystemExit):
         return "SystemExit: the code calls sys.exit, but a node must keep running"
@@ -30,7 +30,7 @@ def error_text(error: BaseException) -> str:
         text = ""
     if isinstance(error, Misuse):
         return text[:MAX_TEXT]
-    text = with_hint(error, text[:MAX_TEXT])
+    text = with_hint(error, text[:MAX_TEXT], tuple_hint=tuple_hint)
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 

@@ -54,8 +54,8 @@ MAX_MOMENTS: Final = 500
 class _CodeFailed(BaseException):
     """The user's code has failed, as opposed to ours."""
 
-    def __init__(self, text: str, line: int) -> None:
-        self.text, self.line = text, line
+    def __init__(self, text: str, line: int, bare: str = "") -> None:
+        self.text, self.line, self.bare = text, line, bare
 
 
 class _State(NamedTuple):
@@ -190,20 +190,22 @@ class Runner:
     def step(self, state: int, given: Input) -> Step:
         """Make one call, check that it is pure, and return what it did."""
         before = self._states[state]
-        error, line, after = "", 0, state
+        error, line, bare, after = "", 0, "", state
         try:
             memory, result = self._call(before, given)
             after = self._intern(result, memory)
         except _CodeFailed as failed:
-            error, line = failed.text, failed.line
+            error, line, bare = failed.text, failed.line, failed.bare
         step = Step(after, tuple(self._sent), tuple(sorted(set(self._lines))), self._output.text)
         if origin := self._changed():
-            error, line = self._sharing(before, given, origin, step)
+            (error, line), bare = self._sharing(before, given, origin, step), ""
         elif not error and not self._repeats(before, given, step, result):
             error, line = self._variation(before, given)
         if not error:
             return step
-        return Step(state, (), step.lines, step.printed, error, line, self._sources.label(line))
+        return Step(
+            state, (), step.lines, step.printed, error, line, self._sources.label(line), bare
+        )
 
     def moments(self, state: int, given: Input) -> list[tuple[Any, ...]]:
         """Make a call again, and return a `Moment` for each line and for its end."""
@@ -291,7 +293,8 @@ class Runner:
                 if self._misuse is not None:  # even if the code has caught it
                     raise self._misuse
         except BaseException as error:
-            raise _CodeFailed(error_text(error), self._line_of(error)) from None
+            bare = error_text(error, tuple_hint=False)
+            raise _CodeFailed(error_text(error), self._line_of(error), bare) from None
         if given == CRASH:
             self._object = self._result
         after = (self._object, *self._caches.entries)

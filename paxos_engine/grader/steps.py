@@ -52,6 +52,7 @@ class Step(NamedTuple):
         error: why the code failed, or empty.
         error_line: where it failed; 0 if that is unknown.
         error_place: that line in words, such as "line 12" or "proposer.py:12".
+        bare_error: an exception's `error` without the hint that numbers arrive as plain tuples.
 
     A line may be one of an imported file: `Program.sources` finds it.
     """
@@ -63,6 +64,7 @@ class Step(NamedTuple):
     error: str = ""
     error_line: int = 0
     error_place: str = ""
+    bare_error: str = ""
 
     @property
     def error_text(self) -> str:

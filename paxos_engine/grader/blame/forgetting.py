@@ -6,7 +6,6 @@ from typing import Final
 
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.trail import Point, Trail, is_number, is_object, occurrences
-from paxos_engine.grader.interface import PLAIN_TUPLES
 from paxos_engine.grader.steps import CRASH, Number, number_text
 
 _SUBJECTS: Final = {
@@ -90,7 +89,7 @@ def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:
         is_used = name in trail.inputs(last) or trail.reader(last, [name])
         if had == has or not had or not is_used or not writer.sees(state.durable.__eq__):
             continue
-        text = failure.text.removesuffix(f". {PLAIN_TUPLES}")  # this one did not arrive
+        text = evidence.played[-1].step.bare_error or failure.text  # this tuple did not arrive
         text += f". The restart in step {writer.step} sets {writer.full_name(name)}"
         text += f" to {has:.40}, but it was {had:.40}"
         setter = next(point for point in earlier[::-1] if name in point.changed)

@@ -99,7 +99,7 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
         )
         returns = [point for point in points if point.before.depth == 1][-1:]
         return Cause(stall.step, "returned", text, lines_of(*returns))
-    if stall.kind.endswith("refused"):
+    if stall.kind in ("prepare refused", "accept refused"):
         return _refusal(evidence, stall, attempt, trail)
     sends, test = [line for _, line in step.sent], last_test(points)
     # A test that was passed is not what has stopped it.
@@ -107,13 +107,13 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
         test = None
     if test and test is quorum_test(points) and test.after.result == "True":
         test = trail.caller(points[-1])
-    quorum = quorum_test(points) if stall.kind.startswith("no ") else None
+    quorum = quorum_test(points) if stall.kind in ("no accept", "no learn") else None
     if quorum and test and quorum.line == test.line and not quorum.statement.calculates:
         for number, line, value in trail.thresholds(quorum):
             if value > evidence.majority:
                 text = f"{stall.text}, since it waits for {value:g}"
                 return Cause(number or stall.step, "large quorum", text, lines_of(line, quorum))
-    if stall.kind.startswith("no "):
+    if stall.kind in ("no accept", "no learn"):
         cause = _leftover(evidence, stall, attempt, trail, test)
         if cause := cause or _uncounted(evidence, stall, attempt, trail):
             return cause

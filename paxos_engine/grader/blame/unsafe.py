@@ -59,14 +59,6 @@ def unsafe_cause(evidence: Evidence) -> Cause:
 
 
 def error_cause(evidence: Evidence) -> Cause:
-    """Return the cause of a story that ends with an error. Its text always has that error."""
-    cause, error = _behind_error(evidence), evidence.played[-1].step.error
-    if error.partition(". ")[0] in cause.text:  # a hint may follow, which a cause may drop
-        return cause
-    return cause._replace(text=f"{cause.text}. Step {len(evidence.played)} then fails: {error}")
-
-
-def _behind_error(evidence: Evidence) -> Cause:
     """Return the failure in the last step, or the half-true report or reused number behind it."""
     last = len(evidence.played)
     (node, sender, message), _, step, _ = evidence.played[-1]
@@ -80,16 +72,14 @@ def _behind_error(evidence: Evidence) -> Cause:
         promise = evidence.origin(arrival)
         for vote in _votes_before(evidence, promise)[-1:]:
             if (promise.message[2] == vote.message[1]) != (promise.message[3] == vote.message[2]):
-                cause = _hidden_vote(evidence, vote, promise)
-                return cause._replace(lines=lines_of(*cause.lines, step.error_line))
+                return _then_fails(evidence, _hidden_vote(evidence, vote, promise))
     trail = evidence.trail(node)
     is_proposing = any(_ACCEPT.search(point.statement.code) for point in trail.of(last)[-1:])
     if is_proposing and (point := trail.none_origin(last, prepares[-1].step)):
         if (promise := evidence.origin(point.step)).message[2:3] > (NO_NUMBER,):
-            cause = _false_report(evidence, promise)
-            return cause._replace(lines=lines_of(*cause.lines, point, step.error_line))
+            return _then_fails(evidence, _false_report(evidence, promise), point)
         text = f"{node} takes None from a promise without a vote, and proposes it"
-        return Cause(point.step, "none proposed", text, lines_of(point, step.error_line))
+        return _then_fails(evidence, Cause(point.step, "none proposed", text, lines_of(point)))
     name = number_text(message[1])
     if prepares[-1].message[1] != message[1]:
         return failure._replace(text=f"{step.error}. This answer is for an earlier number, {name}")
@@ -97,14 +87,20 @@ def _behind_error(evidence: Evidence) -> Cause:
     is_old = evidence.origin(last).step < again.step
     if is_old and (crashes := evidence.crashes_that_matter(first, again)):
         effect = f"uses {name} again, and gets an old answer"
-        cause = forgotten(evidence, first, crashes[0], again, effect)
-        return cause._replace(lines=lines_of(*cause.lines, step.error_line))
+        return _then_fails(evidence, forgotten(evidence, first, crashes[0], again, effect))
     if crashes := evidence.steps(node, again.step, last, CRASH[0]):
         text = (
             f"{step.error}. This answer is for {name}, from before the crash in step {crashes[0]}"
         )
         return failed_restart(evidence, failure) or failure._replace(text=text)
     return failure
+
+
+def _then_fails(evidence: Evidence, cause: Cause, point: Point | None = None) -> Cause:
+    """Add the error of the last step, and its line, to an earlier cause."""
+    step = evidence.played[-1].step
+    text = f"{cause.text}. Step {len(evidence.played)} then fails: {step.error}"
+    return cause._replace(text=text, lines=lines_of(*cause.lines, point, step.error_line))
 
 
 def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
