@@ -85,6 +85,7 @@ class Narration:
     """A story with its moves, their words, and its focus.
 
     If it is unsafe, `breach` is the step that first breaks a rule, with that rule.
+    `has_report` says whether a promise in it reports a vote.
     """
 
     story: Story
@@ -92,6 +93,7 @@ class Narration:
     steps: Sequence[StepText]
     focus: Focus
     breach: tuple[int, Rule] | None
+    has_report: bool
 
 
 def narrate(program: Program, story: Story) -> Narration:
@@ -101,7 +103,9 @@ def narrate(program: Program, story: Story) -> Narration:
     is_unsafe = story.fault in (Fault.TWO_VALUES, Fault.NOT_CHOSEN)
     found = evidence.rules.first_breach(run.played) if is_unsafe else None
     steps, focus = list(step_texts(program, run.played)), _focus(evidence, story)
-    return Narration(story, run.moves, steps, focus, found and (found[0], found[1].rule))
+    has_report = any(_reports_vote(sent.message) for sent in evidence.sent("promise"))
+    breach = found and (found[0], found[1].rule)
+    return Narration(story, run.moves, steps, focus, breach, has_report)
 
 
 def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
@@ -134,11 +138,8 @@ def _sends(step: Step) -> tuple[tuple[str, int], ...]:
     if step.error:
         return (("fails", step.error_line),)
     return tuple(
-        (
-            f"learns {message[1]}" if message[0] == "learn" else f"sends {message_text(message)}",
-            line,
-        )
-        for message, line in dict.fromkeys(step.sent)
+        (f"learns {sent[1]}" if sent[0] == "learn" else f"sends {message_text(sent)}", line)
+        for sent, line in dict.fromkeys(step.sent)
     )
 
 
@@ -146,9 +147,13 @@ def message_text(message: Message) -> str:
     """Format a message, with its numbers as the code wrote them."""
     if message[0] == "accept":
         return f"{message_name(message)} {message[2]}"
-    if message[0] == "promise" and (message[3] is not None or message[2] > NO_NUMBER):
+    if message[0] == "promise" and _reports_vote(message):
         return f"{message_name(message)} [{number_text(message[2])} {message[3]}]"
     return message_name(message)
+
+
+def _reports_vote(promise: Message) -> bool:
+    return promise[3] is not None or promise[2] > NO_NUMBER
 
 
 def _focus(evidence: Evidence, story: Story) -> Focus:

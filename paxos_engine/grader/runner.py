@@ -169,7 +169,7 @@ class Runner:
             self._cached_early.append((function, key, result))
             return
         line = self._modules.first_line(function.__code__)
-        origin = Origin(f"the cached result of {function.__qualname__}", line)
+        origin = Origin(f"the cached result of {function.__qualname__}", line, is_phrase=True)
         self._shared.add(result, origin, repr(key))
 
     # --- requests of the parent ----------------------------------------------------------
@@ -203,9 +203,8 @@ class Runner:
             error, line = self._variation(before, given)
         if not error:
             return step
-        return Step(
-            state, (), step.lines, step.printed, error, line, self._sources.label(line), bare
-        )
+        place = self._sources.label(line)
+        return Step(state, (), step.lines, step.printed, error, line, place, bare)
 
     def moments(self, state: int, given: Input) -> list[tuple[Any, ...]]:
         """Make a call again, and return a `Moment` for each line and for its end."""

@@ -60,10 +60,11 @@ _MISSING: Final = object()
 
 
 class Origin(NamedTuple):
-    """Where a shared object comes from: its name in words, and its line or 0."""
+    """Where a shared object comes from: its dotted name or a phrase, and its line or 0."""
 
     name: str
     line: int = 0
+    is_phrase: bool = False
 
 
 class _Scope(NamedTuple):
@@ -257,24 +258,27 @@ class SharedState:
         code, name = function.__code__, function.__qualname__.replace(".<locals>", "")
         line = self._modules.first_line(code)
         if is_users_file(code.co_filename):  # its module may have been loaded by path, not imported
-            self._follow([function.__globals__], Origin(f"a global of {function.__module__}"))
+            origin = Origin(f"a global of {function.__module__}", is_phrase=True)
+            self._follow([function.__globals__], origin)
         elif function.__module__ not in self._modules.loaded and is_importable(function):
             return
         if function.__name__ == "<lambda>":
             name = "a lambda"
         self._watch_scope(function, Origin(name + ".{}"))
-        self._watch_referents(function, Origin(f"the defaults of {name}", line))
+        in_defaults = Origin(f"the defaults of {name}", line, is_phrase=True)
+        self._watch_referents(function, in_defaults)
         if code.co_filename.startswith(os.path.dirname(__file__)):  # a cache or a clock of ours
             return
         names = reversed(code.co_varnames[: code.co_argcount])
         defaults = dict(zip(names, reversed(function.__defaults__ or ()), strict=False))
         for parameter, value in (defaults | (function.__kwdefaults__ or {})).items():
             owner = name if line else name.removesuffix(".__init__").removesuffix(".__new__")
-            self._follow([value], Origin(f"the default of `{parameter}` in {owner}", line))
-        self._follow([function.__kwdefaults__], Origin(f"the defaults of {name}", line))
+            origin = Origin(f"the default of `{parameter}` in {owner}", line, is_phrase=True)
+            self._follow([value], origin)
+        self._follow([function.__kwdefaults__], in_defaults)
         for variable, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
             if line or variable not in _DISPATCH_CACHE:
-                captured = Origin(f"`{variable}` in the closure of {name}", line)
+                captured = Origin(f"`{variable}` in the closure of {name}", line, is_phrase=True)
                 self._follow([cell], captured if line else origin)
 
     def _visit_object(self, obj: Any, origin: Origin) -> None:
@@ -353,15 +357,11 @@ def _is_same(one: Any, other: Any) -> bool:
 
 
 def _named(origin: Origin, name: object) -> Origin:
-    return (
-        origin._replace(name=origin.name.replace("{}", str(name)))
-        if "{}" in origin.name
-        else origin
-    )
+    return origin._replace(name=origin.name.replace("{}", str(name)))
 
 
 def _attribute_of(origin: Origin) -> Origin:
-    return origin if " " in origin.name else origin._replace(name=origin.name + ".{}")
+    return origin if origin.is_phrase else origin._replace(name=origin.name + ".{}")
 
 
 def _has_attributes(obj: Any) -> bool:

@@ -49,28 +49,26 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
     # The last requests of an attempt that was cut off have not arrived.
     request = requests[0 if len(attempt) >= MAX_DELIVERIES else -1].message
     kind, number = request[:2]
+    asked = message_name(request)
     answer = ("accepted" if kind == "accept" else "promise", number)
     for n in attempt:
         move, _, step, _ = evidence.played[n - 1]
         answers = [message[:2] for message, _ in step.sent]
         if move.message == request and answer not in answers:
-            text = f"{move.node} does not answer {message_name(request)}"
+            text = f"{move.node} does not answer {asked}"
             if ("nack", number) in answers:
-                text = f"{move.node} refuses {message_name(request)}"
+                text = f"{move.node} refuses {asked}"
             elif answers:
-                text = (
-                    f"{move.node} answers {message_name(request)} with {message_name(answers[0])}"
-                )
+                text = f"{move.node} answers {asked} with {message_name(answers[0])}"
             return Cause(n, f"{kind} refused", text, ())
     heard = {n: evidence.move(n).sender for n in attempt if evidence.move(n).message[:2] == answer}
     senders = sorted(set(heard.values()))
     if len(senders) < len({evidence.move(n).node for n in attempt}) - 1:
         return Cause(attempt[0], "endless", f"{proposer} begins an exchange that does not end", ())
+    stall = "no learn" if kind == "accept" else "no accept"
     missing = "does not call node.learn" if kind == "accept" else "sends no accept"
     text = f"{proposer} has got {message_name(answer)} from {listed(senders)}, a majority"
-    return Cause(
-        max(heard), f"no {'learn' if kind == 'accept' else 'accept'}", f"{text}, but {missing}", ()
-    )
+    return Cause(max(heard), stall, f"{text}, but {missing}", ())
 
 
 def _ignores(evidence: Evidence, step: int) -> bool:

@@ -89,10 +89,8 @@ def error_cause(evidence: Evidence) -> Cause:
         effect = f"uses {name} again, and gets an old answer"
         return _then_fails(evidence, forgotten(evidence, first, crashes[0], again, effect))
     if crashes := evidence.steps(node, again.step, last, CRASH[0]):
-        text = (
-            f"{step.error}. This answer is for {name}, from before the crash in step {crashes[0]}"
-        )
-        return failed_restart(evidence, failure) or failure._replace(text=text)
+        note = f"This answer is for {name}, from before the crash in step {crashes[0]}"
+        return failed_restart(evidence, failure) or failure._replace(text=f"{step.error}. {note}")
     return failure
 
 

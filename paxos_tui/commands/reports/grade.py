@@ -252,7 +252,7 @@ def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
     story, steps = narration.story, narration.steps
     nodes = f"{story.proposers} proposers, {story.acceptors} acceptors"
     yield from wrapped("cluster  ", nodes)
-    if any("[" in text for step in steps for text, _ in step.sends):
+    if narration.has_report:
         yield from wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
     marks = {narration.breach[0]: "!"} if narration.breach else {}
     marks[narration.focus.step] = ">"
