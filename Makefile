@@ -1,59 +1,72 @@
-# `make run` opens the console, `make test` runs the linters and tests. Both set up .venv.
+# `make run` opens the console, `make test` runs the linters and tests. Each target installs
+# what it needs into .venv.
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
-STAMP := $(VENV)/.installed
+# These files record what is installed.
+PROGRAM := $(VENV)/.program
+EXTRA := $(VENV)/.extra
+DEV := $(EXTRA)-dev
 ARGS ?=
 # One more worker than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-.PHONY: run test pytest lint format soak mutants bench model picture reference clean
+.PHONY: run quick test pytest lint format soak mutants bench model picture reference clean
 .DEFAULT_GOAL := run
 
-$(STAMP): pyproject.toml constraints.txt
-	@echo "Setting up $(VENV), which takes a minute"
-	$(PYTHON) -m venv $(VENV)
-	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[dev]'
-	touch $@
+# Installs the program and the extras $(1). Every installation is enough for `make run`.
+define install
+@echo "Setting up $(VENV) $(if $(1),with the extra $(1),to run the program)"
+$(PYTHON) -m venv $(VENV)
+PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.$(if $(1),[$(1)])'
+@touch $@ $(PROGRAM)
+endef
 
-run: $(STAMP)
+$(PROGRAM): pyproject.toml constraints.txt
+	$(call install)
+
+$(EXTRA)-%: pyproject.toml constraints.txt
+	$(call install,$*)
+
+run: $(if $(filter serve,$(firstword $(ARGS))),$(EXTRA)-web,$(PROGRAM))
 	$(BIN)/paxos-tui $(ARGS)
 
+quick: $(DEV)
+	@$(BIN)/python -m tests.quick $(ARGS)
+
 # The linters run beside the tests, because they use only one core.
-test: $(STAMP)
+test: $(DEV)
 	$(MAKE) --no-print-directory --jobs 2 --keep-going lint pytest
 
-pytest: $(STAMP)
+pytest: $(DEV)
 	$(BIN)/pytest -n $(JOBS) --dist worksteal -m 'not soak' $(ARGS)
 
-lint: $(STAMP)
+lint: $(DEV)
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 
-format: $(STAMP)
+format: $(DEV)
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
 
-soak: $(STAMP)
+soak: $(DEV)
 	$(BIN)/pytest -n $(JOBS) -m soak --timeout 3600 $(ARGS)
 
-mutants: $(STAMP)
-	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[mutants]'
+mutants: $(DEV) $(EXTRA)-mutants
 	PYTHONHASHSEED=0 $(BIN)/python -m tests.mutants $(ARGS)
 
-bench: $(STAMP)
-	PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.[bench]'
+bench: $(EXTRA)-bench $(EXTRA)-web
 	$(BIN)/paxos-tui bench $(ARGS)
 
 # Model checking needs SPIN and a C compiler, but no .venv.
 model:
 	@$(PYTHON) docs/model/run.py $(ARGS)
 
-picture: $(STAMP)
+picture: $(DEV)
 	$(BIN)/python -m docs.tools.pictures
 
-reference: $(STAMP)
+reference: $(DEV)
 	$(BIN)/python -m docs.tools.reference
 
 clean:

@@ -1,0 +1,1 @@
+"""`make quick`: lints and tests what the uncommitted changes can affect."""
