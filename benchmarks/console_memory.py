@@ -55,7 +55,7 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     with ThreadPoolExecutor() as pool:
         runs = {WORKLOAD: pool.submit(live, seconds, RATE), IDLE: pool.submit(live, seconds, 0)}
         rows = make_rows({name: [run.result()] for name, run in runs.items()})
-    yield Table(f"{TITLE} for {seconds:,.0f} s", rows, [*NOTES])
+    yield Table(f"{TITLE} for {seconds:,.0f} s", rows, list(NOTES))
 
 
 def measure_heavy(scale: Scale, progress: Progress) -> Iterator[Table]:
@@ -67,7 +67,7 @@ def measure_heavy(scale: Scale, progress: Progress) -> Iterator[Table]:
         f"replay of {commands:,} commands": lambda: replayed(seconds, commands),
         "lab, 2 commands/s": lambda: lab(seconds),
     }
-    table = Table(f"{HEAVY_TITLE} for {seconds:,.0f} s", notes=[*NOTES])
+    table = Table(f"{HEAVY_TITLE} for {seconds:,.0f} s", notes=list(NOTES))
     for name, case in cases.items():
         progress(name)
         table.rows += make_rows({name: [case()]})

@@ -72,7 +72,7 @@ def fill(connection: Connection, megabytes: int) -> None:
 
 def submit_all(connection: Connection, commands: list[str]) -> int:
     """Submit the commands at once, and return the last instance of their replies."""
-    futures = [*map(connection.submit, commands)]
+    futures = list(map(connection.submit, commands))
     return max(future.result(ours.TIMEOUT).instance for future in futures)
 
 

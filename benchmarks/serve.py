@@ -119,7 +119,7 @@ class _Student:
         return student
 
     async def go_to_task(self, lesson: Lesson) -> None:
-        pages = [*pages_of(lesson)]
+        pages = list(pages_of(lesson))
         for number, page in enumerate(pages, 1):
             await self._press("1" if page.asks else "\r")
             await self._wait_for(b"page %d of" % (number + 1) if number < len(pages) else b"move 0")

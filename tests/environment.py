@@ -11,14 +11,14 @@ from typing import Final
 
 CLEARED: Final = (
     "PYTHON*",
-    *("*COLOR*", "TERM_PROGRAM*", "TTY_*", "COLUMNS", "LINES", "JUPYTER_*"),
-    *("LC_*", "LANGUAGE", "PAGER", "LESS"),
-    *("XDG_*", "TEXTUAL*", "ESCDELAY", "PAXOS_TUI_*", "_PAXOS_TUI_*", "DASK_*"),
-)
+    "*COLOR*", "TERM_PROGRAM*", "TTY_*", "COLUMNS", "LINES", "JUPYTER_*",
+    "LC_*", "LANGUAGE", "PAGER", "LESS",
+    "XDG_*", "TEXTUAL*", "ESCDELAY", "PAXOS_TUI_*", "_PAXOS_TUI_*", "DASK_*",
+)  # fmt: skip
 KEPT: Final = ("TEXTUAL_SNAPSHOT_TEMPDIR",)  # the snapshot plugin passes it to its workers
 FIXED: Final = {"TERM": "xterm-256color", "LANG": "C.UTF-8"}
 
-for name in [*os.environ]:
+for name in list(os.environ):
     if name not in KEPT and any(fnmatchcase(name, pattern) for pattern in CLEARED):
         del os.environ[name]
 os.environ.update(FIXED)

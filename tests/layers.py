@@ -31,16 +31,15 @@ MAY_IMPORT = {
     "simulation": {*DRIVER_PARTS, "journal"},
     "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
     "scenarios": {
-        *("roles", "node", "trace", "checks", "faults", "journal", "simulation", "why"),
-        "tomlfile",
+        "roles", "node", "trace", "checks", "faults", "journal", "simulation", "why", "tomlfile",
     },
     "lab": {
-        *("roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios"),
+        "roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios",
         "tomlfile",
     },
     "lessons": {"roles", "trace", "scenarios", "lab"},
     "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
-}
+}  # fmt: skip
 """Engine package -> the other engine packages that it may import."""
 
 FOLDER_ORDER = {

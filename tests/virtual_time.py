@@ -70,7 +70,7 @@ class VirtualTime(Runner):
         while not holds():
             if self.now >= end:
                 return False
-            idle = min(map(self._step, [*self._workers]), default=math.inf)
+            idle = min(map(self._step, list(self._workers)), default=math.inf)
             self.now = min(end, self.now + max(idle, TURN_SECONDS))
         return True
 

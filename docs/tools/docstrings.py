@@ -65,7 +65,7 @@ def parameters(function: ast.FunctionDef) -> list[str]:
     given = function.args
     positional = [*given.posonlyargs, *given.args]
     defaults = [*[None] * (len(positional) - len(given.defaults)), *given.defaults]
-    texts = [*map(_parameter, positional, defaults)]
+    texts = list(map(_parameter, positional, defaults))
     if given.vararg or given.kwonlyargs:
         texts.append(f"*{code(given.vararg) if given.vararg else ''}")
     texts += map(_parameter, given.kwonlyargs, given.kw_defaults)

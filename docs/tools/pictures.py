@@ -65,7 +65,7 @@ async def film_failover() -> None:
         frames = await film(
             console, "L2 is the primary, and gets one value after another chosen", 3
         )
-        assert [*console.view.primaries] == ["L2"], "the titles name the wrong leader"
+        assert list(console.view.primaries) == ["L2"], "the titles name the wrong leader"
         await console.press("p")
         while "L1 leads" not in painted(console):
             frames += await film(console, "You press p, and L2 fails (in slow motion)", 0.25, 0.2)

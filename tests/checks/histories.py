@@ -226,7 +226,7 @@ def find_violations(checks: Iterable[InvariantCheck], history: History) -> list[
         check.observe(entry)
         for entry in history.entries
         for check in together
-        if {type(entry.event), type(getattr(entry.event, "body", None))} & {*check.watches}
+        if {type(entry.event), type(getattr(entry.event, "body", None))} & set(check.watches)
     ]
     return [violation for violation in found if violation is not None]
 

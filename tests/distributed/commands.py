@@ -12,7 +12,7 @@ from paxos_tui.cli import cli
 
 def run(*arguments: object, stdin: bytes | None = None) -> Result:
     with mock.patch("logging.basicConfig"):
-        return CliRunner().invoke(cli, [*map(str, arguments)], stdin, standalone_mode=False)
+        return CliRunner().invoke(cli, list(map(str, arguments)), stdin, standalone_mode=False)
 
 
 def mistake(*arguments: object) -> str:

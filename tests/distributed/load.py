@@ -38,7 +38,7 @@ class Load:
         self.close()
         self._writer.result()
         counts = sorted(int(future.result(TIMEOUT).result) for future in self._futures)
-        assert counts == [*range(1, len(counts) + 1)]
+        assert counts == list(range(1, len(counts) + 1))
         total = self._connection.submit(f"get {self._key}").result(TIMEOUT).result
         assert total == str(len(counts))
         return len(counts)

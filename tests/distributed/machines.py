@@ -91,7 +91,7 @@ class Program:
         self.close()
         self._writer.result()
         self._wait_for_subscription()
-        items = [*self.items]
+        items = list(self.items)
         last, delivered = 0, Counter()
         for item in items:
             assert item.instance >= last
@@ -107,7 +107,7 @@ class Program:
         assert {self.store.items.get(command.split()[1], "1") for command in self.unknown} <= {"1"}
 
     def _wait_for_subscription(self) -> None:
-        key = [*self.answered][-1].split()[1]
+        key = list(self.answered)[-1].split()[1]
         wait_for(lambda: key in self.store.items)
 
     def _write(self) -> None:

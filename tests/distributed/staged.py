@@ -154,4 +154,4 @@ class StagedCluster:
 
 
 def _without_sockets(poller: StatusPoller, spec, key, names) -> None:
-    poller.names, poller.warning, poller.settings, poller._clients = [*names], "", {}, []
+    poller.names, poller.warning, poller.settings, poller._clients = list(names), "", {}, []

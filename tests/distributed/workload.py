@@ -36,7 +36,7 @@ COMMANDS = ("get {key}", "get {key}", "incr {key}", "incr {key}", "set {key} {nu
 def connect(directory: Path, name: str) -> Connection:
     """Connect to the cluster; if `name` is a client node, the others are out of reach."""
     spec = load_spec(directory)
-    others = {*spec.clients} - {name} if name in spec.clients else ()
+    others = set(spec.clients) - {name} if name in spec.clients else ()
     unreachable = {each: Address("127.0.0.1", spec.nodes[each].port) for each in others}
     return (EagerConnection if others else Connection)(
         dataclasses.replace(spec, nodes={**spec.nodes, **unreachable}), load_key(directory), 60

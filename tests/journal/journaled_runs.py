@@ -40,7 +40,7 @@ def simulate(plan: SimulationPlan) -> tuple[list[Entry], Past]:
 def write_journal(world: World, entries: list[Entry], inputs: list[tuple[str, Input]]) -> Past:
     """Journal a run in random chunks that separate events from their inputs, as threads do."""
     plan = world.plan
-    nodes = [*world.cluster.nodes]
+    nodes = list(world.cluster.nodes)
     past = Past(RunConfig(plan.shape, "simulated", None), JOURNAL_BYTES)
     numbered = [(nodes.index(node), item) for node, item in inputs]
     rng = random.Random(plan.seed)
@@ -84,7 +84,7 @@ def first_difference(
     """Replay from `start`; describe the first mismatch with `entries`, or return "" if none."""
     first, nodes = start
     expected = [entry for entry in entries if entry.seq >= first]
-    replayed = [*JournalReplay(past, nodes)]
+    replayed = list(JournalReplay(past, nodes))
     for was, now in zip(expected, replayed, strict=False):
         if _bytes_of(was) != _bytes_of(now):
             return f"{to_line(was)!r}\n{to_line(now)!r}"

@@ -41,13 +41,13 @@ def random_move(lab: Lab, rng: random.Random) -> None:
     node, other = rng.sample([*config.leader_names, *config.acceptor_names], 2)
     moves = [
         *(f"{verb} {node}" for verb in ("fail", "crash", "power-cut", "pause", "wipe")),
-        *(f"new-disk {node}", f"wipe {node}\nnew-disk {node}"),
+        f"new-disk {node}", f"wipe {node}\nnew-disk {node}",
         *[f"recover {node}", f"claim {leader}"] * 4,
         *(f"submit '{text}' at {leader}" for text in (f"set k {rng.randrange(9)}", "get k")),
-        *(f"power-cut {node}\nrestart {node}", f"tear {node} 0.5", f"clock {leader} 2"),
-        *(f"fill-gaps {leader}", f"write-off {leader}", f"partition {node},{other}", "heal"),
-        *(f"cut {node}->{other}", "slow-disks 0.01 s", "network hostile", "wait", "run-on 0.1 s"),
-    ]
+        f"power-cut {node}\nrestart {node}", f"tear {node} 0.5", f"clock {leader} 2",
+        f"fill-gaps {leader}", f"write-off {leader}", f"partition {node},{other}", "heal",
+        f"cut {node}->{other}", "slow-disks 0.01 s", "network hostile", "wait", "run-on 0.1 s",
+    ]  # fmt: skip
     if (pending := lab.pending()) and rng.random() < 0.6:
         verb = rng.choice(["deliver"] * 4 + ["lose", "double"])
         moves = [move_for(verb, rng.sample(pending, rng.randint(1, min(4, len(pending)))))]

@@ -223,7 +223,7 @@ def each_part(
         if not parts or (command.heading in cut_at and command.heading not in parts):
             part = parts[command.heading] = Part(special or {})
         part.commands.append(command)
-    unknown = {*cut_at, *soak} - {*parts} | {*(special or ())} - {each.line for each in commands}
+    unknown = {*cut_at, *soak} - set(parts) | set(special or ()) - {each.line for each in commands}
     assert not unknown, f"{page} has no such command, or no such part with commands: {unknown}"
     cases = [
         pytest.param(part, id=name, marks=[pytest.mark.soak] if name in soak else [])

@@ -17,16 +17,16 @@ from tests.mutants.history import History
 from tests.mutants.source import Mutant, mutants_of
 
 SCOPE: Final = (
-    *("roles/*", "node/cycle", "checks/*"),
-    *("storage/wal*", "storage/record_codec", "storage/high_water", "storage/device"),
-    *("grader/exhaustive", "grader/alone/*", "grader/stages", "grader/story"),
-)
+    "roles/*", "node/cycle", "checks/*",
+    "storage/wal*", "storage/record_codec", "storage/high_water", "storage/device",
+    "grader/exhaustive", "grader/alone/*", "grader/stages", "grader/story",
+)  # fmt: skip
 """The files of `paxos_engine` on which safety rests."""
 
 TESTS: Final = (
-    *("roles", "checks", "storage", "grader", "simulation", "scenarios", "trace", "wire"),
-    *("test_cycle.py", "test_node.py", "test_flexible_quorums.py"),
-)
+    "roles", "checks", "storage", "grader", "simulation", "scenarios", "trace", "wire",
+    "test_cycle.py", "test_node.py", "test_flexible_quorums.py",
+)  # fmt: skip
 """Where the tests of those files are, in `tests`."""
 
 HISTORY: Final = Path(".pytest_cache/mutants.pickle")
@@ -66,7 +66,7 @@ def main(
     if fresh:
         HISTORY.unlink(missing_ok=True)
     if survivors:
-        mutants = [*filter(History.load(HISTORY).has_survived, mutants)]
+        mutants = list(filter(History.load(HISTORY).has_survived, mutants))
     print(f"Trying {len(mutants):,} of {total:,} mutants")
     campaign = Campaign(mutants, scope, HISTORY, seconds)
     code = _run(campaign)
@@ -90,7 +90,7 @@ def _select(targets: tuple[str, ...], scope: list[Path]) -> list[Mutant]:
         if not found:
             raise click.UsageError(f"no mutants in {target}; the files are {', '.join(SCOPE)}")
         selected |= found
-    return [*selected.values()]
+    return list(selected.values())
 
 
 def _run(campaign: Campaign) -> int:

@@ -54,7 +54,7 @@ class History:
     def measure(self, tests: list[pytest.Item], paths: list[Path]) -> None:
         """Run the tests on the unchanged code, and note their times and the lines they reach."""
         functions = {path: parse(path)[0] for path in paths}
-        coverage = Coverage(data_file=None, config_file=False, include=[*map(str, paths)])
+        coverage = Coverage(data_file=None, config_file=False, include=list(map(str, paths)))
         coverage.set_option("run:core", "ctrace")  # the default of Python 3.14 has no contexts
         coverage.set_option("run:disable_warnings", ["no-data-collected"])
         coverage.start()

@@ -58,7 +58,7 @@ class Mutant:
     def diff(self) -> str:
         """The changed lines, before and after."""
         before, after = self.function.source.splitlines(), self.source.splitlines()
-        changed = [*difflib.unified_diff(before, after, n=0)][2:]
+        changed = list(difflib.unified_diff(before, after, n=0))[2:]
         return "\n".join(f"  {line[0]} {line[1:].strip()}" for line in changed if line[0] != "@")
 
     @property
@@ -92,7 +92,7 @@ def parse(path: Path) -> tuple[list[Function], Any]:
                 lines = range(first, positions[node].end.line + 1)
                 yield Function(path, prefix + node.name.value, lines, node, file)
 
-    return [*functions(wrapper.module.body, "")], positions
+    return list(functions(wrapper.module.body, "")), positions
 
 
 def mutants_of(path: Path) -> Iterator[Mutant]:

@@ -96,10 +96,10 @@ def _may_lack(parameter: inspect.Parameter) -> bool:
 
 
 def _commands(command: click.Command, path: str) -> Iterator[tuple[str, dict[str, Any]]]:
-    options = [*command.params]
+    options = list(command.params)
     flags = sorted(flag for each in options for flag in (*each.opts, *each.secondary_opts))
     choices = {
-        str(each.name): [*map(str, each.type.choices)]
+        str(each.name): list(map(str, each.type.choices))
         for each in options
         if isinstance(each.type, click.Choice)
     }

@@ -37,7 +37,7 @@ class AllMoves(Moves):
     def _without_subsumed(
         self, steps: RoleSteps, outcomes: Outcomes, inputs: list[SearchInput]
     ) -> list[NodeState]:
-        return [*outcomes]  # one of them may be had for fewer deliveries than by way of another
+        return list(outcomes)  # one of them may be had for fewer deliveries than by way of another
 
 
 class FewestDeliveries:

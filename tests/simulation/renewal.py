@@ -54,7 +54,7 @@ class Renewal:
         self._settle()
         self.checker.finish()
         assert self.checker.violation is None
-        assert sorted(map(int, self.answers)) == [*range(1, self.submitted + 1)]
+        assert sorted(map(int, self.answers)) == list(range(1, self.submitted + 1))
         for name in self.world.plan.shape.leader_names:
             state = self.world.node(name).role.log.machine
             assert state.apply("get n").result == str(self.submitted), name

@@ -54,7 +54,7 @@ class Node:
     synced = dropped = applied = durable = fresh = 0  # fresh: dropped since it last started
 
     def __init__(self, *records: Any) -> None:
-        self.records, self.rows, self.lost = [*records], [], []  # rows: of an unfinished instance
+        self.records, self.rows, self.lost = list(records), [], []  # rows: of an open instance
 
     def bound(self, first: int, last: int | None) -> Any:
         over = [r for r in self.records if r[2] <= (last or r[2]) and first <= (r[3] or first)]
@@ -102,7 +102,7 @@ class Stranger:
                 each = {a: [p for p in got if p["node"] == a and p["message"] in ids] for a in all_}
                 rest = {p["node"]: [p] for p in got if each.get(p["node"]) == [] and speaks([p], i)}
                 whole = [pages for pages in each.values() if pages and speaks(pages, i)]
-                whole += [*rest.values()][: max(0, self.q1 - len(whole))]
+                whole += list(rest.values())[: max(0, self.q1 - len(whole))]
                 told = [r for ps in whole for p in ps for r in p["reported"] if r["instance"] == i]
                 top = max(told, key=lambda r: r["number"], default=e)
                 yield first(("proposed", n, i), e) is e, "one proposal per number and instance"
@@ -156,7 +156,7 @@ class Stranger:
                 yield (s := by.get(("sent", e["from"], name, m))), "every delivery has a sending"
                 first(("came", name, s and s["kind"] == "promise" and s["number"]), []).append(s)
             case "learned":
-                enough = e["source"] != "votes" or len(self.acceptors & {*e["voters"]}) >= self.q2
+                enough = e["source"] != "votes" or len(self.acceptors & set(e["voters"])) >= self.q2
                 yield enough, "learned from a quorum of distinct acceptors"
                 yield by.get(("chosen", i), "none") == e["value"], "what is learned was chosen"
             case "applied" if e.get("more"):
@@ -179,21 +179,21 @@ class Stranger:
             case "answered":
                 who, held = (e["client"], e["sequence"]), by.get(("chosen", i), ())
                 asked, chosen = by.get(("submitted", *who)), e["outcome"] == "chosen"
-                right = asked and (not chosen or {*asked} & {c[:3] for c in held})
+                right = asked and (not chosen or set(asked) & {c[:3] for c in held})
                 yield first(("answered", *who), e) is e, "a command is answered once"
                 yield right, "what is answered was asked and chosen"
                 right = not chosen or by.get(("result", i), {}).get(who) == e["result"]
                 yield right, "an answer is the result of applying the command"
             case "written_off":
                 self.gone = set(e["leaders"])
-        far = sorted(self.reached[leader] for leader in {*self.leaders} - self.gone)
+        far = sorted(self.reached[leader] for leader in set(self.leaders) - self.gone)
         self.covered = max(self.covered, far[(len(far) - 1) // 2])
         told = name in self.acceptors and e["event"] in ("accepted", "synced", "restarted")
         for n, i, value in node.votes(node.synced, by, node.lost) if told else ():
             ballot = first(("ballot", n, i), {})  # acceptor -> value
-            yield {*ballot.values()} <= {value}, "one value per number and instance"
+            yield set(ballot.values()) <= {value}, "one value per number and instance"
             ballot[name] = value
-            if [*ballot.values()].count(value) >= self.q2:
+            if list(ballot.values()).count(value) >= self.q2:
                 yield first(("chosen", i), value) == value, "at most one value is chosen"
                 asked = [c[:3] in by.get(("submitted", *c[:2]), ()) for c in value]
                 yield all(asked), "what is chosen was submitted"

@@ -110,9 +110,9 @@ class ConsoleDriver:
 
     async def why(self, *keys: str) -> str:
         """Press keys that explain something, and return the explanation."""
-        before = [*self.app.main.why.children]
+        before = list(self.app.main.why.children)
         await self.press(*keys)
-        await self.until(lambda: {*self.app.main.why.children}.isdisjoint(before))
+        await self.until(lambda: set(self.app.main.why.children).isdisjoint(before))
         await self.until(lambda: self.app.main.why.children)
         await self.pilot.pause()
         return self.app.main.why.text
@@ -272,7 +272,7 @@ async def open_console(
 
 def recorded(state: str) -> list[Entry]:
     """Return the entries of a recorded trace."""
-    return [*_read(state)]
+    return list(_read(state))
 
 
 @cache

@@ -19,18 +19,12 @@ from paxos_tui.timeline.lab import LabTimeline
 from tests.tui.driving import ConsoleDriver
 
 TEXTS = (
-    *("", " ", "0", "1", "3", "-1", "2.5", "1e999", "nan", "9" * 30, "²", "٣", "4-9", "9-4", "50%"),
-    *("#4", "A1", "A1 A2", "L1 A1 | L2 A2", "L9", "events 1-40", "set x 1", "incr x", "get"),
-    *("cut L1->A2", "wait 1", "deliver", "crash A1", "own", "S04", "theme", "zzz", "x" * 300),
-    *(
-        "9" * 5000,
-        "1." + "9" * 5000 + " s",
-        "9" * 400 + " s",
-        "wait " + "9" * 5000,
-        "A" + "9" * 5000,
-    ),
-    *("[/", "[bold]x", "{0}%s", "\\", "a\nb\r\n", "\t", "\x00", "\x1b[2J", "漢字", "e\u0301", "🙂"),
-)
+    "", " ", "0", "1", "3", "-1", "2.5", "1e999", "nan", "9" * 30, "²", "٣", "4-9", "9-4", "50%",
+    "#4", "A1", "A1 A2", "L1 A1 | L2 A2", "L9", "events 1-40", "set x 1", "incr x", "get",
+    "cut L1->A2", "wait 1", "deliver", "crash A1", "own", "S04", "theme", "zzz", "x" * 300,
+    "9" * 5000, "1." + "9" * 5000 + " s", "9" * 400 + " s", "wait " + "9" * 5000, "A" + "9" * 5000,
+    "[/", "[bold]x", "{0}%s", "\\", "a\nb\r\n", "\t", "\x00", "\x1b[2J", "漢字", "e\u0301", "🙂",
+)  # fmt: skip
 """What is typed and pasted: answers that prompts accept, near misses, and awkward characters."""
 
 OTHER_KEYS = ("enter", "escape", "tab", "backspace", "delete", "home", "end", "ж", "f5", "ctrl+w")
@@ -63,7 +57,7 @@ class RandomUser:
         }
         for _ in range(bursts):
             count = self._rng.choice([1, 1, self._rng.randint(2, MAX_BURST)])
-            for gesture in self._rng.choices([*weights], [*weights.values()], k=count):
+            for gesture in self._rng.choices(list(weights), list(weights.values()), k=count):
                 gesture()
                 for _ in range(self._rng.choice([0, 0, 1, 3])):
                     await asyncio.sleep(0)
@@ -108,7 +102,7 @@ class RandomUser:
     def _press_action_key(self) -> None:
         """Press a key of the action tables, each of them once before any is repeated."""
         if not self._unpressed:
-            self._unpressed = sorted({*_keys_of(PaxosApp.BINDINGS)})
+            self._unpressed = sorted(set(_keys_of(PaxosApp.BINDINGS)))
             self._rng.shuffle(self._unpressed)
         self.press(self._unpressed.pop())
 
@@ -168,7 +162,7 @@ class RandomUser:
     def _place(self) -> tuple[int, int]:
         """Return a cell of a visible widget, so that small ones are hit too, or one anywhere."""
         rng, (width, height) = self._rng, self._app.size
-        widgets: list[Widget] = [*self._app.screen._compositor.visible_widgets]
+        widgets: list[Widget] = list(self._app.screen._compositor.visible_widgets)
         if widgets and rng.random() < 0.8 and (region := rng.choice(widgets).region):
             return max(0, rng.choice(region.column_range)), max(0, rng.choice(region.line_range))
         return rng.randint(0, width + 1), rng.randint(0, height + 1)

@@ -102,10 +102,7 @@ def durable(cluster: Cluster) -> None:
 
 STATES: dict[str, Callable[[Cluster], None]] = {
     play.__name__: play
-    for play in (
-        *(fresh, load, acceptor_failed, no_quorum, adversarial, gap, two_primaries),
-        durable,
-    )
+    for play in (fresh, load, acceptor_failed, no_quorum, adversarial, gap, two_primaries, durable)
 }
 
 

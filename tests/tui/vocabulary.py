@@ -10,14 +10,14 @@ from paxos_tui.course.session import LessonSession, Stage
 from tests.tui.lessons import COURSE
 
 WORDS: Final = (
-    *("leader", "acceptor", "majority", "quorum", "prepare", "promise", "accepted", "nack"),
-    *("phase", "chosen", "instance", r"#\d", r"\d\.L\d", "message log", "in flight", "checker"),
-    *("branch", "tak(e|ing) ?over", "explain", "wrong rule", "client", r"C\d", "command", "submit"),
-    *("primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on"),
-    *("instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote"),
-    *("redirect", "decision message", "lab\\b", "rejoin", "admit", "joining"),
-    *("proposer", "learner", "duplicate", "(?<!-)reply", r"C\d#\d", "floor", "compacted"),
-)
+    "leader", "acceptor", "majority", "quorum", "prepare", "promise", "accepted", "nack",
+    "phase", "chosen", "instance", r"#\d", r"\d\.L\d", "message log", "in flight", "checker",
+    "branch", "tak(e|ing) ?over", "explain", "wrong rule", "client", r"C\d", "command", "submit",
+    "primary", "backup", "heartbeat", "session", "request", "gap", "no-op", r"from #\d+ on",
+    "instance table", "timer", "snapshot", "partition", "invariant", "catch.up", "pre-vote",
+    "redirect", "decision message", "lab\\b", "rejoin", "admit", "joining",
+    "proposer", "learner", "duplicate", "(?<!-)reply", r"C\d#\d", "floor", "compacted",
+)  # fmt: skip
 SIGNS: Final = "●○▷◁▶◀✗▸▼╎★◌□■△◇▫░"
 KEYS: Final = {
     r"\bl lose": r"\bl key",

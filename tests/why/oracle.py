@@ -18,14 +18,14 @@ from tests.why.oracle_instances import SENTENCE_CHECKS
 from tests.why.trace_prefix import TracePrefix
 
 assert all((
-    *(oracle_admissions, oracle_broken, oracle_cells, oracle_commands),
-    *(oracle_heard, oracle_nodes, oracle_waits),
+    oracle_admissions, oracle_broken, oracle_cells, oracle_commands,
+    oracle_heard, oracle_nodes, oracle_waits,
 )), "each adds its readings to the others"  # fmt: skip
 
 GENERAL_KINDS: Final = {
-    *("until", "would take over", "nobody told", "what a promise is"),
-    *("snapshot rule", "history rule", "why dropped"),
-}
+    "until", "would take over", "nobody told", "what a promise is",
+    "snapshot rule", "history rule", "why dropped",
+}  # fmt: skip
 """Sentence kinds that describe Paxos in general and make no claim about the run."""
 
 

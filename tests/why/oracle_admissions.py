@@ -120,8 +120,8 @@ def _out_of_reach(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("needs both")
 def _needs_both(moment: TracePrefix, given: SentenceFields) -> bool:
     changes = moment.all(ev.WrittenOff)
-    written_off = {*changes[-1][1].leaders} - {*primaries(moment)} if changes else set()
-    return len({*moment.header.leaders} - written_off) == 2
+    written_off = set(changes[-1][1].leaders) - set(primaries(moment)) if changes else set()
+    return len(set(moment.header.leaders) - written_off) == 2
 
 
 @confirms("no snapshot yet")

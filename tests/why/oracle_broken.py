@@ -74,7 +74,7 @@ def _refused_wrongly(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("relied on")
 def _relied_on(moment: TracePrefix, given: SentenceFields) -> bool:
     proposed = moment.proposed(given["instance"], given["number"], given["value"])
-    both = {*moment.values(given["instance"])} >= {given["value"], given["other"]}
+    both = set(moment.values(given["instance"])) >= {given["value"], given["other"]}
     is_its = proposed is not None and proposed.node == given["leader"]
     return both and is_its and given["promised"] <= given["number"]
 
@@ -122,14 +122,14 @@ def _not_told(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("learned too early", "learned of itself")
 def _learned_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
-    voters, needed = {*given.get("acceptors", ())}, moment.header.quorum[1]
+    voters, needed = set(given.get("acceptors", ())), moment.header.quorum[1]
     sizes = (given.get("count", 0), given.get("needed", needed)) == (len(voters), needed)
     wanted = (given["leader"], given["number"], given["value"], voters)
     return (
         len(voters) < needed
         and sizes
         and any(
-            (entry.node, event.number, event.value, {*event.voters}) == wanted
+            (entry.node, event.number, event.value, set(event.voters)) == wanted
             for entry, event in moment.about(ev.Learned, given["instance"])
         )
     )
@@ -143,7 +143,7 @@ def _answered_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     accepted = moment.about(ev.AcceptedValue, instance)
     cast = {entry.node for entry, vote in accepted if (vote.number, vote.value) == proposal}
     votes = moment.votes(instance, *proposal)
-    return cast >= {*given["acceptors"]} and all(
+    return cast >= set(given["acceptors"]) and all(
         name not in votes or votes[name].seq > when for name in given["acceptors"]
     )
 
@@ -154,7 +154,7 @@ def _mistook_votes(moment: TracePrefix, given: SentenceFields) -> bool:
     accepted = moment.about(ev.AcceptedValue, instance)
     others = {e.node for e, vote in accepted if vote.number == number and vote.value != value}
     learned = {(entry.node, event.value) for entry, event in moment.about(ev.Learned, instance)}
-    return others >= {*given["acceptors"]} and (given["leader"], value) in learned
+    return others >= set(given["acceptors"]) and (given["leader"], value) in learned
 
 
 @confirms("applied too early")
@@ -163,7 +163,7 @@ def _applied_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
     applied = moment.about(ev.Applied, given["instance"])
     did = [entry for entry, event in applied if event.command == command]
     learned = [entry.node for entry, _ in moment.about(ev.Learned, given["instance"])]
-    return given["leader"] in {entry.node for entry in did} - {*learned}
+    return given["leader"] in {entry.node for entry in did} - set(learned)
 
 
 @confirms("applied twice")
@@ -175,7 +175,7 @@ def _applied_twice(moment: TracePrefix, given: SentenceFields) -> bool:
         and event.command == given["value"]
         and event.duplicate_of is None
     ]
-    return {given["earlier"], given["instance"]} <= {*done}
+    return {given["earlier"], given["instance"]} <= set(done)
 
 
 @confirms("never applied")

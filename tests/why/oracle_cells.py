@@ -43,7 +43,7 @@ def _not_chosen_yet(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("both are chosen")
 def _both_are_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
-    return {given["value"], given["other"]} <= {*moment.values(given["instance"])}
+    return {given["value"], given["other"]} <= set(moment.values(given["instance"]))
 
 
 @confirms("another is chosen")

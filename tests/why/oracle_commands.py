@@ -115,7 +115,7 @@ def _submitted(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("asked again")
 def _asked_again(moment: TracePrefix, given: SentenceFields) -> bool:
-    asked = [*command_events(moment, given, ev.Retried)]
+    asked = list(command_events(moment, given, ev.Retried))
     times = "once" if len(asked) == 1 else f"{len(asked)} times"
     return times == given["times"]
 
@@ -233,7 +233,7 @@ def _number_used_before(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("reports")
 def _reports(moment: TracePrefix, given: SentenceFields) -> bool:
-    return {*given["acceptors"]} <= {
+    return set(given["acceptors"]) <= {
         entry.node
         for entry, event in moment.all(ev.Promised)
         if event.number == given["takeover"]
@@ -360,26 +360,26 @@ def _links_are_cut(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("no leader there")
 def _no_leader_there(moment: TracePrefix, given: SentenceFields) -> bool:
-    return not {*given["nodes"]} & {*moment.header.leaders}
+    return not set(given["nodes"]) & set(moment.header.leaders)
 
 
 @confirms("can choose")
 def _can_choose(moment: TracePrefix, given: SentenceFields) -> bool:
-    side, header = {*given["nodes"]}, moment.header
-    enough = len(side & {*header.acceptors}) >= max(header.quorum)
-    return enough and bool(side & {*header.leaders})
+    side, header = set(given["nodes"]), moment.header
+    enough = len(side & set(header.acceptors)) >= max(header.quorum)
+    return enough and bool(side & set(header.leaders))
 
 
 @confirms("cannot choose")
 def _cannot_choose(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
-    return len({*given["nodes"]} & {*header.acceptors}) < header.quorum[1]
+    return len(set(given["nodes"]) & set(header.acceptors)) < header.quorum[1]
 
 
 @confirms("cannot elect")
 def _cannot_elect(moment: TracePrefix, given: SentenceFields) -> bool:
     phase1, phase2 = moment.header.quorum
-    return phase2 <= len({*given["nodes"]} & {*moment.header.acceptors}) < phase1
+    return phase2 <= len(set(given["nodes"]) & set(moment.header.acceptors)) < phase1
 
 
 @confirms("rule broken", "what broke")

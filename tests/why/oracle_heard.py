@@ -72,9 +72,9 @@ def _promise_under_way(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("promise too late")
 def _promise_too_late(moment: TracePrefix, given: SentenceFields) -> bool:
-    arrived = [*deliveries(moment, given)]  # in order
+    arrived = list(deliveries(moment, given))  # in order
     in_time = heard_in_time(moment, given).intersection(arrived[: moment.header.quorum[0]])
-    return {*given["acceptors"]} <= {*arrived} - in_time
+    return set(given["acceptors"]) <= set(arrived) - in_time
 
 
 def _nacks(moment: TracePrefix, given: SentenceFields) -> list[str]:
@@ -105,7 +105,7 @@ def _wants(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("other numbers")
 def _other_numbers(moment: TracePrefix, given: SentenceFields) -> bool:
-    return {*given["acceptors"]} <= {
+    return set(given["acceptors"]) <= {
         entry.node
         for entry, vote in moment.about(ev.AcceptedValue, given["instance"])
         if vote.value == given["value"] and vote.number != given["number"]

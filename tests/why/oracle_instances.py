@@ -24,7 +24,7 @@ def confirms(*kinds: str) -> Callable[[SentenceCheck], SentenceCheck]:
     """Register the decorated function as the check for these sentence kinds."""
 
     def keep(reading: SentenceCheck) -> SentenceCheck:
-        assert not SENTENCE_CHECKS.keys() & {*kinds}, "one reading for each kind"
+        assert not SENTENCE_CHECKS.keys() & set(kinds), "one reading for each kind"
         SENTENCE_CHECKS.update(dict.fromkeys(kinds, reading))
         return reading
 
@@ -96,7 +96,7 @@ def _kept_in_part(moment: TracePrefix, given: SentenceFields) -> bool:
 def _quorum_promised(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [(entry.node, event.number) for entry, event in moment.all(ev.Prepared)]
     promised = [_promise(moment, given, name)[0] for name in given["acceptors"]]
-    is_quorum = len({*given["acceptors"]}) >= moment.header.quorum[0]
+    is_quorum = len(set(given["acceptors"])) >= moment.header.quorum[0]
     return (given["leader"], given["number"]) in asked and all(promised) and is_quorum
 
 
@@ -105,7 +105,7 @@ def _free(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = [event.command for _, event in moment.all(ev.Submitted)]
     commands = commands_of(given["value"])
     known = {(c.client, c.sequence) for c in asked} >= {(c.client, c.sequence) for c in commands}
-    clients = {command.client for command in commands} == {*given["clients"]}
+    clients = {command.client for command in commands} == set(given["clients"])
     return known and clients and proposed_it(moment, given) and _nothing_reported(moment, given)
 
 
@@ -117,7 +117,7 @@ def _highest_report(moment: TracePrefix, given: SentenceFields) -> bool:
     whose = {name: report for name, report in reported if report.number == given["number"]}
     right = {report.value for report in whose.values()} == {given["value"]}
     highest = all(report.number <= given["number"] for _, report in reported)
-    return right and highest and {*whose} == {*given["acceptors"]}
+    return right and highest and set(whose) == set(given["acceptors"])
 
 
 @confirms("lower report")
@@ -127,18 +127,20 @@ def _lower_report(moment: TracePrefix, given: SentenceFields) -> bool:
     other = moment.proposed(instance, given["higher"], given["best"])
     is_lower = given["number"] < given["higher"] and other is not None
     never = (given["number"], given["value"]) not in [c[:2] for c in moment.end.chosen(instance)]
-    return is_lower and never and {*votes} >= {*given["acceptors"]}
+    return is_lower and never and set(votes) >= set(given["acceptors"])
 
 
 @confirms("had to")
 def _had_to(moment: TracePrefix, given: SentenceFields) -> bool:
     reported = dict(reports(moment, given["instance"], given["number"]))
     best = max((report.number for report in reported.values()), default=None)
-    able = {name for name, report in reported.items() if report.number == best} | {*given["others"]}
-    unheard = {*moment.header.acceptors} - cited_acceptors(
+    able = {name for name, report in reported.items() if report.number == best} | set(
+        given["others"]
+    )
+    unheard = set(moment.header.acceptors) - cited_acceptors(
         moment, given["instance"], given["number"]
     )
-    enough = len(able) >= moment.header.quorum[1] and unheard == {*given["others"]}
+    enough = len(able) >= moment.header.quorum[1] and unheard == set(given["others"])
     return enough and _had_to_anyway(moment, given)
 
 
@@ -202,15 +204,15 @@ def _why_a_noop(moment: TracePrefix, given: SentenceFields) -> bool:
 def _voters(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     enough = len(given["acceptors"]) == given["count"] >= moment.header.quorum[1]
-    return enough and {*votes} >= {*given["acceptors"]}
+    return enough and set(votes) >= set(given["acceptors"])
 
 
 @confirms("chosen since")
 def _chosen_since(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     sizes = (moment.header.quorum[1], len(moment.header.acceptors))
-    claimed = {*given["acceptors"]}
-    names = claimed == {*votes} if moment.is_whole else claimed <= {*votes}
+    claimed = set(given["acceptors"])
+    names = claimed == set(votes) if moment.is_whole else claimed <= set(votes)
     right = names and sizes == (given["needed"], given["total"])
     return right and _chosen(moment, given)
 
@@ -226,14 +228,14 @@ def _for_ever(moment: TracePrefix, given: SentenceFields) -> bool:
 def _so_did(moment: TracePrefix, given: SentenceFields) -> bool:
     reported = dict(reports(moment, given["instance"], given["number"]))
     claimed = [reported[name].value if name in reported else None for name in given["acceptors"]]
-    return {*claimed} == {given["value"]} and proposed_it(moment, given)
+    return set(claimed) == {given["value"]} and proposed_it(moment, given)
 
 
 @confirms("never enough")
 def _never_enough(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
     few = len(votes) == given["count"] < given["needed"] == moment.header.quorum[1]
-    return few and {*votes} == {*given["acceptors"]}
+    return few and set(votes) == set(given["acceptors"])
 
 
 @confirms("turned down")
@@ -241,10 +243,10 @@ def _turned_down(moment: TracePrefix, given: SentenceFields) -> bool:
     instance, number = given["instance"], given["number"]
     refused = {e.node for e, r in moment.about(ev.Rejected, instance) if r.number == number}
     votes = moment.votes(instance, number, given["value"])
-    names = {*given["acceptors"]}
+    names = set(given["acceptors"])
     was_proposed = moment.proposed(instance, number, given["value"]) is not None
     bound = all(moment.highest_number(name, instance) > number for name in names)
-    return was_proposed and refused >= names and bound and not {*votes} & names
+    return was_proposed and refused >= names and bound and not set(votes) & names
 
 
 @confirms("known")
@@ -274,7 +276,7 @@ def _done_before(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("votes so far")
 def _votes_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
     votes = moment.votes(given["instance"], given["number"], given["value"])
-    return {*votes} == {*given["acceptors"]}
+    return set(votes) == set(given["acceptors"])
 
 
 @confirms("vote unsynced")
@@ -284,7 +286,7 @@ def _vote_unsynced(moment: TracePrefix, given: SentenceFields) -> bool:
         for e, v in moment.about(ev.AcceptedValue, given["instance"])
         if (v.number, v.value) == (given["number"], given["value"]) and moment.on_disk(e) is None
     ]
-    return {entry.node for entry in votes} >= {*given["acceptors"]}
+    return {entry.node for entry in votes} >= set(given["acceptors"])
 
 
 @confirms("away from it")
@@ -300,10 +302,10 @@ def _will_refuse(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("can still vote")
 def _can_still_vote(moment: TracePrefix, given: SentenceFields) -> bool:
-    names, instance = {*given["acceptors"]}, given["instance"]
+    names, instance = set(given["acceptors"]), given["instance"]
     free = all(moment.highest_number(name, instance) <= given["number"] for name in names)
     votes = moment.votes(instance, given["number"], given["value"])
-    able = names <= {*moment.header.acceptors} - {*votes}
+    able = names <= set(moment.header.acceptors) - set(votes)
     return free and able and all(moment.is_up(name) for name in names)
 
 

@@ -53,13 +53,13 @@ def _missed_whom(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("was promised")
 def _was_promised(moment: TracePrefix, given: SentenceFields) -> bool:
-    has_heard = not moment.all(ev.Sent) or heard_in_time(moment, given) >= {*given["acceptors"]}
+    has_heard = not moment.all(ev.Sent) or heard_in_time(moment, given) >= set(given["acceptors"])
     return has_heard and _promised(moment, given)
 
 
 @confirms("promised")
 def _promised(moment: TracePrefix, given: SentenceFields) -> bool:
-    names = {*given["acceptors"]}
+    names = set(given["acceptors"])
     return promisers(moment, given) >= names and len(names) >= moment.header.quorum[0]
 
 
@@ -69,7 +69,7 @@ def _led_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
 
     In the classic mode it asks again for each instance, and proposals name what was said there.
     """
-    names, number = {*given["acceptors"]}, given["number"]
+    names, number = set(given["acceptors"]), given["number"]
     *_, led = [entry for entry, event in moment.all(ev.BecamePrimary) if event.number == number]
     proposals = [event for _, event in moment.all(ev.Proposed) if event.number == number]
     named = {message.split(".")[0] for event in proposals for message in event.promises}
@@ -85,14 +85,14 @@ def _led_too_early(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("promised so far")
 def _promised_so_far(moment: TracePrefix, given: SentenceFields) -> bool:
-    names, needed = {*given["acceptors"]}, promises_needed(moment, given)
+    names, needed = set(given["acceptors"]), promises_needed(moment, given)
     sizes = (given["count"], given["needed"]) == (len(names), needed)
     return sizes and heard_in_time(moment, given) == names
 
 
 @confirms("promised by few")
 def _promised_by_few(moment: TracePrefix, given: SentenceFields) -> bool:
-    names, needed = {*given["acceptors"]}, promises_needed(moment, given)
+    names, needed = set(given["acceptors"]), promises_needed(moment, given)
     sizes = (given["count"], given["needed"]) == (len(names), needed)
     return sizes and promisers(moment, given) == names
 
@@ -213,7 +213,7 @@ def _not_on_disk(moment: TracePrefix, given: SentenceFields) -> bool:
     events = [entry.event for entry in unsynced(moment, subject(given))]
     written = [getattr(e, "instance", getattr(e, "from_instance", 0)) for e in events]
     named = [int(name[1:]) for name in given["instances"] if name.startswith("#")]
-    return {*named} <= {*written} and bool(written)
+    return set(named) <= set(written) and bool(written)
 
 
 @confirms("learns again")
@@ -297,7 +297,7 @@ def holds(moment: TracePrefix, written: ev.Entry) -> bool:
     crashes = [event.kind for entry, event in later if entry.seq > written.seq]
     if "wipe" in crashes:
         return False
-    return moment.on_disk(written) is not None or not {*crashes} - {"crash"}
+    return moment.on_disk(written) is not None or not set(crashes) - {"crash"}
 
 
 def unsynced(moment: TracePrefix, node: str) -> list[ev.Entry]:

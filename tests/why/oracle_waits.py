@@ -44,12 +44,12 @@ def _away(moment: TracePrefix, given: SentenceFields) -> bool:
         kind = getattr(last.event, "kind", "") if last else ""
         stands = last.event.name if last and not isinstance(last.event, ev.Crashed) else ""
         found.append(stands or words.get(kind, "broken"))
-    return not up(moment, given["nodes"]) and {*found} == {given["standing"]}
+    return not up(moment, given["nodes"]) and set(found) == {given["standing"]}
 
 
 @confirms("reaches")
 def _reaches(moment: TracePrefix, given: SentenceFields) -> bool:
-    return {*given["acceptors"]} == {*answering(moment, given["leader"])}
+    return set(given["acceptors"]) == set(answering(moment, given["leader"]))
 
 
 # --- what is kept, and what is lost ----------------------------------------------------------
@@ -62,12 +62,12 @@ def _full_logs(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("full for now")
 def _full_for_now(moment: TracePrefix, given: SentenceFields) -> bool:
-    return logs_are_full(moment, given) and up(moment, given["leaders"]) == [*given["leaders"]]
+    return logs_are_full(moment, given) and up(moment, given["leaders"]) == list(given["leaders"])
 
 
 @confirms("full and cut off")
 def _full_and_cut_off(moment: TracePrefix, given: SentenceFields) -> bool:
-    others = {*up(moment, moment.header.leaders)} - {*given["leaders"]}
+    others = set(up(moment, moment.header.leaders)) - set(given["leaders"])
     joined = any(
         are_connected(moment, name, other) for name in given["leaders"] for other in others
     )
@@ -135,7 +135,7 @@ def _client_alone(moment: TracePrefix, given: SentenceFields) -> bool:
 def _client_astray(moment: TracePrefix, given: SentenceFields) -> bool:
     client, leader = given["client"], given["leader"]
     joined = [n for n in up(moment, moment.header.leaders) if are_connected(moment, client, n)]
-    return [*given["leaders"]] == joined and not is_served(moment, client, leader)
+    return list(given["leaders"]) == joined and not is_served(moment, client, leader)
 
 
 @confirms("slow disks")
@@ -168,7 +168,7 @@ def _duel(moment: TracePrefix, given: SentenceFields) -> bool:
     ]
     (first, low), (last, high) = asked[0], asked[-1]
     stated = (given["first"], given["last"], given["seconds"])
-    names = {entry.node for entry, _ in asked} == {*given["leaders"]}
+    names = {entry.node for entry, _ in asked} == set(given["leaders"])
     return names and stated == (low, high, f"{last.t - first.t:.1f} s") and high > low + 3
 
 
@@ -239,7 +239,7 @@ def _help_fill_gaps(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("help: fail")
 def _help_fail(moment: TracePrefix, given: SentenceFields) -> bool:
-    return up(moment, given["nodes"]) == [*given["nodes"]]
+    return up(moment, given["nodes"]) == list(given["nodes"])
 
 
 @confirms("help: wait")

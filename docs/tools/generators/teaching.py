@@ -53,7 +53,7 @@ def interface() -> str:
             for name, parameters in METHODS[role].items()
         )
         calls = "\n".join(
-            f"- `node.{name}({', '.join([*inspect.signature(call).parameters][1:])})`:"
+            f"- `node.{name}({', '.join(list(inspect.signature(call).parameters)[1:])})`:"
             f" {inspect.getdoc(call)}"
             for name, call in {**vars(node), "save": node.save}.items()
             if not name.startswith("_")
