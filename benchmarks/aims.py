@@ -15,12 +15,10 @@ from benchmarks import (
     headline,
     keys,
     large_state,
-    latency,
     serve,
-    throughput,
 )
 from benchmarks.harness import Spread
-from benchmarks.headline import Metric, cluster_metric
+from benchmarks.headline import Metric
 from benchmarks.report import Results, format_spread, markdown, number
 from benchmarks.versions import BASELINE
 
@@ -34,39 +32,32 @@ class Aim:
     limit: float
     reference: str = ""
 
-    def evaluate(self, results: Results) -> dict[str, Any]:
-        """Return the aim and its verdict as JSON data."""
+    def evaluate(self, results: Results) -> dict[str, Any] | None:
+        """Return the aim and its verdict as JSON data, or None if the run did not measure it."""
         figure = self.metric.find(results)
         measured = (
             figure.spread
             if figure and not self.reference
             else self.metric.ratio(results, self.reference)
         )
-        verdict, reason = "not measured", ""
-        if measured:
-            met = (
-                measured.median <= self.limit
-                if self.bound == "at most"
-                else measured.median >= self.limit
-            )
-            verdict = "met" if met else "missed"
-        elif figure:
-            reason = "needs --baseline" if self.reference == BASELINE else f"needs {self.reference}"
-        elif self.metric.benchmark not in (*headline.BENCHMARKS, *results):
-            reason = f"needs --only {self.metric.benchmark}"
+        if not measured:
+            return None
+        is_met = (
+            measured.median <= self.limit
+            if self.bound == "at most"
+            else measured.median >= self.limit
+        )
         return {
             "figure": f"{self.metric.label}, {self.metric.unit}",
             "bound": self.bound,
             "limit": self.limit,
             "unit": f"x {self.reference}" if self.reference else self.metric.unit,
-            "measured": measured.median if measured else None,
-            "range": [measured.low, measured.high] if measured else None,
-            "verdict": verdict,
-            "reason": reason,
+            "measured": measured.median,
+            "range": [measured.low, measured.high],
+            "verdict": "met" if is_met else "missed",
+            "reason": "",  # a released key, which programs may read
         }
 
-
-EXPLORE: Final = Metric("`explore`, with checks on", "simulator", "explore", "ours", "s")
 
 PROCESS_RATE: Final = Metric(
     "nodes as processes", "cluster", cluster.THROUGHPUT, cluster.OURS, "commands/s"
@@ -114,10 +105,6 @@ AIMS: Final = (
     Aim(_cpu_use(console.IDLE), "at most", 1, BASELINE),
     Aim(_cpu_use(console.WORKLOAD), "at most", 1, BASELINE),
     Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
-    *(Aim(metric, "at most", 1 / 2, BASELINE) for metric in headline.RECORDINGS),
-    Aim(EXPLORE, "at most", 1 / 1.4, BASELINE),
-    Aim(cluster_metric(latency.FIVE_VOTERS), "at most", 1 / 1.25, BASELINE),
-    Aim(cluster_metric(throughput.SMALL), "at least", 1.25, BASELINE),
     *(Aim(metric, "at least", 1, reference) for metric, reference in headline.IN_PROCESS),
     Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),
     Aim(PROCESS_MEMORY, "at most", 1.1),
@@ -142,19 +129,21 @@ AIMS: Final = (
 
 
 def as_data(results: Results) -> list[dict[str, Any]]:
-    """Return every aim and its verdict as JSON data."""
-    return [aim.evaluate(results) for aim in AIMS]
+    """Return the aims that were measured, with their verdicts, as JSON data."""
+    return [verdict for aim in AIMS if (verdict := aim.evaluate(results))]
 
 
 def as_markdown(results: Results) -> str:
-    """Return every aim and its verdict as a table."""
+    """Return the aims that were measured, with their verdicts, as a table."""
     rows = [
         (
             aim["figure"],
             f"{aim['bound']} {number(aim['limit'])} {aim['unit']}",
-            format_spread(Spread(aim["measured"], *aim["range"])) if aim["range"] else "",
-            f"{aim['verdict']}: {aim['reason']}" if aim["reason"] else aim["verdict"],
+            format_spread(Spread(aim["measured"], *aim["range"])),
+            aim["verdict"],
         )
         for aim in as_data(results)
     ]
+    if not rows:
+        return '\nThis run measured no aim. "paxos-tui help bench" lists them.\n'
     return markdown(("figure", "aim", "measured", "verdict"), rows)

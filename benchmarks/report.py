@@ -20,7 +20,10 @@ WIDTH = 200
 
 
 def as_data(
-    machine: Mapping[str, Any], scale: str, results: Results, aims: Iterable[Mapping[str, Any]] = ()
+    machine: Mapping[str, Any],
+    scale: str,
+    results: Results,
+    aims: list[dict[str, Any]] | None = None,
 ) -> dict[str, Any]:
     """Return the results as JSON data, in the format that docs/bench.md describes."""
     data = {
@@ -38,8 +41,7 @@ def as_data(
             for name, tables in results.items()
         },
     }
-    verdicts = list(aims)
-    return {**data, "aims": verdicts} if verdicts else data
+    return data if aims is None else {**data, "aims": aims}
 
 
 def _row_data(row: Row) -> dict[str, Any]:

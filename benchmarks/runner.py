@@ -87,7 +87,7 @@ def bench(options: Options, out: TextIO, err: TextIO) -> bool:
         scale = replace(SCALES[options.scale], baseline=baseline)
         results = _run(options.names, scale, console, err)
     if options.as_json:
-        verdicts = aims.as_data(results) if options.with_aims else ()
+        verdicts = aims.as_data(results) if options.with_aims else None
         out.write(json.dumps(report.as_data(host, scale.name, results, verdicts)) + "\n")
     else:
         out.write(headline.as_markdown(results, scale))

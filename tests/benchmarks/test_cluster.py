@@ -14,10 +14,10 @@ def test_an_aim_without_a_reference_limits_the_figure(intervals: float, verdict:
     aim = aims.Aim(aims.PROCESS_TAKEOVER, "at most", 3)
     rows = make_rows({cluster.OURS: [{"heartbeat intervals": intervals}]})
     assert aim.evaluate({"cluster": [Table(cluster.TAKEOVER, rows)]})["verdict"] == verdict
-    assert aim.evaluate({})["reason"] == "needs --only cluster"
+    assert aim.evaluate({}) is None
 
 
 @pytest.mark.soak
 def test_a_quick_run_measures_all_three_aims() -> None:
     results = {"cluster": list(cluster.measure(QUICK, lambda step: None))}
-    assert sum(aim["measured"] is not None for aim in aims.as_data(results)) == 3
+    assert len(aims.as_data(results)) == 3

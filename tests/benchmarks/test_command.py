@@ -34,7 +34,7 @@ def test_a_quick_run_ends_with_one_json_object_of_the_shape_that_is_documented()
         for figure in row["figures"].values():
             assert set(figure) == {"median", "low", "high", "values", "ratios"}
             assert figure["low"] <= figure["median"] <= figure["high"]
-    assert {aim["verdict"] for aim in data["aims"]} == {"not measured"}
+    assert data["aims"] == []
 
 
 def test_a_benchmark_that_fails_does_not_stop_the_others(

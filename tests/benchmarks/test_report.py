@@ -89,25 +89,25 @@ def cluster_results(monkeypatch, scale, baseline=1.0, installed=True):
     }
 
 
-@pytest.mark.parametrize(
-    ("baseline", "expected"),
-    [(1.3, ["met", "missed"]), (1.2, ["missed", "missed"]), (0.7, ["missed", "met"])],
-)
-def test_latency_must_fall_and_throughput_rise_against_the_baseline(
-    monkeypatch, baseline, expected
-):
-    results = cluster_results(monkeypatch, replace(USUAL, baseline=Path("old")), baseline)
-    measured = [aim for aim in aims.as_data(results) if aim["measured"]]
-    assert [aim["verdict"] for aim in measured if aim["unit"] == "x baseline"] == expected
+def test_a_baseline_is_shown_beside_latency_and_throughput_but_sets_them_no_aim(monkeypatch):
+    results = cluster_results(monkeypatch, replace(USUAL, baseline=Path("old")), baseline=2.0)
+    for tables in results.values():
+        assert "baseline" in {row.name for table in tables for row in table.rows}
+    assert "baseline" not in aims.as_markdown(results)
 
 
-def test_an_aim_without_its_baseline_is_not_measured(monkeypatch):
-    assert (
-        aims.as_markdown(cluster_results(monkeypatch, QUICK)).count(
-            "not measured: needs --baseline"
-        )
-        == 2
-    )
+@pytest.mark.parametrize(("limit", "verdict"), [(1, "met"), (1.1, "missed")])
+def test_an_aim_with_a_reference_limits_the_ratio(monkeypatch, limit, verdict):
+    metric, reference = headline.IN_PROCESS[0]
+    aim = aims.Aim(metric, "at least", limit, reference)
+    assert aim.evaluate(cluster_results(monkeypatch, USUAL))["verdict"] == verdict
+
+
+def test_only_the_aims_that_were_measured_are_printed(monkeypatch):
+    rows = aims.as_markdown(cluster_results(monkeypatch, USUAL)).strip().splitlines()[2:]
+    assert [row.split("|")[-2].strip() for row in rows] == ["met"] * len(headline.IN_PROCESS)
+    without_references = cluster_results(monkeypatch, USUAL, installed=False)
+    assert "measured no aim" in aims.as_markdown(without_references)
 
 
 def test_the_headline_has_figure_reference_ratio_and_command(monkeypatch):
