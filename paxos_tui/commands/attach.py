@@ -6,6 +6,7 @@ import contextlib
 import shlex
 import sys
 from pathlib import Path
+from typing import Any
 
 import click
 
@@ -26,14 +27,7 @@ from paxos_tui.commands.shared.options import console_options
 @click.option("--readonly", is_flag=True, help="Turn off every key that changes the cluster.")
 @record_option("Record the events of all nodes to this file.")
 @console_options
-def attach(
-    directory: Path,
-    readonly: bool,
-    record: Path | None,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
-) -> None:
+def attach(directory: Path, readonly: bool, record: Path | None, **console: Any) -> None:
     """Open the console on a cluster that "paxos-tui up" runs.
 
     DIR holds cluster.toml and cluster.key. The keys act on the real nodes: C kills a process with
@@ -47,7 +41,7 @@ def attach(
     from paxos_tui.console.handlers.processes import left_down_text
     from paxos_tui.timeline.attached import AttachedTimeline
 
-    setup = prepare_console(theme, no_mouse, plain)
+    setup = prepare_console(**console)
     with one_line_errors():
         cluster = AttachedCluster(
             directory, record=record, readonly=readonly, command=command_line()

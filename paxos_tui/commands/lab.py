@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from typing import Any
 
 import click
 
@@ -21,14 +22,7 @@ from paxos_tui.commands.shared.user_code import code_option, load_code
 @code_option
 @console_options
 def lab(
-    single: bool,
-    acceptors: int,
-    leaders: int,
-    rule: str,
-    code: Path | None,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
+    single: bool, acceptors: int, leaders: int, rule: str, code: Path | None, **console: Any
 ) -> None:
     """Stop time, and decide what happens to each message.
 
@@ -50,4 +44,4 @@ def lab(
     except LabError as error:
         fail(str(error))
     timeline.remark = welcome(timeline.lab)
-    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))
+    sys.exit(open_console(prepare_console(**console), timeline=timeline))

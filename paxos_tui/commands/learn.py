@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from typing import Any
 
 import click
 
@@ -18,13 +19,7 @@ from paxos_tui.commands.shared.options import console_options
 @click.option("--check", "checking", is_flag=True, help="Verify the lessons, without a console.")
 @console_options
 def learn(
-    names: tuple[str, ...],
-    listing: bool,
-    as_json: bool,
-    checking: bool,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
+    names: tuple[str, ...], listing: bool, as_json: bool, checking: bool, **console: Any
 ) -> None:
     """Learn Paxos in half an hour, by solving puzzles.
 
@@ -52,4 +47,4 @@ def learn(
 
     progress = CourseProgress(course)
     session = LessonSession(course, lesson or progress.first_unfinished(), progress)
-    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=session.timeline))
+    sys.exit(open_console(prepare_console(**console), timeline=session.timeline))

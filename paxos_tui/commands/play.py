@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -39,9 +39,7 @@ def play(
     mermaid: bool,
     record: Path | None,
     code: Path | None,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
+    **console: Any,
 ) -> None:
     """Play a built-in scenario, such as S04, or your own file.
 
@@ -52,11 +50,7 @@ def play(
     if not. It is 2 if there is no such scenario or its file has a mistake.
     """
     from paxos_engine.scenarios import ScenarioError
-    from paxos_tui.commands.reports.scenarios import (
-        play_all,
-        play_one,
-        run_and_record,
-    )
+    from paxos_tui.commands.reports.scenarios import play_all, play_one, run_and_record
 
     if headless + ladder + mermaid > 1:
         fail("choose one of --headless, --ladder and --mermaid")
@@ -79,7 +73,8 @@ def play(
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show_scenario
 
-            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, bool(plain)))
+            plain = bool(console["plain"])
+            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
         require_terminal(f"paxos-tui play {name} --headless")
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
@@ -88,7 +83,7 @@ def play(
     from paxos_tui.timeline.timeline import ScenarioTimeline
 
     timeline = ScenarioTimeline(NarratedScenario(performance))
-    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))
+    sys.exit(open_console(prepare_console(**console), timeline=timeline))
 
 
 def _find(name: str, code: Path | None) -> Scenario:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from typing import Any
 
 import click
 
@@ -53,9 +54,7 @@ def replay(
     width: int | None,
     instances: Span | None,
     events: Span | None,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
+    **console: Any,
 ) -> None:
     """Open a recording in the console, or print it.
 
@@ -82,22 +81,18 @@ def replay(
         fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
     if not (ladder or mermaid or chart):
         require_terminal(f"paxos-tui replay {file} --ladder")
+    plain = bool(console["plain"])
     try:
         if chart:
             from paxos_tui.commands.reports.chart import show_chart
 
-            show_chart(file, as_json=as_json, width=width, plain=bool(plain))
+            show_chart(file, as_json=as_json, width=width, plain=plain)
             return
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show
 
             show(
-                file,
-                mermaid=mermaid,
-                width=width,
-                plain=bool(plain),
-                instances=instances,
-                events=events,
+                file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
             )
             return
         trace = TraceFile(file)
@@ -109,4 +104,4 @@ def replay(
     from paxos_tui.timeline.timeline import RecordedTimeline
 
     timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
-    sys.exit(open_console(prepare_console(theme, no_mouse, plain), timeline=timeline))
+    sys.exit(open_console(prepare_console(**console), timeline=timeline))
