@@ -10,14 +10,14 @@ import click
 
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import console_options, rule_option
+from paxos_tui.commands.shared.options import console_options, option_with_default, rule_option
 from paxos_tui.commands.shared.user_code import code_option, load_code
 
 
 @click.command()
 @click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
-@click.option("--acceptors", default=3, show_default=True, help="Number of acceptors.")
-@click.option("--leaders", default=2, show_default=True, help="Number of leaders.")
+@option_with_default("--acceptors", default=3, help="Number of acceptors.")
+@option_with_default("--leaders", default=2, help="Number of leaders.")
 @rule_option("Start under this wrong rule, such as own-value.")
 @code_option
 @console_options

@@ -11,33 +11,30 @@ from paxos_tui.commands.shared.cluster import make_cluster, make_config, quorum_
 from paxos_tui.commands.shared.cluster_dir import finite_seconds
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.help_layout import GroupedOptionsCommand
-from paxos_tui.commands.shared.options import cluster_options, node_names
+from paxos_tui.commands.shared.options import cluster_options, node_names, option_with_default
 from paxos_tui.commands.shared.workloads import WORKLOADS
 
 
 @click.command(cls=GroupedOptionsCommand)
 @cluster_options
-@click.option(
+@option_with_default(
     "--commands",
     default=1000,
-    show_default=True,
     type=click.IntRange(1, 10_000_000),
     help="How many commands to submit.",
 )
-@click.option(
+@option_with_default(
     "--workload",
     type=click.Choice(list(WORKLOADS)),
     default="opaque",
-    show_default=True,
     help="Values without effect, or commands on a thousand keys (set, incr, cas, del, get).",
 )
 @click.option(
     "--fail", "failing", multiple=True, metavar="NODES", help="Nodes to fail, such as A1,A2."
 )
-@click.option(
+@option_with_default(
     "--timeout",
     default=60.0,
-    show_default=True,
     metavar="SECONDS",
     type=click.FloatRange(0.1),
     callback=finite_seconds,

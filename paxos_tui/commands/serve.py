@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.options import option_with_default
 from paxos_tui.web.limits import DEFAULT_IDLE_MINUTES, DEFAULT_VISITORS, MAX_NAMES
 
 if TYPE_CHECKING:
@@ -28,22 +29,18 @@ _REPORT_OPTIONS: Final = ("as_csv", "as_json", "questions")
 @click.command()
 @click.argument("course_dir", required=False, type=click.Path(path_type=Path))
 @click.option("--host", default="127.0.0.1", help="Listen here; 0.0.0.0 lets other machines in.")
-@click.option(
-    "--port", default=8000, show_default=True, type=click.IntRange(0, 65535), help="Listen here."
-)
+@option_with_default("--port", default=8000, type=click.IntRange(0, 65535), help="Listen here.")
 @click.option("--public-url", metavar="URL", help="The address that a proxy with TLS offers.")
 @click.option("--new-link", is_flag=True, help="Renew the link's secret. Progress is kept.")
-@click.option(
+@option_with_default(
     "--max-visitors",
     default=DEFAULT_VISITORS,
-    show_default=True,
     type=click.IntRange(1, MAX_NAMES),
     help="Visitors at once.",
 )
-@click.option(
+@option_with_default(
     "--idle-minutes",
     default=DEFAULT_IDLE_MINUTES,
-    show_default=True,
     type=click.IntRange(1, 24 * 60),
     help="Free a place after this time without a key.",
 )

@@ -6,13 +6,12 @@ import contextlib
 import math
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
 
 import click
 
 from paxos_engine import ConfigError, StorageError
-
-F = TypeVar("F", bound=Callable[..., Any])
+from paxos_tui.commands.shared.files import F
+from paxos_tui.commands.shared.options import option_with_default
 
 directory_argument = click.argument("directory", metavar="DIR", type=click.Path(path_type=Path))
 json_option = click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
@@ -20,10 +19,9 @@ json_option = click.option("--json", "as_json", is_flag=True, help="Print one JS
 
 def timeout_option(default: float, description: str) -> Callable[[F], F]:
     """Return the `--timeout` option."""
-    return click.option(
+    return option_with_default(
         "--timeout",
         default=default,
-        show_default=True,
         metavar="SECONDS",
         type=click.FloatRange(0.1, 86_400),
         callback=finite_seconds,

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 
 from paxos_engine import PROFILES, TraceLevel
-from paxos_tui.commands.shared.files import record_option
+from paxos_tui.commands.shared.files import F, record_option
 from paxos_tui.commands.shared.repeats import merge_lists
 
-F = TypeVar("F", bound=Callable[..., Any])
+option_with_default: Final = partial(click.option, show_default=True)
+"""An option whose help names its default."""
 
 
 def disk_options() -> list[Callable[[Any], Any]]:
@@ -21,7 +23,6 @@ def disk_options() -> list[Callable[[Any], Any]]:
         click.option(
             "--data-dir",
             type=click.Path(file_okay=False, path_type=Path),
-            default=None,
             help="Keep every node's records on disk, in this directory.",
         ),
         click.option(
@@ -34,17 +35,15 @@ def disk_options() -> list[Callable[[Any], Any]]:
             is_flag=True,
             help="UNSAFE: drop the last batch of a node's log if it fails its checksums.",
         ),
-        click.option(
+        option_with_default(
             "--snapshot-every",
             default=10_000,
-            show_default=True,
             metavar="INSTANCES",
             help="How often a leader takes a snapshot.",
         ),
-        click.option(
+        option_with_default(
             "--retain",
             default=1_000_000,
-            show_default=True,
             metavar="INSTANCES",
             help="The most instances that a leader keeps while it waits for others' snapshots.",
         ),
@@ -62,18 +61,16 @@ def disk_options() -> list[Callable[[Any], Any]]:
 def speed_options() -> list[Callable[[F], F]]:
     """Return the options that affect only performance."""
     return [
-        click.option(
+        option_with_default(
             "--batch",
             default=1,
-            show_default=True,
             metavar="COMMANDS",
             help="How many commands one instance may hold.",
         ),
-        click.option(
+        option_with_default(
             "--threads",
             type=click.Choice(["auto", "each", "one"]),
             default="auto",
-            show_default=True,
             help="A thread for each node, or one for all; auto: each in the console and with"
             " --data-dir, else one.",
         ),
@@ -139,11 +136,10 @@ def known_rule(name: str) -> str:
     return name
 
 
-_mode_option: Final = click.option(
+_mode_option: Final = option_with_default(
     "--mode",
     type=click.Choice(["multi", "classic"]),
     default="multi",
-    show_default=True,
     help="Run phase 1 once for each primary, or for each command.",
 )
 
@@ -151,43 +147,39 @@ _mode_option: Final = click.option(
 def cluster_options(command: F) -> F:
     """Add the cluster options that the console and `run` share."""
     options = [
-        click.option("--leaders", default=2, show_default=True, help="How many leaders."),
-        click.option("--acceptors", default=5, show_default=True, help="How many acceptors."),
+        option_with_default("--leaders", default=2, help="How many leaders."),
+        option_with_default("--acceptors", default=5, help="How many acceptors."),
         *quorum_options(),
         _mode_option,
-        click.option(
+        option_with_default(
             "--election",
             type=click.Choice(["number", "port"]),
             default="number",
-            show_default=True,
             help="Who leads: the higher proposal number, or the higher port.",
         ),
-        click.option(
+        option_with_default(
             "--faults",
             "profile",
             type=click.Choice(list(PROFILES)),
             default="calm",
-            show_default=True,
             help="What the network does to messages.",
         ),
-        click.option("--seed", default=0, show_default=True, help="Seed of faults and jitter."),
+        option_with_default("--seed", default=0, help="Seed of faults and jitter."),
         click.option(
             "--base-port", type=int, default=None, help="First UDP port; by default, any free ones."
         ),
-        click.option(
+        option_with_default(
             "--gap-fill-after",
             default=2.0,
-            show_default=True,
             metavar="SECONDS",
             help="How long a gap in the history may last before the primary fills it.",
         ),
         record_option("Record every event to this file."),
-        click.option(
+        option_with_default(
             "--trace",
             "trace_level",
             type=click.Choice([level.value for level in TraceLevel]),
             default=TraceLevel.EVERYTHING.value,
-            show_default=True,
             callback=lambda context, parameter, level: TraceLevel(level),
             help="What is recorded and checked: everything, no messages, or only counters.",
         ),
@@ -200,17 +192,15 @@ def cluster_options(command: F) -> F:
 def campaign_options(command: F) -> F:
     """Add the options of a campaign of simulated runs."""
     options = [
-        click.option(
+        option_with_default(
             "--runs",
             default=1_000,
-            show_default=True,
             type=click.IntRange(1, 1_000_000_000),
             help="How many runs, each with a seed of its own.",
         ),
-        click.option(
+        option_with_default(
             "--seed",
             default=0,
-            show_default=True,
             type=click.IntRange(0),
             help="Seed of the first run.",
         ),
@@ -225,7 +215,6 @@ def campaign_options(command: F) -> F:
         click.option("--new-disks", is_flag=True, help="Lose and replace disks in every run."),
         click.option(
             "--jobs",
-            default=None,
             type=click.IntRange(1, 4_096),
             help="How many processes; by default, one for each processor.",
         ),
@@ -263,17 +252,15 @@ def exhaustive_options(command: F) -> F:
     """Add the options of an exhaustive search."""
     options = [
         click.option("--exhaustive", is_flag=True, help="Visit every state of a small cluster."),
-        click.option(
+        option_with_default(
             "--leaders",
             default=2,
-            show_default=True,
             type=click.IntRange(1, 3),
             help="How many leaders.",
         ),
-        click.option(
+        option_with_default(
             "--rounds",
             default=2,
-            show_default=True,
             type=click.IntRange(1, 4),
             help="Proposal numbers that each leader may use.",
         ),
@@ -283,10 +270,9 @@ def exhaustive_options(command: F) -> F:
             default=None,
             help="Whether nodes crash and restart; by default, only if the rule needs it.",
         ),
-        click.option(
+        option_with_default(
             "--max-states",
             default=3_000_000,
-            show_default=True,
             type=click.IntRange(1),
             help="Give up after this many states; a million takes about 300 MB.",
         ),
