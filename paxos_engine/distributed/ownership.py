@@ -16,15 +16,9 @@ from paxos_engine.storage import manifest
 ROOT: Final = 0
 
 CLUSTER_PARTS: Final = (
-    CLUSTER_FILE,
-    KEY_FILE,
-    "data",
-    "state",
-    "events",
-    "lock",
-    manifest.NAME,
-    manifest.RETIRED_NAME,
-)
+    CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock",
+    manifest.NAME, manifest.RETIRED_NAME,
+)  # fmt: skip
 """What the commands create in a cluster's directory. Whatever else is there keeps its owner."""
 
 _DEPTH: Final = 2

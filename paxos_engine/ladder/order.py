@@ -13,6 +13,7 @@ from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP, instances_of
 from paxos_engine.ladder.rows import Row, RowMessage, Spans
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepted, Accepts, Message, Prepare, Promise
+from paxos_engine.trace.milestones import DOWN_OR_UP
 
 MAX_OPEN_ROWS: Final = 200
 """How many of the newest rows can still take messages."""
@@ -20,7 +21,6 @@ MAX_OPEN_ROWS: Final = 200
 LAST_INSTANCE: Final = 1 << 64
 
 LEADERSHIP: Final = frozenset({ev.Suspected, ev.BecamePrimary, ev.Yielded})
-DOWN_OR_UP: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
 
 
 class OpenRows(dict[int, Row]):

@@ -39,18 +39,10 @@ from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.world import Sink
 
-HOUSEKEEPING: Final = frozenset(
-    {
-        msg.Heartbeat,
-        msg.HeartbeatReply,
-        msg.PreVote,
-        msg.PreVoteReply,
-        msg.CatchUpRequest,
-        msg.CatchUpReply,
-        msg.SnapshotRequest,
-        msg.SnapshotChunk,
-    }
-)
+HOUSEKEEPING: Final = frozenset({
+    msg.Heartbeat, msg.HeartbeatReply, msg.PreVote, msg.PreVoteReply,
+    msg.CatchUpRequest, msg.CatchUpReply, msg.SnapshotRequest, msg.SnapshotChunk,
+})  # fmt: skip
 """The messages that are delivered automatically, unless a `hold` names them."""
 
 LATENCY: Final = 0.001

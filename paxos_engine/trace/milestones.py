@@ -6,27 +6,13 @@ from typing import Final
 
 from paxos_engine.roles import events as ev
 
-MILESTONES: Final = frozenset(
-    (
-        ev.Prepared,
-        ev.BecamePrimary,
-        ev.Yielded,
-        ev.GapFound,
-        ev.GapFilled,
-        ev.Failed,
-        ev.Recovered,
-        ev.Paused,
-        ev.Resumed,
-        ev.Crashed,
-        ev.Restarted,
-        ev.NewDisk,
-        ev.Admitted,
-        ev.FaultsChanged,
-        ev.WrittenOff,
-        ev.Skipped,
-        ev.Violation,
-    )
-)
+DOWN_OR_UP: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
+
+MILESTONES: Final = frozenset((
+    ev.Prepared, ev.BecamePrimary, ev.Yielded, ev.GapFound, ev.GapFilled,
+    *DOWN_OR_UP, ev.NewDisk, ev.Admitted,
+    ev.FaultsChanged, ev.WrittenOff, ev.Skipped, ev.Violation,
+))  # fmt: skip
 """Event types that change the cluster's situation.
 
 Phase 1 starts, the primary changes, a node or the network fails, a disk is replaced, or a leader is

@@ -20,11 +20,8 @@ IDENTIFIERS: Final = frozenset({"instance", "first", "last", "again", "earlier",
 
 _BREACHES: Final = {
     *breaches.SENTENCES,
-    "two values",
-    "leaders differ",
-    "both are chosen",
-    "rule broken",
-}
+    "two values", "leaders differ", "both are chosen", "rule broken",
+}  # fmt: skip
 
 
 class Reason(NamedTuple):

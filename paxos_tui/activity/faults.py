@@ -7,16 +7,12 @@ from typing import Any, Final
 
 from paxos_engine.ladder.network import count_links, describe_change, sides
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.wording import listed
 from paxos_tui.activity.intervals import Mark, MarkKind
 
 FAULT_EVENTS: Final = (
-    ev.Failed,
-    ev.Paused,
-    ev.Crashed,
-    ev.Recovered,
-    ev.Resumed,
-    ev.Restarted,
+    *DOWN_OR_UP,
     ev.FaultsChanged,
     ev.BecamePrimary,
     ev.Yielded,

@@ -6,22 +6,11 @@ import errno
 import os
 from typing import Any, Final
 
-FORBIDDEN_EVENTS: Final = frozenset(
-    (
-        "os.exec",
-        "os.fork",
-        "os.posix_spawn",
-        "os.system",
-        "subprocess.Popen",
-        "os.link",
-        "os.mkdir",
-        "os.rename",
-        "os.symlink",
-        "socket.bind",
-        "socket.connect",
-        "socket.sendto",
-    )
-)
+FORBIDDEN_EVENTS: Final = frozenset((
+    "os.exec", "os.fork", "os.posix_spawn", "os.system", "subprocess.Popen",
+    "os.link", "os.mkdir", "os.rename", "os.symlink",
+    "socket.bind", "socket.connect", "socket.sendto",
+))  # fmt: skip
 
 
 def guard(temporary: str, event: str, args: tuple[Any, ...]) -> None:

@@ -43,14 +43,9 @@ MAX_IN_FLIGHT_LAG = 256
 """Instances by which a leader may trail without counting as lagging: they may be in flight."""
 
 COUNT_ONLY_EVENTS: Final = (
-    ev.Overflowed,
-    ev.TimerRanOut,
-    ev.ValueChosen,
-    ev.Rejected,
-    ev.CatchUpAsked,
-    ev.Waiting,
-    ev.SessionOpened,
-)
+    ev.Overflowed, ev.TimerRanOut, ev.ValueChosen, ev.Rejected, ev.CatchUpAsked,
+    ev.Waiting, ev.SessionOpened,
+)  # fmt: skip
 """Events that a view only counts, per node."""
 
 _ADMISSION_MESSAGES: Final = frozenset({Admit, Prepare, Rejoin, TakeSnapshot})

@@ -12,21 +12,16 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.view.nodeview import NodeView
 
 UNSEEN: Final = "not seen"
 """The phase of a leader that has not shown its role since events went missing."""
 
 _SIGNS_OF_LIFE: Final = (
-    ev.Delivered,
-    ev.HeartbeatHeard,
-    ev.Promised,
-    ev.AcceptedValue,
-    ev.Prepared,
-    ev.Proposed,
-    ev.Learned,
-)
-_STATUS_CHANGES: Final = (ev.Failed, ev.Paused, ev.Crashed, ev.Recovered, ev.Resumed, ev.Restarted)
+    ev.Delivered, ev.HeartbeatHeard, ev.Promised, ev.AcceptedValue,
+    ev.Prepared, ev.Proposed, ev.Learned,
+)  # fmt: skip
 _ROLE_CHANGES: Final = (ev.BecamePrimary, ev.Yielded, ev.Crashed, ev.Restarted)
 
 
@@ -74,7 +69,7 @@ def _shows_admission(node: NodeView, event: ev.Event) -> bool:
 
 
 def _infer_status(node: NodeView, event: ev.Event) -> None:
-    if isinstance(event, _STATUS_CHANGES):
+    if isinstance(event, DOWN_OR_UP):
         node.status_seen = True
     elif isinstance(event, _SIGNS_OF_LIFE):
         _set_status(node, "up")
