@@ -12,6 +12,7 @@ from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.event_text import event_clauses
+from paxos_engine.trace.milestones import instance_of
 
 _RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
 
@@ -67,8 +68,7 @@ def _rule(violation: Violation) -> list[str]:
 
 def last_instance(found: list[Entry]) -> int | None:
     """Return the instance that the last piece of evidence is about."""
-    instance = getattr(found[-1].event, "instance", None) if found else None
-    return instance if isinstance(instance, int) else None
+    return instance_of(found[-1]) if found else None
 
 
 def _line(entry: Entry, about: int | None, has_clients: bool) -> str:

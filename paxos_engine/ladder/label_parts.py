@@ -81,11 +81,6 @@ def instances_part(row: Row) -> LabelPart:
     return LabelPart(every, "number", short if is_shorter else None)
 
 
-def text_of(value: str | bytes) -> str:
-    """Return a submitted value as text, escaping bytes that are not UTF-8."""
-    return value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
-
-
 def chosen_part(row: Row, count: int) -> LabelPart:
     """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
     if row.second:

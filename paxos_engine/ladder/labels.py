@@ -17,7 +17,6 @@ from paxos_engine.ladder.label_parts import (
     format_range,
     instance_count,
     instances_part,
-    text_of,
 )
 from paxos_engine.ladder.reply_labels import (
     Receipts,
@@ -33,6 +32,7 @@ from paxos_engine.roles.disks import describe_table
 from paxos_engine.roles.events import BecamePrimary
 from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
 from paxos_engine.trace.event_text import LOSSES
+from paxos_engine.trace.value_text import text_of
 from paxos_engine.trace.wording import counted
 
 DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}

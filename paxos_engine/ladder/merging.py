@@ -6,10 +6,11 @@ from collections import deque
 from itertools import islice
 from typing import Final
 
-from paxos_engine.ladder.label_parts import MAX_LISTED, text_of
+from paxos_engine.ladder.label_parts import MAX_LISTED
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row
 from paxos_engine.ladder.table import RowTable
+from paxos_engine.trace.value_text import text_of
 
 BURST_ROWS: Final = 24
 """Once this many rows arrive within `BURST_SECONDS`, rows of the same kind are merged."""

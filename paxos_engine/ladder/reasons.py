@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
-from paxos_engine.ladder.label_parts import LabelPart, text_of
+from paxos_engine.ladder.label_parts import LabelPart
 from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import NoOp, ProposalNumber
-from paxos_engine.trace.value_text import words
+from paxos_engine.trace.value_text import text_of, words
 
 MAX_PROMISES: Final = 4_000
 """The number of promises whose reports are remembered."""

@@ -15,12 +15,11 @@ from paxos_engine.ladder.label_parts import (
     format_range,
     instance_count,
     instances_part,
-    text_of,
 )
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, instances_of
 from paxos_engine.ladder.rows import Row, RowMessage, merged
 from paxos_engine.roles.messages import AcceptedReport, Promise
-from paxos_engine.trace.value_text import words
+from paxos_engine.trace.value_text import text_of, words
 
 NO_VOTES: Final = "no votes"
 """The short form of "nothing accepted"."""

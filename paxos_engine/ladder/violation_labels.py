@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from paxos_engine.ladder.label_parts import Brevity, LabelPart, text_of
+from paxos_engine.ladder.label_parts import Brevity, LabelPart
 from paxos_engine.ladder.rows import Row
-from paxos_engine.trace.value_text import split_contents
+from paxos_engine.trace.value_text import split_contents, text_of
 from paxos_engine.trace.violation_text import sentence_parts, textbook_text
 
 

@@ -30,12 +30,12 @@ def words(value: Value) -> str | bytes:
 
 def format_values(values: Sequence[Value]) -> str:
     """Format several values as their count followed by their contents."""
-    return f"{len(values)}: {', '.join(map(_text, values))}"
+    return f"{len(values)}: {', '.join(text_of(words(value)) for value in values)}"
 
 
-def _text(value: Value) -> str:
-    text = words(value)
-    return text.decode("utf-8", "backslashreplace") if isinstance(text, bytes) else text
+def text_of(value: str | bytes) -> str:
+    """Return a submitted value as text, escaping bytes that are not UTF-8."""
+    return value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
 
 
 def brief(value: Value) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.values import NOOP, Command, commands_of
+from paxos_engine.roles.values import NOOP, Command, Value, commands_of
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.reason import Reason, because
 
@@ -39,37 +39,28 @@ def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) ->
     if len(voters) < needed:
         sizes = {"count": len(voters), "needed": needed}
         return because("learned too early", [entry], acceptors=voters, **sizes, **fields)
-    if mistaken := _for_another_value(evidence, entry, learned):
+    counted = _counted_votes(evidence, entry, learned)
+    if mistaken := {
+        name: vote for name, (vote, value) in counted.items() if value != learned.value
+    }:
         names = tuple(sorted(mistaken))
         return because("mistook votes", [*mistaken.values(), entry], acceptors=names, **fields)
-    if early := _unsynced(evidence, entry, learned):
+    synced = evidence.votes_for(learned.instance, learned.number, learned.value)
+    on_disk = {name for name, vote in synced.items() if vote.since.seq < entry.seq}
+    if early := {name: vote for name, (vote, _) in counted.items() if name not in on_disk}:
         names = tuple(sorted(early))
         return because("answered too early", [*early.values(), entry], acceptors=names, **fields)
     return None
 
 
-def _for_another_value(
+def _counted_votes(
     evidence: Evidence, entry: ev.Entry, learned: ev.Learned
-) -> dict[str, ev.Entry]:
-    """Return the counted votes that were cast for another value under the same number."""
-    latest = {
+) -> dict[str, tuple[ev.Entry, Value]]:
+    """Return the latest vote under the learned number of each acceptor that the leader counted."""
+    return {
         found.node: (found, event.value)
         for found, event in evidence.about(learned.instance, ev.AcceptedValue)
         if event.number == learned.number and found.seq < entry.seq and found.node in learned.voters
-    }
-    return {name: found for name, (found, value) in latest.items() if value != learned.value}
-
-
-def _unsynced(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> dict[str, ev.Entry]:
-    """Return the votes that a leader counted before they were on disk."""
-    votes = evidence.votes_for(learned.instance, learned.number, learned.value)
-    on_disk = {name for name, vote in votes.items() if vote.since.seq < entry.seq}
-    return {
-        found.node: found
-        for found, event in evidence.about(learned.instance, ev.AcceptedValue)
-        if event.number == learned.number
-        and found.seq < entry.seq
-        and found.node in set(learned.voters) - on_disk
     }
 
 

@@ -7,7 +7,7 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.values import Batch, Command, NoOp, ProposalNumber, Value
-from paxos_engine.trace.value_text import words
+from paxos_engine.trace.value_text import text_of, words
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.sentences import IN_SHORT, breaches
 from paxos_engine.why.wording import Wording
@@ -124,7 +124,7 @@ def value_label(value: Value) -> str:
 
 def quoted(raw: str | bytes) -> str:
     """Return user-supplied text on one line, truncated and in quotes."""
-    text = raw.decode("utf-8", "backslashreplace") if isinstance(raw, bytes) else raw
+    text = text_of(raw)
     text = " ".join(text.split()) or text
     text = text if len(text) <= MAX_VALUE_CHARS else f"{text[: MAX_VALUE_CHARS - 1]}…"
     mark = '"' if "'" in text else "'"

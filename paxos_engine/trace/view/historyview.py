@@ -90,9 +90,7 @@ class HistoryView:
 
     def chosen_value(self, instance: int) -> Value | None:
         """Return the value chosen for `instance`, even if no leader has learned it yet."""
-        matrix = self._matrix_of(instance)
-        found = matrix.chosen.get(instance) if matrix else None
-        return found[1] if found else None
+        return next((value for _, value in self.chosen_values(instance)), None)
 
     def chosen_values(self, instance: int) -> list[tuple[ProposalNumber, Value]]:
         """Return all values chosen for `instance`; more than one is a safety violation."""
@@ -102,9 +100,7 @@ class HistoryView:
 
     def chosen_number(self, instance: int) -> ProposalNumber | None:
         """Return the number under which `instance` was decided."""
-        matrix = self._matrix_of(instance)
-        found = matrix.chosen.get(instance) if matrix else None
-        return found[0] if found else None
+        return next((number for number, _ in self.chosen_values(instance)), None)
 
     def done_before(self, instance: int) -> Mapping[Command, int]:
         """Map each duplicate command in `instance` to the instance that first applied it.

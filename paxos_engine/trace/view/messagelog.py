@@ -33,7 +33,7 @@ from paxos_engine.roles.messages import (
     TakeSnapshot,
     span,
 )
-from paxos_engine.trace.value_text import format_values, words
+from paxos_engine.trace.value_text import format_values, text_of, words
 
 MAX_SEARCH_CHARS: Final = 300
 """Length of the prefix of a value that filters search, in characters or bytes."""
@@ -118,8 +118,7 @@ class LogLine:
     def text(self) -> str:
         """The lowercase text that filters search; long values are truncated."""
         if not self.cached:
-            value = self.value[:MAX_SEARCH_CHARS]
-            words = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
+            words = text_of(self.value[:MAX_SEARCH_CHARS])
             about = f"{self.kind} {self.instance} {self.number} {words}"
             self.cached = f"{self.from_} -> {self.to} {about} ".lower()
         return self.cached + self.fate
@@ -130,8 +129,7 @@ def _reported(reports: Sequence[AcceptedReport]) -> str:
     if not reports:
         return "nothing accepted"
     first = reports[0]
-    value = words(first.value)
-    text = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
+    text = text_of(words(first.value))
     more = f" and {len(reports) - 1} more" if len(reports) > 1 else ""
     return f"had accepted #{first.instance} {text[:MAX_SEARCH_CHARS]}{more}"
 

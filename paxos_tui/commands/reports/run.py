@@ -24,6 +24,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 
 from paxos_engine import Cluster, Reply, why_waiting
 from paxos_engine.runner import Runner
+from paxos_engine.trace.value_text import text_of
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
@@ -166,10 +167,7 @@ class RunReport:
         data = asdict(self)
         data["good"] = self.good
         data["histories"] = {
-            leader: [
-                [i, v.decode("utf-8", "backslashreplace") if isinstance(v, bytes) else v]
-                for i, v in history
-            ]
+            leader: [[at, value and text_of(value)] for at, value in history]
             for leader, history in self.histories.items()
         }
         return data
