@@ -31,6 +31,7 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.values import Batch, Command, ProposalNumber
 from paxos_engine.tomlfile import suggestion
+from paxos_engine.why.evidence import in_range
 
 NODE: Final = re.compile(r"[ALC][1-9]\d?")
 """A node's name: A1, L2, C1."""
@@ -276,13 +277,9 @@ def _field_matches(message: Message, name: str, text: str) -> bool:
 def _covers(
     message: Prepare | Promise | CatchUpRequest | Accepted | Accepts | Decision, instance: int
 ) -> bool:
-    match message:
-        case Accepted(intervals=intervals) | Decision(intervals=intervals):
-            return any(low <= instance <= high for low, high in intervals)
-        case Prepare(first=first, last=last) | Promise(first=first, last=last):
-            return first <= instance and (last is None or instance <= last)
-        case CatchUpRequest(first=first, last=last) | Accepts(first=first, last=last):
-            return first <= instance <= last
+    if isinstance(message, Accepted | Decision):
+        return any(in_range(instance, *interval) for interval in message.intervals)
+    return in_range(instance, message.first, message.last)
 
 
 def _value_matches(actual: object, text: str) -> bool:

@@ -305,23 +305,17 @@ class Evidence:
     def _find_promise(self, acceptor: str, message: str, proposal: Proposal) -> ReceivedPromise:
         """Find an acceptor's report in its promise message, or else its `Promised` event."""
         entry, proposed = proposal
-        sent = self.arrivals.sent.get(message)
-        if sent is not None:
-            match sent.event:
-                case ev.Sent(body=Promise() as page):
-                    if in_range(proposed.instance, page.cursor, page.covers_to):
-                        return ReceivedPromise(
-                            acceptor, sent, _report(page.reported, proposed.instance)
-                        )
+        instance, sent = proposed.instance, self.arrivals.sent.get(message)
+        match sent and sent.event:
+            case ev.Sent(body=Promise() as page) if in_range(instance, page.cursor, page.covers_to):
+                return ReceivedPromise(acceptor, sent, _report(page.reported, instance))
         known = self.view.takeovers.by_number.get(proposed.number)
         early = [each for each in (known.promises if known else ()) if each.node == acceptor]
         late = [each for each, _ in self.of_node(acceptor, ev.Promised)]
         for promise, event in reversed(list(_of_kind([*early, *late], ev.Promised))):
             matches = event.number == proposed.number and promise.seq < entry.seq
-            if matches and in_range(proposed.instance, event.from_instance, event.to_instance):
-                return ReceivedPromise(
-                    acceptor, promise, _report(event.reported, proposed.instance)
-                )
+            if matches and in_range(instance, event.from_instance, event.to_instance):
+                return ReceivedPromise(acceptor, promise, _report(event.reported, instance))
         return ReceivedPromise(acceptor, None, None)
 
 

@@ -121,19 +121,15 @@ def _outvoted(
         votes = evidence.votes_for(instance, event.number, event.value)
         if votes and not evidence.view.is_incomplete(instance):
             sizes = {"count": len(votes), "needed": evidence.quorum[1]}
-            entries = [vote.accepted for vote in votes.values()]
-            yield because(
-                "never enough", entries, acceptors=tuple(sorted(votes)), **sizes, **fields
-            )
+            entries, names = [vote.accepted for vote in votes.values()], tuple(sorted(votes))
+            yield because("never enough", entries, acceptors=names, **sizes, **fields)
         refused = {
             entry.node: entry
             for entry, refusal in evidence.about(instance, ev.Rejected)
             if refusal.number == event.number < refusal.promised and entry.node not in votes
         }
-        if refused:
-            yield because(
-                "turned down", refused.values(), acceptors=tuple(sorted(refused)), **fields
-            )
+        if names := tuple(sorted(refused)):
+            yield because("turned down", refused.values(), acceptors=names, **fields)
 
 
 def _learners(

@@ -207,11 +207,11 @@ def _obligations(takeover: Takeover, promises: Promises, reports: Reports) -> It
         yield because("dropped before", entries, acceptors=acceptors, last=dropped, leader=leader)
     between = range(max(first, dropped + 1), max(reports, default=0))
     gaps = (at for at in between if at not in reports)
+    entries, acceptors = [e for e, _ in promises], tuple(sorted({e.node for e, _ in promises}))
     if named := tuple(f"#{at}" for at in islice(gaps, MAX_REPORTS)):
-        entries, names = [e for e, _ in promises], {e.node for e, _ in promises}
         yield because(
             "gaps in reports", entries,
-            leader=leader, instances=named, acceptors=tuple(sorted(names)), number=takeover.number,
+            leader=leader, instances=named, acceptors=acceptors, number=takeover.number,
         )  # fmt: skip
     if len(reports) == 1:
         ((instance, (report, _)),) = reports.items()
@@ -219,8 +219,7 @@ def _obligations(takeover: Takeover, promises: Promises, reports: Reports) -> It
     elif reports:
         yield because("must repeat", leader=leader)
     else:
-        entries, names = [e for e, _ in promises], {e.node for e, _ in promises}
-        fields = {"first": max(first, dropped + 1), "acceptors": tuple(sorted(names))}
+        fields = {"first": between.start, "acceptors": acceptors}
         yield because("nothing reported", entries, leader=leader, **fields)
 
 

@@ -101,9 +101,8 @@ def no_leader(wait: WaitContext) -> Cause | None:
     leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
     kind = "no admitted leader" if any(node.status == "up" for node in leaders) else "no leader"
     reason = because(kind, status_entries(leaders))
-    return Cause(
-        reason, _remedy_or_admission(wait.view, leaders, 1), tuple(status_reasons(leaders))
-    )
+    remedy = _remedy_or_admission(wait.view, leaders, 1)
+    return Cause(reason, remedy, tuple(status_reasons(leaders)))
 
 
 def full_logs(wait: WaitContext) -> Cause | None:

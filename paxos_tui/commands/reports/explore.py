@@ -317,13 +317,11 @@ def explore_command(
             report = explore_one(request, record)
         else:
             report = explore(request, jobs or processors(), scheduler, save)
-    except RecorderError as error:
+    except (RecorderError, NothingToShrink, SchedulerError) as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         text = f"cannot write {error.filename or record or save}: {error.strerror or error}"
         raise click.ClickException(text) from error
-    except (NothingToShrink, SchedulerError) as error:
-        raise click.ClickException(str(error)) from error
     for line in [json.dumps(report.as_data())] if as_json else lines(report):
         click.echo(line)
     return report.exit_code
