@@ -24,7 +24,7 @@ from paxos_tui.commands.shared.console import (
 )
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.help_layout import write_options, write_sections
-from paxos_tui.commands.shared.options import cluster_options, console_options
+from paxos_tui.commands.shared.options import cluster_options, console_options, pop_console_options
 from paxos_tui.commands.shared.repeats import check_repeats
 from paxos_tui.commands.shared.usage_errors import simplify_message
 from paxos_tui.startup import importing
@@ -119,14 +119,7 @@ class CommandGroup(click.Group):
 @cluster_options
 @console_options
 @click.pass_context
-def cli(
-    context: click.Context,
-    /,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
-    **options: Any,
-) -> None:
+def cli(context: click.Context, /, **options: Any) -> None:
     """Open a console with a real Paxos cluster.
 
     Leaders and acceptors run in the background and communicate over UDP on localhost. Submit
@@ -150,7 +143,7 @@ def cli(
     require_terminal("paxos-tui run")
     refuse_recording_to_screen(options["record"])
     with importing():
-        setup = prepare_console(theme, no_mouse, plain)
+        setup = prepare_console(**pop_console_options(options))
     if options["threads"] == "auto":
         options["threads"] = "each"
     cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))

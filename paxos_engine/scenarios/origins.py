@@ -126,7 +126,7 @@ def past_origin(past: Past, at: int | None, progress: Progress | None = None) ->
     Raises:
         LabError: the run cannot be continued there.
     """
-    progress = progress or _ignore
+    progress = progress or (lambda done, total: None)
     if not past.run_config.tells_messages:
         raise LabError("this run does not trace its messages, so it cannot be continued")
     if not past.wait_for(max(at or 0, 0)) or past.header is None or (at or 0) < 0:
@@ -157,7 +157,7 @@ def recorded_past(
 ) -> Past:
     """Load a recording's journal, reporting progress towards `at`. A LabError calls it `name`."""
     rules = [each.classes for each in rule_sets().values()]
-    report, name = progress or _ignore, name or str(path)
+    report, name = progress or (lambda done, total: None), name or str(path)
     try:
         stat = path.stat()
         version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns)
@@ -171,7 +171,3 @@ def recorded_past(
     _last_recording.clear()
     _last_recording[version] = past
     return past
-
-
-def _ignore(done: int, total: int) -> None:
-    """Report no progress."""

@@ -246,13 +246,13 @@ def _field_value(name: str, text: str) -> str:
 # --- matching fields ------------------------------------------------------------------
 
 
-_RANGE_MESSAGES: Final = (Prepare, Promise, CatchUpRequest, Accepted, Accepts, Decision)
+_RangeMessage: TypeAlias = Prepare | Promise | CatchUpRequest | Accepted | Accepts | Decision
 """Messages about instance ranges; an `instance` filter matches if a range contains it."""
 
 
 def _field_names(kind: type[Any]) -> set[str]:
     names = set(kind.__struct_fields__)
-    return names | {"instance"} if kind in _RANGE_MESSAGES else names
+    return names | {"instance"} if issubclass(kind, _RangeMessage) else names
 
 
 def _message_of(event: ev.Event, messages: Mapping[str, Message]) -> Message | None:
@@ -269,14 +269,12 @@ def _event_field_matches(event: ev.Event, body: Message | None, name: str, text:
 
 
 def _field_matches(message: Message, name: str, text: str) -> bool:
-    if name == "instance" and isinstance(message, _RANGE_MESSAGES):
+    if name == "instance" and isinstance(message, _RangeMessage):
         return text.isdecimal() and _covers(message, int(text))
     return hasattr(message, name) and _value_matches(getattr(message, name), text)
 
 
-def _covers(
-    message: Prepare | Promise | CatchUpRequest | Accepted | Accepts | Decision, instance: int
-) -> bool:
+def _covers(message: _RangeMessage, instance: int) -> bool:
     if isinstance(message, Accepted | Decision):
         return any(in_range(instance, *interval) for interval in message.intervals)
     return in_range(instance, message.first, message.last)

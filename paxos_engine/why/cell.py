@@ -61,7 +61,8 @@ def _vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]
             "instance": instance,
             "number": cell.number,
         }
-        yield because("accepted", _accepted(evidence, node.name, instance), **fields)
+        vote = _latest(evidence, node.name, instance, ev.AcceptedValue)
+        yield because("accepted", vote, **fields)
         counted = evidence.voters(instance, cell.number)
         if evidence.view.is_unsynced(node.name, instance):
             yield because("not counted")
@@ -105,7 +106,7 @@ def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[
         yield joining_reason(node)
     elif instance <= node.compacted:
         yield because("dropped there", last=node.compacted)
-    elif lost := _accepted(evidence, node.name, instance):
+    elif lost := _latest(evidence, node.name, instance, ev.AcceptedValue):
         yield because("lost its vote", [*lost, node.changed])
     elif refused:
         entry, event = refused[-1]
@@ -123,9 +124,8 @@ def _broken_promise(evidence: Evidence, name: str, instance: int) -> Reason | No
     return broken_promise(evidence, *votes[-1]) if votes else None
 
 
-def _accepted(evidence: Evidence, name: str, instance: int) -> list[ev.Entry]:
-    votes = evidence.about(instance, ev.AcceptedValue)
-    return [entry for entry, _ in votes if entry.node == name][-1:]
+def _latest(evidence: Evidence, name: str, instance: int, kind: type[ev.Event]) -> list[ev.Entry]:
+    return [entry for entry, _ in evidence.about(instance, kind) if entry.node == name][-1:]
 
 
 def _leader_state(evidence: Evidence, node: NodeView, instance: int) -> Iterator[Reason]:
@@ -139,8 +139,7 @@ def _leader_state(evidence: Evidence, node: NodeView, instance: int) -> Iterator
     elif node.applied_up_to >= instance:
         yield because("from a snapshot", [node.applied], node=node.name, instance=instance)
     elif cell.state is CellState.PROPOSED and cell.value is not None:
-        proposals = evidence.about(instance, ev.Proposed)
-        own = [entry for entry, _ in proposals if entry.node == node.name][-1:]
+        own = _latest(evidence, node.name, instance, ev.Proposed)
         kind = "proposes" if node.leads and node.number == cell.number else "proposed once"
         yield because(
             kind, own,

@@ -16,7 +16,7 @@ import click
 
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.options import console_options
+from paxos_tui.commands.shared.options import console_options, pop_console_options
 from paxos_tui.commands.shared.user_code import grader_failures
 
 if TYPE_CHECKING:
@@ -88,16 +88,7 @@ class _ClassOptions:
     help="For a class: how many files at once; by default, one for each processor.",
 )
 @console_options
-def grade(
-    file: tuple[Path, ...],
-    new: bool,
-    as_json: bool,
-    in_lab: bool,
-    theme: str | None,
-    no_mouse: bool | None,
-    plain: bool | None,
-    **for_class: Any,
-) -> None:
+def grade(file: tuple[Path, ...], new: bool, as_json: bool, in_lab: bool, **more: Any) -> None:
     """Find the bugs in your own Paxos, or mark a class.
 
     FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
@@ -110,7 +101,8 @@ def grade(
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
-    path, options = file[0], _ClassOptions(**for_class)
+    console = pop_console_options(more)
+    path, options = file[0], _ClassOptions(**more)
     holds_files = os.path.isdir(path) or path.suffix.lower() in PACKED_SUFFIXES
     if options != _ClassOptions() or len(file) > 1 or (holds_files and not new):
         if new or in_lab:
@@ -123,12 +115,10 @@ def grade(
         _write_skeleton(path)
         return
     with grader_failures(path, as_json=as_json):
-        _grade_file(path, as_json, in_lab, (theme, no_mouse, plain))
+        _grade_file(path, as_json, in_lab, console)
 
 
-def _grade_file(
-    file: Path, as_json: bool, in_lab: bool, console: tuple[str | None, bool | None, bool | None]
-) -> None:
+def _grade_file(file: Path, as_json: bool, in_lab: bool, console: dict[str, Any]) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
@@ -146,7 +136,7 @@ def _grade_file(
             from paxos_tui.timeline.graded import story_timeline
 
             timeline = story_timeline(program, report.narration, report.summary)
-            if code := open_console(prepare_console(*console), timeline=timeline):
+            if code := open_console(prepare_console(**console), timeline=timeline):
                 sys.exit(code)
         for line in [json.dumps(report.as_data())] if as_json else report.lines():
             click.echo(line)

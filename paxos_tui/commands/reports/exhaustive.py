@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-import textwrap
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, Final
@@ -18,12 +17,12 @@ from paxos_engine import RIGHT, RecorderError, write_trace
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.scenarios import BEYOND, NEED_A_CRASH, WRONG_RULES
 from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_path
+from paxos_tui.commands.reports.explore_text import wrapped
 from paxos_tui.text import counted
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
 """The exit code for each verdict. Code 2 is for bad input."""
 
-WIDTH: Final = 80
 MAX_ACCEPTORS: Final = 5
 
 
@@ -133,7 +132,7 @@ def lines(data: dict[str, Any]) -> Iterator[str]:
         yield f"quorums    {data['phase1']} must promise, {data['phase2']} must accept"
     rule = data["rule"]
     words = f"{rule}: {WRONG_RULES[rule].wrong}" if rule else "the right ones"
-    yield from _wrapped(f"rule       {words}", " " * 11)
+    yield from wrapped(f"rule       {words}", 11)
     depth = counted(data["depth"], "turn")
     yield f"states     {data['states']:,}, up to {depth} away from the start"
     yield f"turns      {data['transitions']:,}, of {data['role_steps']:,} different steps of roles"
@@ -153,17 +152,13 @@ def _violated(data: dict[str, Any]) -> Iterator[str]:
     refusals = f"with {counted(data['refusals'], 'refusal')} " if data["refusals"] else ""
     yield f"The path, {refusals}and how two leaders then learn:"
     for number, line in enumerate(data["path"], 1):
-        yield from _wrapped(f"{number:3}. {line}", " " * 5)
+        yield from wrapped(f"{number:3}. {line}", 5)
     yield ""
     yield "Real nodes that take these turns break:"
     for rule in data["broken"]:
         yield f"     {rule}"
     if trace := data.get("trace"):
         yield f"recording  {trace}"
-
-
-def _wrapped(text: str, indent: str) -> list[str]:
-    return textwrap.wrap(text, WIDTH, subsequent_indent=indent)
 
 
 @contextlib.contextmanager

@@ -46,7 +46,7 @@ def _head(report: CampaignReport) -> Iterator[str]:
             f" {counted(events['promise_dropped'], 'promise')} of old disks dropped"
         )
     if request.rule:
-        yield from _wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
+        yield from wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:
         yield "rule       the right ones"
     yield f"events     {tally.events:,}, in {_duration(tally.milliseconds / 1000)} of virtual time"
@@ -62,7 +62,7 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
     if report.signal:
         yield "stopped    before the end: these are the results so far"
     if report.abort_reason:
-        yield from _wrapped(f"BROKEN OFF {report.abort_reason}", 11)
+        yield from wrapped(f"BROKEN OFF {report.abort_reason}", 11)
     if not tally.failed:
         yield f"verdict    {_good(tally)}"
         return
@@ -74,7 +74,7 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
         if saved := files.get(broken):
             yield f"  saved    {saved.file}"
             if saved.size:
-                yield from _wrapped(f"  size     {saved.size}", 11)
+                yield from wrapped(f"  size     {saved.size}", 11)
             yield f"  again    {report.request.command(saved.seed, shrunk=bool(saved.size))} \\"
             yield f"             --record {shlex.quote(Path(saved.file).name)}"
 
@@ -91,11 +91,11 @@ def _good(tally: Tally) -> str:
 
 def _failure(broken: str, failures: Failures) -> Iterator[str]:
     count = counted(failures.count, "run")
-    yield from _wrapped(f"{broken}: {count}", 2)
+    yield from wrapped(f"{broken}: {count}", 2)
     seeds = ", ".join(str(seed) for seed in failures.seeds)
     more = ", ..." if failures.count > len(failures.seeds) else ""
-    yield from _wrapped(f"  seeds    {seeds}{more}", 11)
-    yield from _wrapped(f"  first    {failures.text}", 11)
+    yield from wrapped(f"  seeds    {seeds}{more}", 11)
+    yield from wrapped(f"  first    {failures.text}", 11)
 
 
 # --- coverage --------------------------------------------------------------------------------
@@ -122,7 +122,7 @@ def _coverage(coverage: Coverage) -> Iterator[str]:
                 if len(names) > MAX_UNSEEN_NAMES
                 else ""
             )
-            yield from _wrapped(f"  {sort:<9}{', '.join(names[:MAX_UNSEEN_NAMES])}{more}", 11)
+            yield from wrapped(f"  {sort:<9}{', '.join(names[:MAX_UNSEEN_NAMES])}{more}", 11)
     if not any(unseen.values()):
         yield "  nothing: everything was seen"
 
@@ -186,5 +186,6 @@ def _duration(seconds: float) -> str:
     return f"{seconds:.1f} s"
 
 
-def _wrapped(text: str, indent: int) -> list[str]:
-    return textwrap.wrap(text, WIDTH, subsequent_indent=" " * indent, drop_whitespace=True)
+def wrapped(text: str, indent: int) -> list[str]:
+    """Wrap `text` to the width of the report, and indent all lines but the first."""
+    return textwrap.wrap(text, WIDTH, subsequent_indent=" " * indent)

@@ -165,9 +165,7 @@ def cluster_options(command: F) -> F:
             help="What the network does to messages.",
         ),
         option_with_default("--seed", default=0, help="Seed of faults and jitter."),
-        click.option(
-            "--base-port", type=int, default=None, help="First UDP port; by default, any free ones."
-        ),
+        click.option("--base-port", type=int, help="First UDP port; by default, any free ones."),
         option_with_default(
             "--gap-fill-after",
             default=2.0,
@@ -278,6 +276,11 @@ def exhaustive_options(command: F) -> F:
         ),
     ]
     return _add_options(options, command)
+
+
+def pop_console_options(options: dict[str, Any]) -> dict[str, Any]:
+    """Remove the values of `console_options` from a command's `options`, and return them."""
+    return {name: options.pop(name) for name in ("theme", "no_mouse", "plain")}
 
 
 def console_options(command: F) -> F:

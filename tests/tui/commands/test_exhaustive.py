@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import judge_trace
-from paxos_tui.commands.reports.exhaustive import WIDTH, _violated
+from paxos_tui.commands.reports.exhaustive import _violated
+from paxos_tui.commands.reports.explore_text import WIDTH
 from tests.tui.command import call
 
 
