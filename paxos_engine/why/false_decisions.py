@@ -14,17 +14,11 @@ def false_decisions(evidence: Evidence, instance: int) -> Iterator[list[Reason]]
     """Yield the first invalid learn, apply and reply in `instance`, if any."""
     if evidence.view.skipped:
         return  # the justification may be among the skipped events
-    for found in (_learned, _applied, _answered):
-        reason = next(found(evidence, instance), None)
-        if reason is not None:
+    learned = (learned_wrongly(evidence, *each) for each in evidence.about(instance, ev.Learned))
+    answered = (answered_wrongly(evidence, *each) for each in evidence.about(instance, ev.Answered))
+    for found in (learned, _applied(evidence, instance), answered):
+        if reason := next(filter(None, found), None):
             yield [reason]
-
-
-def _learned(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Find leaders that learned a value without a quorum of synced votes."""
-    for entry, learned in evidence.about(instance, ev.Learned):
-        if reason := learned_wrongly(evidence, entry, learned):
-            yield reason
 
 
 def learned_wrongly(evidence: Evidence, entry: ev.Entry, learned: ev.Learned) -> Reason | None:
@@ -112,13 +106,6 @@ def _was_applied(evidence: Evidence, entry: ev.Entry) -> bool:
     assert isinstance(command, Command), "only commands are applied twice"
     applied = evidence.of_command(command.client, command.sequence, ev.Applied)
     return any(found.seq < entry.seq and event.duplicate_of is None for found, event in applied)
-
-
-def _answered(evidence: Evidence, instance: int) -> Iterator[Reason]:
-    """Find replies that cite `instance` although it does not contain their command."""
-    for entry, answered in evidence.about(instance, ev.Answered):
-        if reason := answered_wrongly(evidence, entry, answered):
-            yield reason
 
 
 def answered_wrongly(evidence: Evidence, entry: ev.Entry, answered: ev.Answered) -> Reason | None:
