@@ -5,6 +5,17 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from textual.binding import Binding
+from textual.keys import key_to_character
+
+_LABELS: Final = {
+    "plus": "+",
+    "minus": "-",
+    "slash": "/",
+    "backslash": "\\",
+    "pageup": "pgup",
+    "pagedown": "pgdn",
+}
+"""The labels that Textual cannot derive from a key's name."""
 
 
 class Action(NamedTuple):
@@ -13,7 +24,6 @@ class Action(NamedTuple):
     Args:
         name: "handler.method", the method that performs the action.
         keys: Textual key names, separated by commas.
-        key_label: the key as displayed to the user.
         title: the name in the palette.
         help: a one-line description.
         args: the arguments for the method.
@@ -21,10 +31,17 @@ class Action(NamedTuple):
 
     name: str
     keys: str
-    key_label: str
     title: str
     help: str
     args: tuple[str | int, ...] = ()
+
+    @property
+    def key_label(self) -> str:
+        """The first key as displayed to the user: its character if that is visible."""
+        key = self.keys.split(",")[0]
+        character = key_to_character(key) or ""
+        is_visible = character.isprintable() and character.strip()
+        return character if is_visible else _LABELS.get(key, key)
 
     @property
     def call(self) -> str:
@@ -37,20 +54,19 @@ class Action(NamedTuple):
         return Binding(self.keys, self.call, self.title, show=False, priority=True)
 
 
-def _toggle(node: str, keys: str, shown: str) -> Action:
+def _toggle(node: str, keys: str) -> Action:
     kind = "acceptor" if node.startswith("A") else "leader"
     help_text = f"Fail or recover {kind} {node}"
-    return Action("nodes.toggle", keys, shown, f"fail or recover {node}", help_text, (node,))
+    return Action("nodes.toggle", keys, f"fail or recover {node}", help_text, (node,))
 
 
 _SUBMIT: Final = (
-    Action("submit.one", "s", "s", "submit", "Submit a value; up and down recall earlier ones"),
-    Action("submit.burst", "b", "b", "burst", "Submit many values at once"),
-    Action("submit.workload", "w", "w", "steady load", "Start or stop a steady load"),
-    Action("submit.rate", "W", "W", "load rate", "Set the rate of the steady load, and start it"),
+    Action("submit.one", "s", "submit", "Submit a value; up and down recall earlier ones"),
+    Action("submit.burst", "b", "burst", "Submit many values at once"),
+    Action("submit.workload", "w", "steady load", "Start or stop a steady load"),
+    Action("submit.rate", "W", "load rate", "Set the rate of the steady load, and start it"),
     Action(
         "submit.give_up",
-        "u",
         "u",
         "give up",
         "Stop waiting for unanswered commands: their outcome stays unknown",
@@ -58,68 +74,72 @@ _SUBMIT: Final = (
 )
 
 _NODES: Final = (
-    *(_toggle(f"A{n}", str(n), str(n)) for n in range(1, 10)),
-    _toggle("L1", "left_square_bracket", "["),
-    _toggle("L2", "right_square_bracket", "]"),
-    Action("nodes.toggle_primary", "p", "p", "fail primary", "Fail the primary; again: recover it"),
+    *(_toggle(f"A{n}", str(n)) for n in range(1, 10)),
+    _toggle("L1", "left_square_bracket"),
+    _toggle("L2", "right_square_bracket"),
+    Action("nodes.toggle_primary", "p", "fail primary", "Fail the primary; again: recover it"),
+    Action("nodes.toggle_focus", "f", "fail node", "Fail the selected node (▸), or recover it"),
     Action(
-        *("nodes.toggle_focus", "f", "f", "fail node"),
-        "Fail the selected node (▸), or recover it",
+        "nodes.crash", "C", "crash node", "Crash the selected node: it loses its memory", ("crash",)
     ),
     Action(
-        *("nodes.crash", "C", "C", "crash node"),
-        "Crash the selected node: it loses its memory",
-        ("crash",),
-    ),
-    Action(
-        *("nodes.crash", "K", "K", "power cut"),
+        "nodes.crash",
+        "K",
+        "power cut",
         "Cut the power of the selected node: it also loses what is not synced to disk",
         ("power cut",),
     ),
     Action(
-        *("nodes.crash", "D", "D", "wipe disk"),
+        "nodes.crash",
+        "D",
+        "wipe disk",
         "Wipe the disk of the selected node, if you type yes; again: give it a new disk",
         ("wipe",),
     ),
     Action(
-        *("nodes.write_off", "F", "F", "write off leader"),
+        "nodes.write_off",
+        "F",
+        "write off leader",
         "Stop waiting for snapshots of the selected leader, if it will not come back; asks first",
     ),
-    Action("nodes.pause", "v", "v", "pause node", "Pause the selected node, or resume it"),
+    Action("nodes.pause", "v", "pause node", "Pause the selected node, or resume it"),
     Action(
         "nodes.slow_disks",
-        "d",
         "d",
         "slow disks",
         "Make all disks slow (half a second per sync), or normal",
     ),
-    Action(
-        *("nodes.recover_all", "r", "r", "recover all"),
-        "Recover every node that can be recovered",
-    ),
+    Action("nodes.recover_all", "r", "recover all", "Recover every node that can be recovered"),
 )
 
 _NETWORK: Final = (
     Action(
-        *("network.adversary", "a", "a", "adversary"),
+        "network.adversary",
+        "a",
+        "adversary",
         "Switch the adversary on or off: a hostile network loses, delays and duplicates messages",
     ),
     Action(
-        *("network.next_profile", "A", "A", "next network"),
+        "network.next_profile",
+        "A",
+        "next network",
         "Step through the network profiles: calm, jittery, lossy, hostile",
     ),
     Action(
-        *("network.isolate", "x", "x", "partition"),
-        "Isolate the primary with a minority of the acceptors",
+        "network.isolate", "x", "partition", "Isolate the primary with a minority of the acceptors"
     ),
     Action(
-        *("network.partition", "X", "X", "partition by groups"),
+        "network.partition",
+        "X",
+        "partition by groups",
         "Enter the groups of a partition: L1,A1,A2 | L2,A3,A4,A5",
     ),
-    Action("network.heal", "h", "h", "heal", "End every partition"),
-    Action("network.fill_gaps", "g", "g", "fill gaps", "Fill gaps now instead of waiting"),
+    Action("network.heal", "h", "heal", "End every partition"),
+    Action("network.fill_gaps", "g", "fill gaps", "Fill gaps now instead of waiting"),
     Action(
-        *("network.make_gap", "G", "G", "make a gap"),
+        "network.make_gap",
+        "G",
+        "make a gap",
         "Make a gap and stop on it, to step through how a no-op fills it",
         ("no-op",),
     ),
@@ -127,136 +147,165 @@ _NETWORK: Final = (
 
 _TIME: Final = (
     Action(
-        *("time.interest", "greater_than_sign", ">", "next"),
+        "time.interest",
+        "greater_than_sign",
+        "next",
         "Go to the next notable event: a chosen value, a failure, a line of a scenario",
         (1,),
     ),
     Action(
-        *("time.interest", "less_than_sign", "<", "previous"),
-        "Go to the previous notable event",
-        (-1,),
+        "time.interest", "less_than_sign", "previous", "Go to the previous notable event", (-1,)
     ),
-    Action("time.play", "space", "space", "play or pause", "Pause, or play from here"),
-    Action("time.step", "full_stop,right", ".", "event forward", "Go one event forward", (1,)),
-    Action("time.step", "comma,left", ",", "event back", "Go one event back", (-1,)),
-    Action("time.speed", "plus,equals_sign", "+", "faster", "Play faster", (1,)),
-    Action("time.speed", "minus", "-", "slower", "Play slower", (-1,)),
-    Action("time.now", "end", "end", "now", "Go to the present, or to the end of a recording"),
-    Action("time.start", "home", "home", "start", "Go to the start"),
+    Action("time.play", "space", "play or pause", "Pause, or play from here"),
+    Action("time.step", "full_stop,right", "event forward", "Go one event forward", (1,)),
+    Action("time.step", "comma,left", "event back", "Go one event back", (-1,)),
+    Action("time.speed", "plus,equals_sign", "faster", "Play faster", (1,)),
+    Action("time.speed", "minus", "slower", "Play slower", (-1,)),
+    Action("time.now", "end", "now", "Go to the present, or to the end of a recording"),
+    Action("time.start", "home", "start", "Go to the start"),
     Action(
-        *("time.seek", "number_sign", "#", "go to"),
+        "time.seek",
+        "number_sign",
+        "go to",
         "Go to an instance (4), an event (event 48) or a time (1.5s)",
     ),
     Action(
-        *("time.violation", "exclamation_mark", "!", "violation"),
+        "time.violation",
+        "exclamation_mark",
+        "violation",
         "Go to the event that violated an invariant, and explain it",
     ),
     Action(
-        *("time.other_rules", "R", "R", "other rules"),
+        "time.other_rules",
+        "R",
+        "other rules",
         "Switch a scenario between its wrong rule and the right ones",
     ),
 )
 
 CHART: Final = Action(
-    *("look.chart", "T", "T", "activity chart"),
+    "look.chart",
+    "T",
+    "activity chart",
     "Enlarge the chart of answers, waiting times and faults to the whole run",
 )
 
 _DISPLAY: Final = (
     Action(
-        *("why.here", "enter", "enter", "explain"),
+        "why.here",
+        "enter",
+        "explain",
         "Explain what is under the cursor; in an explanation: go to the event of the sentence",
     ),
-    Action("why.node", "e", "e", "explain node", "Explain the status of the selected node"),
-    Action("why.wait", "E", "E", "explain waiting", "Explain what a command is waiting for"),
+    Action("why.node", "e", "explain node", "Explain the status of the selected node"),
+    Action("why.wait", "E", "explain waiting", "Explain what a command is waiting for"),
     Action(
-        *("look.messages", "m", "m", "messages"),
+        "look.messages",
+        "m",
+        "messages",
         "Show the messages of a row, lost and delayed ones too, or hide them",
     ),
-    Action("look.scenarios", "o", "o", "scenarios", "Choose a scenario; escape returns from it"),
-    Action("look.next_story", "J", "J", "next scenario", "Jump to the next scenario or lesson"),
+    Action("look.scenarios", "o", "scenarios", "Choose a scenario; escape returns from it"),
+    Action("look.next_story", "J", "next scenario", "Jump to the next scenario or lesson"),
     Action(
-        *("look.about", "i", "i", "about"),
+        "look.about",
+        "i",
+        "about",
         "Describe what is running; for a scenario: its question, its answer and what was expected",
     ),
     CHART,
     Action(
-        *("look.filter", "slash", "/", "filter"),
+        "look.filter",
+        "slash",
+        "filter",
         "Show only rows with these words: A1 accept, #4, pay Ann; escape shows all",
     ),
-    Action("look.clear", "c", "c", "clear", "Clear the message log; escape shows all rows again"),
+    Action("look.clear", "c", "clear", "Clear the message log; escape shows all rows again"),
     Action(
-        "look.zoom",
-        "z",
-        "z",
-        "zoom",
-        "Enlarge the message log, or the list in use, to the whole screen",
+        "look.zoom", "z", "zoom", "Enlarge the message log, or the list in use, to the whole screen"
     ),
+    Action("look.lists", "l", "lists", "Open any list with one more letter"),
+    Action("look.next_node", "n", "next node", "Select the next node", (1,)),
+    Action("look.next_node", "N", "previous node", "Select the previous node", (-1,)),
     Action(
-        *("look.lists", "l", "l", "lists"),
-        "Open any list with one more letter",
-    ),
-    Action("look.next_node", "n", "n", "next node", "Select the next node", (1,)),
-    Action("look.next_node", "N", "N", "previous node", "Select the previous node", (-1,)),
-    Action(
-        *("look.export_rows", "y", "y", "save as text"),
+        "look.export_rows",
+        "y",
+        "save as text",
         "Export the message log as text and as a Mermaid diagram, and copy the text",
     ),
     Action(
-        *("look.save_range", "Y", "Y", "save a range"),
+        "look.save_range",
+        "Y",
+        "save a range",
         "Save only the rows of one instance, or of a range of instances or events",
     ),
     Action(
-        *("look.copy", "ctrl+y", "ctrl+y", "copy"),
+        "look.copy",
+        "ctrl+y",
+        "copy",
         "Copy the open explanation, or the row under the cursor, to the clipboard",
     ),
-    Action("look.screenshot", "P", "P", "screenshot", "Export the screen as SVG, for slides"),
-    Action("look.next_theme", "t", "t", "theme", "Change to the next theme"),
+    Action("look.screenshot", "P", "screenshot", "Export the screen as SVG, for slides"),
+    Action("look.next_theme", "t", "theme", "Change to the next theme"),
     Action(
-        *("look.redraw", "backslash", "\\", "redraw"),
+        "look.redraw",
+        "backslash",
+        "redraw",
         "Redraw the screen, if another program has written over it; ctrl+l does the same",
     ),
-    Action("look.help", "question_mark,f1", "?", "help", "Explain Paxos, the keys and the signs"),
+    Action("look.help", "question_mark,f1", "help", "Explain Paxos, the keys and the signs"),
     Action(
-        *("look.palette", "colon", ":", "commands"),
+        "look.palette",
+        "colon",
+        "commands",
         "Find any command or list by its name, or by what it does",
     ),
-    Action("look.quit", "q", "q", "quit", "Stop the cluster and quit; ctrl+q does the same"),
+    Action("look.quit", "q", "quit", "Stop the cluster and quit; ctrl+q does the same"),
 )
 
 _LAB: Final = (
     Action(
-        *("enter.lab", "O", "O", "open the lab"),
+        "enter.lab",
+        "O",
+        "open the lab",
         "Stop time at the cursor and decide what happens next; the real run is untouched",
     ),
     Action(
-        *("enter.what_if", "I", "I", "what if"),
+        "enter.what_if",
+        "I",
+        "what if",
         "Compare what happens with and without the messages at the cursor",
     ),
     Action(
-        *("enter.resume", "backspace", "backspace", "return to the lab"),
+        "enter.resume",
+        "backspace",
+        "return to the lab",
         "Outside the lab: return to the lab that you left",
     ),
 )
 
 _COURSE: Final = (
-    Action("course.lessons", "U", "U", "course", "Learn Paxos: choose a lesson"),
-    Action("course.hint", "H", "H", "hint", "In a lesson: show the next hint"),
-    Action("course.solution", "V", "V", "solution", "In a lesson: play the solution"),
+    Action("course.lessons", "U", "course", "Learn Paxos: choose a lesson"),
+    Action("course.hint", "H", "hint", "In a lesson: show the next hint"),
+    Action("course.solution", "V", "solution", "In a lesson: play the solution"),
 )
 
 ACTIONS: Final = (*_SUBMIT, *_NODES, *_NETWORK, *_TIME, *_LAB, *_COURSE, *_DISPLAY)
 """All actions, in the order of the help screen."""
 
 NEW_DISK: Final = Action(
-    *("nodes.new_disk", "", "", "new disk"),
+    "nodes.new_disk",
+    "",
+    "new disk",
     "Replace the lost disk of the selected node, so that it can rejoin; D does the same",
 )
 
 PALETTE_ACTIONS: Final = (
     NEW_DISK,
     Action(
-        *("network.make_gap", "", "", "make a gap: value found"),
+        "network.make_gap",
+        "",
+        "make a gap: value found",
         "Let one acceptor accept X, get Y chosen after it, and fail the primary",
         ("found",),
     ),

@@ -22,20 +22,17 @@ from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 
-_WIDGET_ACTIONS: Final = tuple(
-    Action("", keys, label, title, "")
-    for title, keys, label in (
-        ("up", "up,k", "up"),
-        ("down", "down,j", "down"),
-        ("left", "left", "left"),
-        ("right", "right", "right"),
-        ("page up", "pageup", "pgup"),
-        ("page down", "pagedown", "pgdn"),
-        ("next list", "tab", "tab"),
-        ("previous list", "shift+tab", "shift+tab"),
-        ("close", "escape", "escape"),
-        ("suspend", "ctrl+z", "ctrl+z"),
-    )
+_WIDGET_ACTIONS: Final = (
+    Action("", "up,k", "up", ""),
+    Action("", "down,j", "down", ""),
+    Action("", "left", "left", ""),
+    Action("", "right", "right", ""),
+    Action("", "pageup", "page up", ""),
+    Action("", "pagedown", "page down", ""),
+    Action("", "tab", "next list", ""),
+    Action("", "shift+tab", "previous list", ""),
+    Action("", "escape", "close", ""),
+    Action("", "ctrl+z", "suspend", ""),
 )
 """The keys that need no handler, because Textual or a widget acts on them."""
 

@@ -7,51 +7,57 @@ from typing import Final
 from paxos_tui.console.actions import Action
 
 LAB_ACTIONS: Final = (
+    Action("lab.message", "full_stop", "deliver", "Deliver the selected message", ("deliver",)),
     Action(
-        *("lab.message", "full_stop", ".", "deliver"),
-        "Deliver the selected message",
-        ("deliver",),
-    ),
-    Action(
-        *("lab.row", "greater_than_sign", ">", "deliver row"),
+        "lab.row",
+        "greater_than_sign",
+        "deliver row",
         "Deliver every message of the selected row; on the wait row: wait for the next timer",
         ("deliver",),
     ),
-    Action("lab.message", "l", "l", "lose", "Lose the selected message", ("lose",)),
-    Action("lab.row", "L", "L", "lose row", "Lose every message of the row", ("lose",)),
+    Action("lab.message", "l", "lose", "Lose the selected message", ("lose",)),
+    Action("lab.row", "L", "lose row", "Lose every message of the row", ("lose",)),
     Action(
-        *("lab.message", "asterisk", "*", "duplicate"),
+        "lab.message",
+        "asterisk",
+        "duplicate",
         "Duplicate the selected message; the copy is marked with *",
         ("double",),
     ),
-    Action("lab.take_over", "T", "T", "take over", "Make another leader start phase 1"),
+    Action("lab.take_over", "T", "take over", "Make another leader start phase 1"),
     Action(
-        *("lab.run_on", "space", "space", "run on"),
+        "lab.run_on",
+        "space",
+        "run on",
         "Deliver everything until all commands are answered, for at most ten seconds",
     ),
-    Action("lab.type_move", "M", "M", "type a move", "Type any move, such as cut L1->A2"),
-    Action("lab.undo", "backspace", "backspace", "undo", "Undo the last move"),
-    Action("lab.redo", "Z,ctrl+r", "Z", "redo", "Make the undone move again; ctrl+r does the same"),
-    Action("lab.expand", "m", "m", "single messages", "List the row's messages, or hide them"),
+    Action("lab.type_move", "M", "type a move", "Type any move, such as cut L1->A2"),
+    Action("lab.undo", "backspace", "undo", "Undo the last move"),
+    Action("lab.redo", "Z,ctrl+r", "redo", "Make the undone move again; ctrl+r does the same"),
+    Action("lab.expand", "m", "single messages", "List the row's messages, or hide them"),
     Action(
-        *("lab.enter", "enter", "enter", "explain"),
+        "lab.enter",
+        "enter",
+        "explain",
         "Explain the selected message; in the list of branches: switch to that branch",
     ),
-    Action("branch.rules", "R", "R", "other rules", "Make the same moves under other rules"),
+    Action("branch.rules", "R", "other rules", "Make the same moves under other rules"),
     Action(
-        *("branch.break_it", "B", "B", "break it"),
+        "branch.break_it",
+        "B",
+        "break it",
         "Choose a wrong rule, search for a violation from here, and play it",
     ),
-    Action("branch.save", "S", "S", "save", "Save this branch as a scenario"),
-    Action("look.lists", "semicolon", ";", "lists", "Open any list with one more letter"),
+    Action("branch.save", "S", "save", "Save this branch as a scenario"),
+    Action("look.lists", "semicolon", "lists", "Open any list with one more letter"),
 )
 """The lab's actions, in the order of the help screen."""
 
 SELECTION_ACTIONS: Final = (
-    Action("lab.line", "up,k", "up", "", "", (-1,)),
-    Action("lab.line", "down,j", "down", "", "", (1,)),
-    Action("lab.column", "left", "left", "", "", (-1,)),
-    Action("lab.column", "right", "right", "", "", (1,)),
+    Action("lab.line", "up,k", "", "", (-1,)),
+    Action("lab.line", "down,j", "", "", (1,)),
+    Action("lab.column", "left", "", "", (-1,)),
+    Action("lab.column", "right", "", "", (1,)),
 )
 """The arrow keys, which in the lab select a message."""
 

@@ -6,14 +6,14 @@ from typing import Final
 
 from paxos_tui.console.actions import Action
 
-PROCEED: Final = Action("lesson.proceed", "enter,space", "enter", "continue", "Go to the next page")
-BACK: Final = Action("lesson.back", "backspace", "backspace", "back", "Go to the previous page")
+PROCEED: Final = Action("lesson.proceed", "enter,space", "continue", "Go to the next page")
+BACK: Final = Action("lesson.back", "backspace", "back", "Go to the previous page")
 
 LESSON_ACTIONS: Final = (
     PROCEED,
     BACK,
-    *(Action("lesson.answer", str(n), str(n), "", "", (n,)) for n in range(1, 10)),
-    Action("lesson.mark", "up,k", "up", "", "", (-1,)),
-    Action("lesson.mark", "down,j", "down", "", "", (1,)),
-    Action("lesson.skip", "J", "J", "next lesson", "Jump to the next lesson"),
+    *(Action("lesson.answer", str(n), "", "", (n,)) for n in range(1, 10)),
+    Action("lesson.mark", "up,k", "", "", (-1,)),
+    Action("lesson.mark", "down,j", "", "", (1,)),
+    Action("lesson.skip", "J", "next lesson", "Jump to the next lesson"),
 )

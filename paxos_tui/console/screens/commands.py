@@ -44,7 +44,7 @@ def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Actio
         actions.append(NEW_DISK)
         panes = CODE_SIDE if timeline.rules.is_user_code else LAB_SIDE
     lists = [
-        Action("look.show_pane", "", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
+        Action("look.show_pane", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
         for name, title in (_MAIN_PANES | panes).items()
     ]
     lists += [CHART] if CHART in actions else []
