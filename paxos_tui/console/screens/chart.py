@@ -12,7 +12,7 @@ from textual.screen import ModalScreen
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.actions import CHART
 from paxos_tui.console.screens.closing import ClosesOnce
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.activity_chart import LEFT, ActivityChartPicture, plot_cells
 from paxos_tui.picture.activity_text import (
     describe_marks,
@@ -32,7 +32,7 @@ PRESENT: Final = -1
 """The result of the screen if the cursor should follow the run again."""
 
 
-class ActivityChart(Drawn):
+class ActivityChart(DrawnLines):
     """Fills the screen with the chart, the values under its cursor, and its keys."""
 
     def __init__(self, timeline: Timeline, glyphs: Glyphs) -> None:
@@ -43,7 +43,6 @@ class ActivityChart(Drawn):
         self.explains = False
         self.window = ActivityWindow.whole_run(timeline.activity, timeline.latest.now, 1)
         self._picture: ActivityChartPicture | None = None
-        self._lines: list[DrawnLine] = []
         self._window_key: object = None
 
     @property
@@ -93,13 +92,8 @@ class ActivityChart(Drawn):
         if not self.explains:
             below[:0] = picture.legend()
         chart = picture.lines(height - 1 - len(below))
-        lines = [self._title(width), *chart][: max(0, height - len(below))] + below
-        self._lines = [DrawnLine(tuple(parts)) for parts in lines]
+        self._lines = [self._title(width), *chart][: max(0, height - len(below))] + below
         self.refresh_changed()
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return self._lines[y] if y < len(self._lines) else DrawnLine()
 
     def _title(self, width: int) -> list[Part]:
         phrases = run_summary(self.window)

@@ -8,13 +8,13 @@ from paxos_tui.activity.series import MAX_SECONDS
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.actions import CHART
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.activity_strip import ActivityStripPicture, strip_cells
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.timeline.timeline import Timeline
 
 
-class ActivityStrip(Drawn):
+class ActivityStrip(DrawnLines):
     """Shows the last seconds of a live cluster, or else the whole run.
 
     While the cursor follows a live cluster, the strip changes once a second.
@@ -26,7 +26,6 @@ class ActivityStrip(Drawn):
         self._timeline: Timeline | None = None
         self._window: ActivityWindow | None = None
         self._picture: ActivityStripPicture | None = None
-        self._lines: list[DrawnLine] = []
         self._window_key: object = None
         self._picture_key: object = None
 
@@ -47,8 +46,7 @@ class ActivityStrip(Drawn):
             self._picture_key = key
             reading = None if second is None else window.second_at(timeline.activity, second)
             self._picture = ActivityStripPicture(window, width, cursor, self._glyphs, reading)
-            lines = self._picture.lines(height, CHART.key_label)
-            self._lines = [DrawnLine(tuple(parts)) for parts in lines]
+            self._lines = self._picture.lines(height, CHART.key_label)
             self.refresh_changed()
 
     def on_resize(self) -> None:
@@ -65,10 +63,6 @@ class ActivityStrip(Drawn):
             choose = ActivityWindow.recent if is_recent else ActivityWindow.whole_run
             self._window, self._window_key = choose(series, end, cells), key
         return self._window
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return self._lines[y] if y < len(self._lines) else DrawnLine()
 
     def on_click(self, event: events.Click) -> None:
         """Move the cursor to the time that was clicked; a click on the labels enlarges."""

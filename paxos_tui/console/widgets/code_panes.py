@@ -8,7 +8,7 @@ from rich.cells import cell_len
 
 from paxos_engine import ClusterView
 from paxos_engine.trace.wording import counted
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part
@@ -16,10 +16,8 @@ from paxos_tui.text import fit
 from paxos_tui.timeline.lab import LabTimeline
 
 
-class CodeSummary(Drawn):
+class CodeSummary(DrawnLines):
     """Shows some of the lines that ran, and the attributes of the node that ran them."""
-
-    _lines: Sequence[Sequence[Part]] = ()
 
     def show(self, timeline: LabTimeline) -> None:
         """Show the move at the cursor."""
@@ -32,10 +30,6 @@ class CodeSummary(Drawn):
         title = fit(code.title, min(room, cell_len(code.title)))
         self._lines = [pane_heading(title, width, hint), *rows]
         self.refresh_changed()
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return DrawnLine(tuple(self._lines[y])) if y < len(self._lines) else DrawnLine()
 
 
 class CodePane(LineTable):

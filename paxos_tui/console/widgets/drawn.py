@@ -184,3 +184,13 @@ class Drawn(Painter, CachingWidget):
         if has_frame or is_translucent or styles.tint.a or styles.has_rule("hatch"):
             return _Look(base, cursor, background, None)
         return _Look(base, cursor, background, tuple(self.get_line_filters()))
+
+
+class DrawnLines(Drawn):
+    """A widget that computes all its lines in advance, and keeps them in `_lines`."""
+
+    _lines: Sequence[Sequence[Part]] = ()
+
+    def line(self, y: int, width: int) -> DrawnLine:
+        """Return one line."""
+        return DrawnLine(tuple(self._lines[y])) if y < len(self._lines) else DrawnLine()

@@ -5,10 +5,9 @@ from __future__ import annotations
 from paxos_engine import ClusterView
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.restrictions import refusal
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.picture.gaps import gap_lines
-from paxos_tui.picture.parts import Part
 from paxos_tui.timeline.timeline import Timeline
 
 MAKE_GAP = "network.make_gap"
@@ -24,12 +23,11 @@ def make_gap_key(timeline: Timeline) -> str:
     return next((action.key_label for action in ACTIONS if action.name == MAKE_GAP), "")
 
 
-class GapSummary(Drawn):
+class GapSummary(DrawnLines):
     """Shows the latest gaps; a click opens the list of all."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._lines: list[list[Part]] = []
         self._source: tuple[ClusterView, str] | None = None  # and the key that makes a gap
 
     def show(self, timeline: Timeline) -> None:
@@ -51,10 +49,6 @@ class GapSummary(Drawn):
         if lines != self._lines:
             self._lines = lines
             self.refresh_changed()
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return DrawnLine(tuple(self._lines[y])) if y < len(self._lines) else DrawnLine()
 
     def on_click(self) -> None:
         """Open the list of gaps."""

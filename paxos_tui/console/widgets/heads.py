@@ -6,13 +6,13 @@ from textual import events
 from textual.message import Message
 
 from paxos_engine import ClusterView
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.heads import HEARTBEAT_LINE, heads, heartbeat_line
-from paxos_tui.picture.parts import Glyphs, Part
+from paxos_tui.picture.parts import Glyphs
 
 
-class Heads(Drawn):
+class Heads(DrawnLines):
     """Shows each node's name, status and heartbeats above its column."""
 
     class Chosen(Message):
@@ -24,7 +24,6 @@ class Heads(Drawn):
 
     shows_elections = True
     shows_phases = True
-    _lines: list[list[Part]]
     _columns: Columns | None = None
 
     def show(self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs) -> None:
@@ -46,20 +45,14 @@ class Heads(Drawn):
     def show_heartbeats(self, view: ClusterView, glyphs: Glyphs) -> None:
         """Update only the line of heartbeats."""
         if self._columns is not None and len(self._lines) > HEARTBEAT_LINE:
-            self._lines[HEARTBEAT_LINE] = heartbeat_line(view, self._columns, glyphs).parts()
+            lines = self._lines = list(self._lines)
+            lines[HEARTBEAT_LINE] = heartbeat_line(view, self._columns, glyphs).parts()
             self.refresh_changed()
 
     @property
     def text(self) -> str:
         """The headers as plain text."""
-        lines = self._lines if self._columns is not None else []
-        return "".join(part.text for line in lines for part in line)
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        if self._columns is None or y >= len(self._lines):
-            return DrawnLine()
-        return DrawnLine(tuple(self._lines[y]))
+        return "".join(part.text for line in self._lines for part in line)
 
     def on_click(self, event: events.Click) -> None:
         """Select the node that was clicked."""

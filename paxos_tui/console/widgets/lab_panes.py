@@ -13,7 +13,7 @@ from paxos_engine import ClusterView
 from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import Part
@@ -27,15 +27,7 @@ if TYPE_CHECKING:
 MAX_REMARK_LINES: Final = 4
 
 
-class _Lines(Drawn):
-    _lines: Sequence[Sequence[Part]] = ()
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return DrawnLine(tuple(self._lines[y])) if y < len(self._lines) else DrawnLine()
-
-
-class AcceptorPane(_Lines):
+class AcceptorPane(DrawnLines):
     """Shows what each acceptor has promised and accepted, and what each leader has heard of it."""
 
     def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
@@ -57,7 +49,7 @@ class AcceptorPane(_Lines):
         self.refresh_changed()
 
 
-class MovePane(_Lines):
+class MovePane(DrawnLines):
     """Says in one line what the last move was, and what came of it."""
 
     def show(self, timeline: LabTimeline, columns: Columns) -> None:
@@ -68,7 +60,7 @@ class MovePane(_Lines):
         self.refresh_changed()
 
 
-class RemarkPane(_Lines):
+class RemarkPane(DrawnLines):
     """Shows a few sentences about the last move; takes no space while there are none."""
 
     def show(self, remark: str) -> None:

@@ -9,7 +9,7 @@ from textual import events
 
 from paxos_engine.scenarios.single import VALUES
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, DrawnLines
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import Canvas, Part
 from paxos_tui.prose import wrap_prose
@@ -130,15 +130,13 @@ def _hanging(paragraph: Paragraph, width: int) -> list[str]:
     return [f"{'' if number else label:{indent}}{line}" for number, line in enumerate(lines)]
 
 
-class CastPane(Drawn):
+class CastPane(DrawnLines):
     """Shows only the names of the nodes, their roles, and what each leader wants."""
-
-    _lines: Sequence[Canvas] = ()
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
         """Paint the nodes in their columns."""
         header, positions = timeline.header, columns.positions
-        _, roles, names, wants = self._lines = [Canvas(columns.width) for _ in range(4)]
+        _, roles, names, wants = canvases = [Canvas(columns.width) for _ in range(4)]
         for role, nodes in (("leaders", header.leaders), ("acceptors", header.acceptors)):
             if xs := [positions[node] for node in nodes if node in positions]:
                 roles.centre((xs[0] + xs[-1] + 1) // 2, role, "dim")
@@ -149,8 +147,5 @@ class CastPane(Drawn):
             for leader, value in zip(header.leaders, VALUES, strict=False):
                 if leader in positions:
                     wants.centre(positions[leader], value, "accepted")
+        self._lines = [canvas.parts() for canvas in canvases]
         self.refresh_changed()
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return DrawnLine(tuple(self._lines[y].parts())) if y < len(self._lines) else DrawnLine()

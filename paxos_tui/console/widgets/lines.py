@@ -36,9 +36,7 @@ MAX_MESSAGE_LINES: Final = 5
 class Line(Drawn):
     """One line of parts, painted again only when they change."""
 
-    def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
-        super().__init__(id=id)
-        self.parts: tuple[Part, ...] = ()
+    parts: tuple[Part, ...] = ()
 
     def set_parts(self, parts: Iterable[Part]) -> None:
         """Show these parts."""

@@ -6,7 +6,7 @@ from typing import Final
 
 from rich.cells import cell_len
 
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.parts import Part
 from paxos_tui.prose import readable, wrap_prose
 from paxos_tui.text import Quoted
@@ -29,10 +29,8 @@ TALL_SCREEN: Final = 30
 """Minimum screen height for always showing the last line beside the answer."""
 
 
-class NarrationPane(Drawn):
+class NarrationPane(DrawnLines):
     """Shows the scenario's title, the current narration line and, at the end, the outcome."""
-
-    _lines: list[tuple[Part, ...]]
 
     def show(self, timeline: Timeline) -> None:
         """Update the pane for the cursor position."""
@@ -84,11 +82,3 @@ class NarrationPane(Drawn):
     def text(self) -> str:
         """The pane as plain text."""
         return "\n".join("".join(part.text for part in line[1:]) for line in self._lines)
-
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return one line."""
-        return DrawnLine(self._lines[y]) if y < len(self._lines) else DrawnLine()
-
-    def on_mount(self) -> None:
-        """Start with no lines."""
-        self._lines = []

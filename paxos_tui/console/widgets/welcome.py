@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.parts import Part
 from paxos_tui.timeline.timeline import Timeline
 
@@ -24,14 +24,10 @@ def is_untouched(timeline: Timeline) -> bool:
     return timeline.is_live and not is_used
 
 
-class WelcomePane(Drawn):
+class WelcomePane(DrawnLines):
     """Suggests the first keys to press."""
 
-    def line(self, y: int, width: int) -> DrawnLine:
-        """Return the key hint on line `y`."""
-        if y >= len(OFFERS):
-            return DrawnLine()
-        key, text = OFFERS[y]
-        return DrawnLine(
-            (Part("┃ ", "primary"), Part("Press "), Part(key, "key"), Part(f" {text}"))
-        )
+    _lines = tuple(
+        (Part("┃ ", "primary"), Part("Press "), Part(key, "key"), Part(f" {text}"))
+        for key, text in OFFERS
+    )
