@@ -128,7 +128,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self.theme_names = tuple(each.name for each in themes)
         self.cluster = cluster
         found = timeline
-        if cluster is not None and not isinstance(timeline, LiveTimeline):
+        if cluster is not None and (timeline is None or not timeline.is_live):
             found = LiveTimeline(cluster)
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
@@ -155,7 +155,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             run_frame=self.tick,
             index_slice=self._index_new_events,
             is_index_behind=self._is_index_behind,
-            index_lag=self._index_lag,
+            index_lag=lambda: self.viewer.home.lag,
             call_later=self._call_after_others,
             call_after=self._call_after,
             has_queued_keys=lambda: self.keyboard.is_delivering,
@@ -452,7 +452,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""
-        if isinstance(home := self.viewer.home, LiveTimeline):
+        if (home := self.viewer.home).is_live:
             home.postpone_checkpoints(self._expects_key)
             is_lagging = home.lag > MAX_INDEX_LAG
             end = self._clock() + (LAGGING_INDEX_SECONDS if is_lagging else INDEX_SECONDS)
@@ -472,9 +472,6 @@ class PaxosApp(PaintingApp, CrashReportingApp):
 
     def _is_index_behind(self) -> bool:
         return self.viewer.home.is_live and not self.viewer.home.is_indexed
-
-    def _index_lag(self) -> float:
-        return home.lag if isinstance(home := self.viewer.home, LiveTimeline) else 0.0
 
     def _notes(self) -> list[str]:
         notes = self.timeline.notes

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import Final
 
 from paxos_tui.console.actions import Action
-from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.timeline import Timeline
 
 CHANGING_HANDLERS: Final = ("submit", "nodes", "network")
@@ -33,16 +32,16 @@ _ATTACHED_HELP: Final = {
 def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
     """Return why the action `name` cannot be used on `timeline`, in one line; "" if it can."""
     handler = name.partition(".")[0]
-    if not isinstance(timeline, AttachedTimeline):
+    if not timeline.is_attached:
         return ""
-    if timeline.cluster.readonly and handler in CHANGING_HANDLERS:
+    if timeline.is_read_only and handler in CHANGING_HANDLERS:
         return READ_ONLY
     if name == "nodes.new_disk" or (name == "nodes.crash" and "wipe" in args):
         return "Wiping is not available when attached. For a lost disk, run paxos-tui replace."
     if name in _UNAVAILABLE:
         return _UNAVAILABLE[name]
     sets_faults = name == "nodes.slow_disks" or (handler == "network" and "gaps" not in name)
-    if sets_faults and timeline.cluster.has_foreign_faults:
+    if sets_faults and timeline.has_foreign_faults:
         return FOREIGN_FAULTS
     return ""
 

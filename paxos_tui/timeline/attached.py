@@ -24,9 +24,14 @@ class AttachedTimeline(LiveTimeline):
 
     def __init__(self, cluster: AttachedCluster) -> None:
         super().__init__(cluster)
-        self.cluster = cluster
+        self.cluster, self.is_read_only = cluster, cluster.readonly
         name = visible(cluster.spec.directory.resolve().name, 16)
         self.title = f"{name} (read-only)" if cluster.readonly else f"attached to {name}"
+
+    @property
+    def has_foreign_faults(self) -> bool:
+        """Whether the supervisors report faults of another console."""
+        return self.cluster.has_foreign_faults
 
     @property
     def notes(self) -> list[str]:

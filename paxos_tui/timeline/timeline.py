@@ -56,6 +56,7 @@ class Timeline:
 
     is_live = False  # a cluster is running
     is_attached = False  # that cluster belongs to other processes
+    is_read_only = False  # the console may not change that cluster
     has_clock = True  # time passes by itself, so there is a chart and a cluster's status
     takes_moves = False  # the user decides what happens next, with the keys of the lab
     has_fixed_rules = False
@@ -87,6 +88,11 @@ class Timeline:
     def is_recorded(self) -> bool:
         """Whether the run can only be played, and not changed."""
         return not (self.is_live or self.takes_moves)
+
+    @property
+    def has_foreign_faults(self) -> bool:
+        """Whether another console has set the faults of the network and the disks."""
+        return False
 
     @property
     def rules_played(self) -> RuleSet:
@@ -189,6 +195,11 @@ class Timeline:
     def is_now(self) -> bool:
         """Whether the cursor follows the newest event or is at the end of the recording."""
         return self.cursor.follows or (not self.is_live and self.cursor.is_at_end)
+
+    @property
+    def lag(self) -> float:
+        """The seconds by which the index lags a running cluster."""
+        return 0.0
 
     @property
     def seconds_back(self) -> float:
@@ -423,6 +434,9 @@ class Timeline:
             self.go_to_violation()
             return False
         return not self.cursor.is_indexed
+
+    def postpone_checkpoints(self, postpone: bool) -> None:
+        """Put off work that would delay a key, or allow it again. Only a live index has any."""
 
     def index_until(self, interrupted: Callable[[], bool]) -> None:
         """Index new events until none is left or `interrupted` says so."""

@@ -13,8 +13,9 @@ from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.lessons import LessonsScreen
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
+from paxos_tui.course.session import LessonSession, Stage
 from paxos_tui.text import sentence, visible
 
 READ_ONLY_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
@@ -33,11 +34,11 @@ class CourseHandler(Handler):
     @property
     def session(self) -> LessonSession | None:
         """The displayed lesson, if any."""
-        return self.timeline.session if isinstance(self.timeline, LessonTimeline) else None
+        return lesson.session if (lesson := as_lesson(self.timeline)) else None
 
     @cached_property
     def _course(self) -> tuple[Course, CourseProgress]:
-        if isinstance(home := self.viewer.home, LessonTimeline):
+        if home := as_lesson(self.viewer.home):
             return home.session.course, home.session.progress
         course = read_course()
         return course, CourseProgress(course)
@@ -104,7 +105,7 @@ class CourseHandler(Handler):
 
     def _show(self, session: LessonSession) -> None:
         self._last = session
-        if isinstance(self.viewer.home, LessonTimeline):
+        if as_lesson(self.viewer.home):
             self.viewer.home = session.timeline
         session.timeline.on_leave = self._leave
         self.dialogs.clear_status()
