@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import StrEnum, auto
 from typing import Final, NamedTuple
 
 from textual.binding import Binding
@@ -18,11 +19,41 @@ _LABELS: Final = {
 """The labels that Textual cannot derive from a key's name."""
 
 
+class Group(StrEnum):
+    """The actions that share a handler."""
+
+    SUBMIT = auto()
+    NODES = auto()
+    NETWORK = auto()
+    TIME = auto()
+    ENTER = auto()
+    COURSE = auto()
+    WHY = auto()
+    LOOK = auto()
+    LAB = auto()
+    BRANCH = auto()
+    LESSON = auto()
+
+
+FAULT_GROUPS: Final = (Group.NODES, Group.NETWORK)
+CHANGING_GROUPS: Final = (Group.SUBMIT, *FAULT_GROUPS)
+"""The groups whose actions change the cluster."""
+
+LAB_GROUPS: Final = (Group.LAB, Group.BRANCH, Group.LESSON)
+"""The groups that exist only in the lab. Elsewhere their keys have the usual meaning."""
+
+
+def resolve(name: str) -> tuple[Group, str]:
+    """Return the group and the handler method that an action's name addresses."""
+    group, method = name.split(".")
+    return Group(group), method
+
+
 class Action(NamedTuple):
     """A user action and its key binding.
 
     Args:
-        name: "handler.method", the method that performs the action.
+        name: "group.method", the method that performs the action.
         keys: Textual key names, separated by commas.
         title: the name in the palette.
         help: a one-line description.
@@ -34,6 +65,11 @@ class Action(NamedTuple):
     title: str
     help: str
     args: tuple[str | int, ...] = ()
+
+    @property
+    def group(self) -> Group:
+        """The group whose handler performs the action."""
+        return resolve(self.name)[0]
 
     @property
     def key_label(self) -> str:
@@ -313,16 +349,16 @@ PALETTE_ACTIONS: Final = (
 """Actions without a key, which only the command palette offers."""
 
 SECTIONS: Final = {
-    "submit": "submit",
-    "nodes": "fail and recover nodes",
-    "network": "the network",
-    "time": "look back",
-    "enter": "try it yourself",
-    "course": "learn",
-    "why": "understand",
-    "look": "look around",
+    Group.SUBMIT: "submit",
+    Group.NODES: "fail and recover nodes",
+    Group.NETWORK: "the network",
+    Group.TIME: "look back",
+    Group.ENTER: "try it yourself",
+    Group.COURSE: "learn",
+    Group.WHY: "understand",
+    Group.LOOK: "look around",
 }
-"""Section titles of the help screen, by handler name."""
+"""Section titles of the help screen, by group."""
 
 QUIT_BINDING: Final = Binding("ctrl+q,ctrl+c", "leave_now", "Quit", show=False, priority=True)
 """The keys that quit from any screen."""

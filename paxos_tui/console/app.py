@@ -18,7 +18,16 @@ from textual.widgets import Input
 
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console import garbage
-from paxos_tui.console.actions import ACTIONS, QUIT_BINDING, REDRAW_BINDING
+from paxos_tui.console.actions import (
+    ACTIONS,
+    CHANGING_GROUPS,
+    FAULT_GROUPS,
+    LAB_GROUPS,
+    QUIT_BINDING,
+    REDRAW_BINDING,
+    Group,
+    resolve,
+)
 from paxos_tui.console.crash_report import report_crash
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.frame_rate import (
@@ -317,27 +326,27 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Call the handler method `name`, or show why the action is unavailable."""
         if self.screen_stack[-1:] != [self.main] and name not in ON_ANY_SCREEN:
             return  # a late click must not change the run under a dialog that is about it
-        handler_name, _, method = name.partition(".")
-        if self.timeline.takes_moves and handler_name in self.handlers.in_lab:
+        group, method = resolve(name)
+        if self.timeline.takes_moves and group in self.handlers.in_lab:
             if not self.handlers.course.refuses(name):
-                getattr(self.handlers.in_lab[handler_name](), method)(*args)
+                getattr(self.handlers.in_lab[group](), method)(*args)
             return
-        if handler_name not in self.handlers.usual:
+        if group not in self.handlers.usual:
             self.dialogs.show_status(
                 "A recording cannot be changed. This needs a running cluster.", warning=True
             )
-        elif handler_name in ("submit", "nodes", "network") and not self.viewer.is_home:
+        elif group in CHANGING_GROUPS and not self.viewer.is_home:
             self.dialogs.show_status(
                 "This is a scenario. Press escape to return to the cluster.", warning=True
             )
         elif reason := refusal(self.timeline, name, args):
             self.dialogs.show_status(reason, warning=True)
         else:
-            if handler_name in ("nodes", "network"):
+            if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()
                 if not self.timeline.is_now:
                     self.time.now()  # jump to the present, where the effect is visible
-            getattr(self.handlers.usual[handler_name](), method)(*args)
+            getattr(self.handlers.usual[group](), method)(*args)
 
     @on(Do)
     def _do(self, event: Do) -> None:
@@ -349,16 +358,16 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             return super().check_action(action, parameters)
         if isinstance(self.focused, Input):
             return False  # keys typed into the filter are text
-        name = str(parameters[0]) if parameters else ""
+        name = str(parameters[0])
         if name in ON_ANY_SCREEN:
             return True
-        if name.startswith(("lab.", "branch.", "lesson.")) and not self.timeline.takes_moves:
+        group, _ = resolve(name)
+        if group in LAB_GROUPS and not self.timeline.takes_moves:
             return False  # the key has its usual meaning
-        is_idle_lesson_key = name.startswith("lesson.") and not self.handlers.course.applies(name)
+        is_idle_lesson_key = group is Group.LESSON and not self.handlers.course.applies(name)
         if is_idle_lesson_key or (name == "lab.line" and not self.main.is_ladder_active):
             return False
-        quits = parameters[:1] == ("look.quit",)
-        return self.screen is self.main and (quits or not self.main.is_too_small)
+        return self.screen is self.main and (name == "look.quit" or not self.main.is_too_small)
 
     def action_leave_now(self) -> None:
         """Quit from any screen."""
@@ -375,8 +384,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """Offer every action, list and theme in the command palette."""
         in_lab = self.handlers.in_lab if self.timeline.takes_moves else ()
-        handlers = {*self.handlers.usual, *in_lab}
-        for action in palette_actions(self.timeline, handlers):
+        for action in palette_actions(self.timeline, {*self.handlers.usual, *in_lab}):
             callback = partial(self.call_later, self.action_do, action.name, *action.args)
             key = f" ({action.key_label})" if action.keys else ""
             yield SystemCommand(action.title, help_text(self.timeline, action) + key, callback)

@@ -5,16 +5,22 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from paxos_tui.console.actions import Action
+from paxos_tui.console.actions import CHANGING_GROUPS, Action, resolve
 from paxos_tui.timeline.timeline import Timeline
-
-CHANGING_HANDLERS: Final = ("submit", "nodes", "network")
-"""The handlers whose actions change the cluster."""
 
 READ_ONLY: Final = "This console is read-only. Attach without --readonly to change the cluster."
 
 FOREIGN_FAULTS: Final = "Another console has set these faults. They end when it quits."
 
+_SETS_FAULTS: Final = (
+    "nodes.slow_disks",
+    "network.adversary",
+    "network.next_profile",
+    "network.isolate",
+    "network.partition",
+    "network.heal",
+)
+"""The actions that would replace the faults of another console."""
 
 _UNAVAILABLE: Final = {
     "enter.lab": "The lab is not available when attached: these nodes record no inputs.",
@@ -31,17 +37,15 @@ _ATTACHED_HELP: Final = {
 
 def refusal(timeline: Timeline, name: str, args: Sequence[object] = ()) -> str:
     """Return why the action `name` cannot be used on `timeline`, in one line; "" if it can."""
-    handler = name.partition(".")[0]
     if not timeline.is_attached:
         return ""
-    if timeline.is_read_only and handler in CHANGING_HANDLERS:
+    if timeline.is_read_only and resolve(name)[0] in CHANGING_GROUPS:
         return READ_ONLY
     if name == "nodes.new_disk" or (name == "nodes.crash" and "wipe" in args):
         return "Wiping is not available when attached. For a lost disk, run paxos-tui replace."
     if name in _UNAVAILABLE:
         return _UNAVAILABLE[name]
-    sets_faults = name == "nodes.slow_disks" or (handler == "network" and "gaps" not in name)
-    if sets_faults and timeline.has_foreign_faults:
+    if name in _SETS_FAULTS and timeline.has_foreign_faults:
         return FOREIGN_FAULTS
     return ""
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from paxos_tui.console.actions import CHANGING_GROUPS, Group
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
@@ -25,10 +26,10 @@ if TYPE_CHECKING:
 
 
 class Handlers:
-    """Finds the handler for the first part of an action's name.
+    """Finds the handler for each group of actions.
 
     Attributes:
-        usual: by that part, a function that returns the handler.
+        usual: by group, a function that returns the handler.
         in_lab: the same for the handlers that take precedence in the lab.
     """
 
@@ -46,21 +47,21 @@ class Handlers:
         self._is_attached = viewer.home.is_attached
         self.time = SeekHandler(*self._ui)
         self.submit = None if cluster is None else SubmitHandler(*self._ui, cluster)
-        self.usual: dict[str, Callable[[], object]] = {
-            **dict.fromkeys(("course", "lesson"), lambda: self.course),
-            "time": lambda: self.time,
-            "look": lambda: self.display,
-            "why": lambda: self.explain,
-            "enter": lambda: self._lab_entry,
+        self.usual: dict[Group, Callable[[], object]] = {
+            **dict.fromkeys((Group.COURSE, Group.LESSON), lambda: self.course),
+            Group.TIME: lambda: self.time,
+            Group.LOOK: lambda: self.display,
+            Group.WHY: lambda: self.explain,
+            Group.ENTER: lambda: self._lab_entry,
         }
         if cluster is not None:
-            self.usual["submit"] = lambda: self.submit
-            self.usual["nodes"] = lambda: self._nodes
-            self.usual["network"] = lambda: self._network
-        self.in_lab: dict[str, Callable[[], object]] = {
-            "lab": lambda: self.lab_moves,
-            "branch": lambda: self._lab_branches,
-            **dict.fromkeys(("submit", "nodes", "network"), lambda: self._lab_faults),
+            self.usual[Group.SUBMIT] = lambda: self.submit
+            self.usual[Group.NODES] = lambda: self._nodes
+            self.usual[Group.NETWORK] = lambda: self._network
+        self.in_lab: dict[Group, Callable[[], object]] = {
+            Group.LAB: lambda: self.lab_moves,
+            Group.BRANCH: lambda: self._lab_branches,
+            **dict.fromkeys(CHANGING_GROUPS, lambda: self._lab_faults),
         }
         if as_lesson(viewer.home):
             _ = self.course  # it has to see the lesson with which the console starts

@@ -8,7 +8,7 @@ from typing import Final
 from textual.command import DiscoveryHit, Hit, Hits
 from textual.system_commands import SystemCommandsProvider
 
-from paxos_tui.console.actions import ACTIONS, CHART, NEW_DISK, PALETTE_ACTIONS, Action
+from paxos_tui.console.actions import ACTIONS, CHART, NEW_DISK, PALETTE_ACTIONS, Action, Group
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
@@ -35,8 +35,8 @@ _PANE_CONTENTS: Final = {
 }
 
 
-def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Action]:
-    """Return the actions of `handlers`: the urgent ones, the footer's, the lists, the rest."""
+def palette_actions(timeline: Timeline, groups: Collection[Group]) -> list[Action]:
+    """Return the actions of `groups`: the urgent ones, the footer's, the lists, the rest."""
     actions, panes = [*ACTIONS, *PALETTE_ACTIONS], SIDE
     if timeline.takes_moves:
         replaced = {action.key_label for action in LAB_ACTIONS}
@@ -55,8 +55,7 @@ def palette_actions(timeline: Timeline, handlers: Collection[str]) -> list[Actio
     offered = [
         action
         for action in dict.fromkeys((*urgent, *usual, *lists, *actions))
-        if action.name.partition(".")[0] in handlers
-        and (action.name != "nodes.toggle" or action.args[0] in nodes)
+        if action.group in groups and (action.name != "nodes.toggle" or action.args[0] in nodes)
     ]
     return sorted(offered, key=lambda each: bool(refusal(timeline, each.name, each.args)))
 

@@ -154,11 +154,11 @@ def _all_keys(timeline: Timeline, keymap: Keymap) -> Iterator[Section]:
         actions = [action for action in ACTIONS if action.key_label not in own]
         taken = {keys.split()[0] for keys, _ in LAB_NAVIGATION_KEYS}
         navigation = [each for each in NAVIGATION_KEYS if each[0].split()[0] not in taken]
-    for handler, title in SECTIONS.items():
+    for group, title in SECTIONS.items():
         keys = [
             (each.key_label, _describe(timeline, each))
             for each in actions
-            if each.name.partition(".")[0] == handler and each.key_label not in {*"23456789"}
+            if each.group is group and each.key_label not in {*"23456789"}
         ]
         shown = ((shown_key(timeline, key), text) for key, text in _with_added_keys(keys, keymap))
         yield _key_section(title, shown)

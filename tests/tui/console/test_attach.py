@@ -12,9 +12,9 @@ import pytest
 
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_tui.commands.reports.check import check_file
-from paxos_tui.console.actions import ACTIONS, PALETTE_ACTIONS
+from paxos_tui.console.actions import ACTIONS, CHANGING_GROUPS, PALETTE_ACTIONS
 from paxos_tui.console.handlers.processes import left_down_text
-from paxos_tui.console.restrictions import CHANGING_HANDLERS, READ_ONLY
+from paxos_tui.console.restrictions import READ_ONLY
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.timeline import sources
 from paxos_tui.timeline.attached import AttachedTimeline
@@ -69,7 +69,7 @@ async def try_every_change(console: ConsoleDriver) -> None:
     assert "read-only" in console.top()
     assert not {"submit", "fail", "recover", "partition"} & {*" ".join(console.footer()).split()}
     palette = {command.title: command for command in app.get_system_commands(app.screen)}
-    changes = [a for a in (*ACTIONS, *PALETTE_ACTIONS) if a.name.startswith(CHANGING_HANDLERS)]
+    changes = [a for a in (*ACTIONS, *PALETTE_ACTIONS) if a.group in CHANGING_GROUPS]
     assert all("read-only" in palette[a.title].help for a in changes if a.title in palette)
     for action in changes:
         app.dialogs.show_status("")
