@@ -58,6 +58,7 @@ from paxos_tui.console.textual_private.compositor import (
 from paxos_tui.console.textual_private.driver import HangupSafeDriver
 from paxos_tui.console.textual_private.stylesheet import IncrementalStylesheet
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
+from paxos_tui.console.view_spec import view_spec
 from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
@@ -328,10 +329,13 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             return  # a late click must not change the run under a dialog that is about it
         group, method = resolve(name)
         if self.timeline.takes_moves and group in self.handlers.in_lab:
-            if not self.handlers.course.refuses(name):
+            if self.handlers.course.refuses(name):
+                return
+            if reason := view_spec(self.timeline).refused_moves.get(name):
+                self.dialogs.show_status(reason, warning=True)
+            else:
                 getattr(self.handlers.in_lab[group](), method)(*args)
-            return
-        if group not in self.handlers.usual:
+        elif group not in self.handlers.usual:
             self.dialogs.show_status(
                 "A recording cannot be changed. This needs a running cluster.", warning=True
             )

@@ -50,46 +50,6 @@ class LessonTimeline(LabTimeline):
         goal = session.lesson.puzzle.goal
         self.task_instances = {*goal.chosen, goal.in_instance} - {0}
 
-    @property
-    def is_reading(self) -> bool:
-        """Whether the student reads a page, and cannot make moves."""
-        return not self.session.can_move
-
-    @property
-    def shows_node_state(self) -> bool:
-        """Whether the lines under the nodes' names are shown."""
-        return Feature.NODE_STATE not in self.session.hidden
-
-    @property
-    def shows_log(self) -> bool:
-        """Whether the message log is shown."""
-        return Feature.MESSAGE_LOG not in self.session.hidden
-
-    @property
-    def shows_standing(self) -> bool:
-        """Whether the nodes' states are shown: in the textbook case, only while one is down."""
-        return not self.is_single or any(node.status != "up" for node in self.view.nodes.values())
-
-    @property
-    def shows_status(self) -> bool:
-        """Whether the status is shown. That of a log names keys that the course does not teach."""
-        return self.shows_log and (self.is_single or not self.session.course.is_built_in)
-
-    @property
-    def shows_verdict(self) -> bool:
-        """Whether the checker's verdict is shown."""
-        return Feature.CHECKER not in self.session.hidden
-
-    @property
-    def shows_selection(self) -> bool:
-        """Whether the selected node is marked."""
-        return Feature.POWER_CUTS not in self.session.hidden
-
-    @property
-    def shows_table(self) -> bool:
-        """Whether the instance table is shown."""
-        return not self.is_single and Feature.INSTANCE_TABLE not in self.session.hidden
-
     @cached_property
     def startup(self) -> Startup:
         """The start of the run that is left out, because the course does not teach sessions."""
@@ -103,11 +63,6 @@ class LessonTimeline(LabTimeline):
     def shown_instance(self) -> int:
         """The instance for the nodes' state, but not that of the startup."""
         return max(super().shown_instance, self.startup.instance + 1)
-
-    @property
-    def shows_times(self) -> bool:
-        """Whether the rows of the log have their times."""
-        return not self.is_single and Feature.INSTANCES not in self.session.hidden
 
     @property
     def log_legend(self) -> str:

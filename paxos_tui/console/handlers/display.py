@@ -87,7 +87,7 @@ class DisplayHandler(Handler):
             if name is not None:
                 self.show_pane(name)
 
-        self.dialogs.open(ListsScreen(self.main.panes), picked)
+        self.dialogs.open(ListsScreen(self.main.spec.panes), picked)
 
     def back(self) -> None:
         """Return from a scenario to the initial timeline."""
@@ -127,7 +127,7 @@ class DisplayHandler(Handler):
 
     def copy(self) -> None:
         """Copy the open explanation, or else the row under the cursor."""
-        if self.main.has_class("-why"):
+        if self.main.is_explaining:
             what, text = "explanation", "\n".join(self.main.why.sentences) or self.main.why.text
         else:
             what, text = "row", self._row_text()

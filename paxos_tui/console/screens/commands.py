@@ -12,7 +12,7 @@ from paxos_tui.console.actions import ACTIONS, CHART, NEW_DISK, PALETTE_ACTIONS,
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
-from paxos_tui.console.screens.main import CODE_SIDE, LAB_SIDE, SIDE
+from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.timeline.timeline import Timeline
 
 DESCRIPTION_SCORE: Final = 0.01
@@ -37,15 +37,14 @@ _PANE_CONTENTS: Final = {
 
 def palette_actions(timeline: Timeline, groups: Collection[Group]) -> list[Action]:
     """Return the actions of `groups`: the urgent ones, the footer's, the lists, the rest."""
-    actions, panes = [*ACTIONS, *PALETTE_ACTIONS], SIDE
-    if timeline.takes_moves:
+    actions, spec = [*ACTIONS, *PALETTE_ACTIONS], view_spec(timeline)
+    if spec.mode is Mode.LAB:
         replaced = {action.key_label for action in LAB_ACTIONS}
         actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
         actions.append(NEW_DISK)
-        panes = CODE_SIDE if timeline.rules.is_user_code else LAB_SIDE
     lists = [
         Action("look.show_pane", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
-        for name, title in (_MAIN_PANES | panes).items()
+        for name, title in {**_MAIN_PANES, **spec.side}.items()
     ]
     lists += [CHART] if CHART in actions else []
     urgent = [each for name in _called_for(timeline) for each in actions if each.name == name]

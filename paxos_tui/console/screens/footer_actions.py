@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from enum import Enum, auto
 from typing import TYPE_CHECKING, Final
 
-from paxos_engine.trace.view.nodeview import NodeView
 from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.lesson_actions import BACK, PROCEED
-from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
+from paxos_tui.console.restrictions import refusal
+from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.status import failed_primary
@@ -79,14 +78,6 @@ _PAGE_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in 
 MAX_ACCEPTOR_KEY: Final = 9
 
 
-class Mode(Enum):
-    """A kind of run with keys of its own. Scenarios and read-only consoles count as recordings."""
-
-    CLUSTER = auto()
-    RECORDING = auto()
-    LAB = auto()
-
-
 _TABLES: Final = {
     Mode.CLUSTER: (_CLUSTER, _USUAL_ACTIONS),
     Mode.RECORDING: (_RECORDING, _USUAL_ACTIONS),
@@ -94,23 +85,13 @@ _TABLES: Final = {
 }
 
 
-def mode_of(timeline: Timeline) -> Mode:
-    """Return which keys apply to `timeline`."""
-    if timeline.takes_moves:
-        return Mode.LAB
-    can_change = timeline.is_live and not refusal(timeline, "submit.one")
-    return Mode.CLUSTER if can_change else Mode.RECORDING
-
-
 def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEntry]:
     """Return the footer's entries from left to right."""
-    lesson = as_lesson(timeline)
-    labels, actions = (
-        _TABLES[mode_of(timeline)] if lesson is None else _lesson_tables(lesson.session)
-    )
+    spec, lesson = view_spec(timeline), as_lesson(timeline)
+    labels, actions = _TABLES[spec.mode] if lesson is None else _lesson_tables(lesson.session)
     node = timeline.latest.nodes.get(selected_node)
-    needs_disk = node is not None and _may_get_disk(node, mode_of(timeline))
-    if needs_disk and is_offered(timeline, "D") and not (lesson is not None and lesson.is_reading):
+    can_change = spec.mode is not Mode.RECORDING and not spec.has_page
+    if node is not None and node.needs_disk and can_change:
         labels, actions = {"D": "new disk", **labels}, {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}
     if timeline.violation and lesson is None:
@@ -126,7 +107,7 @@ def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEn
             is_pinned=key in last,
         )
         for key, label in (*labels.items(), *last.items())
-        if is_offered(timeline, key)
+        if key not in spec.omitted_keys
     ]
 
 
@@ -134,19 +115,6 @@ def shown_key(timeline: Timeline, key: str) -> str:
     """Return `key`; for "1", the range of the keys that fail an acceptor, such as "1-5"."""
     count = min(len(timeline.header.acceptors), MAX_ACCEPTOR_KEY)
     return f"1-{count}" if key == "1" and count > 1 else key
-
-
-def is_offered(timeline: Timeline, key: str) -> bool:
-    """Return whether the footer and the first page of the help may name `key` in this run."""
-    if timeline.takes_moves:
-        is_unused = (timeline.is_single and key in ("s", "p")) or (
-            timeline.has_fixed_rules and key in ("R", "B")
-        )
-        return not is_unused
-    if key == "R":
-        return timeline.story is not None and bool(timeline.story.scenario.wrong_rule)
-    action = _USUAL_ACTIONS.get(key)
-    return action is None or refusal(timeline, action.name, action.args) in ("", FOREIGN_FAULTS)
 
 
 def _lesson_tables(session: LessonSession) -> tuple[Mapping[str, str], Mapping[str, Action]]:
@@ -173,7 +141,3 @@ def _switched_on(timeline: Timeline) -> set[str]:
         "R": timeline.is_recorded and timeline.rules.name,
     }
     return {key for key, is_on in states.items() if is_on}
-
-
-def _may_get_disk(node: NodeView, mode: Mode) -> bool:
-    return node.needs_disk and mode is not Mode.RECORDING

@@ -9,8 +9,9 @@ from paxos_tui.console.actions import ACTIONS, CHART, NAVIGATION_KEYS, SECTIONS,
 from paxos_tui.console.keymap import Keymap, named_actions
 from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
 from paxos_tui.console.restrictions import help_text
-from paxos_tui.console.screens.footer_actions import Mode, is_offered, mode_of, shown_key
+from paxos_tui.console.screens.footer_actions import shown_key
 from paxos_tui.console.settings import Settings
+from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.console.widgets.paint import COLOURS
 from paxos_tui.course import guide
 from paxos_tui.course.detect import as_lesson
@@ -134,20 +135,20 @@ def _lesson_pages(session: LessonSession) -> dict[str, Iterator[Section]]:
 
 def _start(timeline: Timeline) -> Iterator[Section]:
     yield Section("Paxos in six lines", [(Part(""), line) for line in INTRO])
-    mode = mode_of(timeline)
+    spec = view_spec(timeline)
     keys = [
         (shown_key(timeline, key), text)
-        for key, text in MAIN_KEYS[mode].items()
-        if is_offered(timeline, key)
+        for key, text in MAIN_KEYS[spec.mode].items()
+        if key not in spec.omitted_keys
     ]
-    yield _key_section(f"keys for {_PLACES[mode]}", keys[:MAX_MAIN_KEYS])
+    yield _key_section(f"keys for {_PLACES[spec.mode]}", keys[:MAX_MAIN_KEYS])
 
 
 def _all_keys(timeline: Timeline, keymap: Keymap) -> Iterator[Section]:
     """Yield every key. Those that a lesson has not introduced are here too, since they work."""
     actions: Sequence[Action] = ACTIONS
     navigation: Sequence[tuple[str, str]] = NAVIGATION_KEYS
-    if timeline.takes_moves:
+    if view_spec(timeline).mode is Mode.LAB:
         own = {action.key_label: action.help for action in LAB_ACTIONS}
         rows = (*own.items(), *LAB_NAVIGATION_KEYS)
         yield _key_section("keys in the lab", _with_added_keys(rows, keymap))

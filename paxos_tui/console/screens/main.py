@@ -16,6 +16,7 @@ from textual.widgets import Input, Static
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
+from paxos_tui.console.view_spec import CODE_SIDE, SIDE, Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
 from paxos_tui.console.widgets.choice_pane import ChoicePane
 from paxos_tui.console.widgets.client_pane import ClientPane
@@ -39,7 +40,7 @@ from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.progress import Progress
 from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.state_pane import StatePane
-from paxos_tui.console.widgets.welcome import WelcomePane, is_untouched
+from paxos_tui.console.widgets.welcome import WelcomePane
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, lay_out_overview, ordered
@@ -57,6 +58,9 @@ MIN_SIZE: Final = (60, 16)
 WIDE: Final = 160
 """Minimum terminal width for showing a side pane next to the ladder."""
 
+LOW: Final = 30
+"""Below this terminal height, the panes give up rows to the ladder."""
+
 LAB_LABEL_WIDTH: Final = 37
 """In an 80-column terminal, this leaves room for "no-op" under each of three acceptors."""
 
@@ -66,37 +70,15 @@ SINGLE_FIRST_COLUMN: Final = 12
 CONTEXT_ROWS: Final = 40
 """If not all nodes fit, those active within this many rows of the cursor get a column."""
 
-SIDE: Final = {
-    "node": "node",
-    "log": "single messages",
-    "gaps": "gap filling",
-    "disks": "disks",
-    "clients": "clients",
-    "state": "state",
-    "hearts": "heartbeats",
-}
-"""Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
-
 SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs"}
 """Short tab titles for narrow terminals, in the order in which they replace the long ones."""
 
 PINNED: Final = ("hearts",)
 """The side panes that stay visible below the others in a large terminal."""
 
-PANES: Final = ("ladder", "instances", *SIDE)
-"""All panes, in tab order."""
-
-LAB_SIDE: Final = {"branches": "branches", **SIDE}
-COURSE_SIDE: Final = {"branches": "branches"}
-LAB_PANES: Final = ("ladder", "branches", *PANES[1:])
-
-CODE_SIDE: Final = {"code": "your code", **LAB_SIDE}
-CODE_PANES: Final = ("ladder", "code", *LAB_PANES[1:])
-"""The same in a lab that runs the user's own Paxos."""
-
 
 class MainScreen(UsesLatestSize, Screen[None]):
-    """The console's main screen.
+    """The console's main screen, which follows a `ViewSpec`. It sets CSS classes, but reads none.
 
     Args:
         status_message: returns the current transient message for the status line.
@@ -116,24 +98,21 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.selected_node = "L1"
         self.ready = False
         self.glyphs = glyphs
+        self.spec = ViewSpec()
+        self.is_too_small = False  # the terminal is smaller than `MIN_SIZE`
+        self.is_explaining = False  # the explanation pane is open
+        self.zoomed = False  # the user has maximised the active pane
         self._active = "ladder"
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
         self._session: LessonSession | None = None  # the lesson that was shown last
-        self._lesson_classes: set[str] = set()
+        self._has_log = True  # a page of a lesson may leave it no room
         self._columns: Columns | None = None
         # Keep references: querying for a widget every frame costs more than painting it.
-        self._top, self._heads, self._instances = (
-            TopLine(),
-            Heads(id="heads"),
-            Instances("instances"),
-        )
-        self.ladder, self._node, self._log = (
-            LadderPane(id="ladder"),
-            NodeTable("node"),
-            MessageLogPane("log"),
-        )
+        self._top, self._heads = TopLine(), Heads(id="heads")
+        self._instances, self.ladder = Instances("instances"), LadderPane(id="ladder")
+        self._node, self._log = NodeTable("node").add_class("-front"), MessageLogPane("log")
         self.acceptors, self.choices, self.remark = AcceptorPane(), ChoicePane(), RemarkPane()
         self.last_move = MovePane()
         self.lesson, self._cast = LessonPane(), CastPane()
@@ -207,27 +186,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         return self.ready and self._status.is_attached
 
     @property
-    def is_too_small(self) -> bool:
-        """Whether the terminal is smaller than `MIN_SIZE`."""
-        return self.has_class("-too-small")
-
-    @property
     def active(self) -> str:
         """The name of the active pane."""
         return self._active
-
-    @property
-    def panes(self) -> tuple[str, ...]:
-        """The names of all panes, in tab order."""
-        if self.has_class("-code"):
-            return CODE_PANES
-        return LAB_PANES if self.has_class("-lab") else PANES
-
-    @property
-    def _is_in_course(self) -> bool:
-        """Whether the built-in course is shown, which does not introduce the other lists."""
-        lesson = as_lesson(self._timeline) if self._timeline is not None else None
-        return lesson is not None and lesson.session.course.is_built_in
 
     @property
     def is_ladder_active(self) -> bool:
@@ -255,21 +216,22 @@ class MainScreen(UsesLatestSize, Screen[None]):
             notes: status line notes on background activity.
         """
         self._timeline, self._notes = timeline, notes
-        view, lesson = timeline.view, as_lesson(timeline)
+        view, lesson, spec = timeline.view, as_lesson(timeline), view_spec(timeline)
+        self._follow_spec(spec, as_lab(timeline))
         self._update_selection(view, lesson)
         columns = self._lay_out_columns(timeline)
-        if lesson is not None and not lesson.shows_times:
-            columns = replace(columns, has_times=False)
-        self._columns = columns
+        self._columns = columns = columns if spec.has_times else replace(columns, has_times=False)
         view_changed = (timeline.follows, view) != self._seen
         self._seen = (timeline.follows, view)
-        self.ladder.shows_elections = self._heads.shows_elections = not timeline.is_single
-        self._show_lab(as_lab(timeline), columns)
+        if (lab := as_lab(timeline)) is not None:
+            self._show_lab(lab, columns)
         if lesson is None:
             self._top.show(timeline, columns.hidden)
         self._show_lesson(lesson, columns)
-        is_selecting = lesson is None or lesson.shows_selection or self.selected_node != "L1"
-        self._heads.show(view, columns, self.selected_node if is_selecting else "", self.glyphs)
+        is_selecting = spec.marks_selection or self.selected_node != "L1"
+        self._heads.show(
+            view, columns, self.selected_node if is_selecting else "", self.glyphs, spec
+        )
         self._activity.show(timeline)
         self._gap_summary.show(timeline)
         self._instances.columns = columns
@@ -281,13 +243,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
         self._update_titles(view)
-        self._set_run_classes(timeline)
-        if self.has_class("-recorded"):
+        if spec.has_progress:
             self._progress.show(timeline)
             self._narration.show(timeline)
         message = self.status_message()
-        self._status.show(timeline, notes, message)
-        self.set_class(timeline.story is not None and bool(message.text or notes), "-message")
+        self._status.show(timeline, spec, notes, message)
+        self.set_class(spec.has_narration and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline, self.selected_node))
 
     def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
@@ -307,70 +268,53 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
-        self._set_run_classes(timeline, update=False)
-        self.set_class(timeline.takes_moves, "-lab", update=False)
+        self.spec = self.ladder.spec = view_spec(timeline)
+        self.update_classes(self.spec.css_classes, update=False)
         if timeline.is_live:  # a recording has to find its first position in a frame
             self._timeline = timeline
 
-    def _set_run_classes(self, timeline: Timeline, *, update: bool = True) -> None:
-        classes = {
-            "-recorded": timeline.is_recorded,
-            "-single": timeline.is_single,
-            "-told": timeline.story is not None,
-            "-untouched": is_untouched(timeline),
-        }
-        self.update_classes(classes, update=update)
-
-    def _show_lab(self, lab: LabTimeline | None, columns: Columns) -> None:
-        has_code = lab is not None and lab.rules.is_user_code
-        if lab is not self.branches.timeline or has_code != self.has_class("-code"):
+    def _follow_spec(self, spec: ViewSpec, lab: LabTimeline | None) -> None:
+        """Lay the screen out for `spec`. Another lab begins with its first side pane in front."""
+        before, self.spec = self.spec, spec
+        self.ladder.spec = spec
+        if spec.css_classes != before.css_classes:
+            self.update_classes(spec.css_classes)
+            self.call_after_refresh(self.redraw)
+        if lab is not self.branches.timeline or spec.side != before.side:
             self.branches.timeline = self._code.timeline = lab
-            self.set_class(has_code, "-code")
-            self._heads.shows_phases = not has_code
-            self.set_class(lab is not None, "-lab")
-            self.ladder.in_lab = lab is not None
-            side = CODE_SIDE if has_code else LAB_SIDE if lab else SIDE
-            self._tabs.set_names(COURSE_SIDE if self._is_in_course else side)
-            self._bring_to_front("code" if has_code else "branches" if lab else "node")
-            if self._active == "code" and not has_code:
+            self._tabs.set_names(
+                {name: text for name, text in spec.side.items() if name not in spec.untaught_panes}
+            )
+            self._bring_to_front(next(iter(spec.side)))
+            if self._active not in spec.panes:
                 self.activate("ladder")
             self.call_after_refresh(self.redraw)
-        if lab is not None:
-            picked = self._instances.instance_at_cursor if self._active == "instances" else None
-            self.acceptors.show(lab, columns, picked)
-            self.last_move.show(lab, columns)
-            self.choices.show(lab, columns)
-            self.remark.show(lab.remark)
-            self._code_summary.show(lab)
+
+    def _show_lab(self, lab: LabTimeline, columns: Columns) -> None:
+        picked = self._instances.instance_at_cursor if self._active == "instances" else None
+        self.acceptors.show(lab, self.spec, columns, picked)
+        self.last_move.show(lab, columns)
+        self.choices.show(lab, self.spec, columns)
+        self.remark.show(lab.remark)
+        self._code_summary.show(lab)
 
     def _show_lesson(self, lesson: LessonTimeline | None, columns: Columns) -> None:
-        """Hide what the course has not introduced, and give a page the room that it needs."""
-        classes: set[str] = set()
+        """Show the text of a lesson, and give a page the room that it needs."""
         self.ladder.legend = lesson.log_legend if lesson is not None else None
         startup = lesson.startup if lesson is not None else (0, 0)
         self.ladder.startup_seq, self._instances.startup_instance = startup
-        self._status.shows_cluster = lesson is None or lesson.shows_status
+        has_log = self.spec.has_log
         if lesson is not None:
-            self._top.show_lesson(lesson)
-            self._cast.show(lesson, columns)
-            has_log = lesson.shows_log
-            if lesson.is_reading and self.is_ladder_active:
+            self._top.show_lesson(lesson, self.spec)
+            self._cast.show(lesson.header, self.spec, columns)
+            if self.spec.has_page and self.is_ladder_active:
                 rows = len(self.ladder.rows(lesson)) if has_log else 0
                 has_log = self.lesson.show_page(lesson.session, self._page_room(), rows)
             else:
                 self.lesson.show_task(lesson.session)
-            states = {
-                "-lesson": True,
-                "-reading" if lesson.is_reading else "-task": True,
-                "-no-log": not has_log,
-                "-no-state": not lesson.shows_node_state,
-                "-no-standing": not lesson.shows_standing,
-                "-no-table": not lesson.shows_table,
-            }
-            classes = {name for name, holds in states.items() if holds}
-        if classes != self._lesson_classes:
-            self.update_classes({name: name in classes for name in classes | self._lesson_classes})
-            self._lesson_classes = classes
+        if has_log != self._has_log:
+            self._has_log = has_log
+            self.set_class(not has_log, "-no-log")
             self.call_after_refresh(self.redraw)
 
     def _page_room(self) -> int:
@@ -382,11 +326,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def _lay_out_columns(self, timeline: Timeline) -> Columns:
         nodes = ordered(timeline.header, timeline.senders)
-        if timeline.is_single:
+        if not self.spec.has_clients:
             nodes = [*timeline.header.leaders, *timeline.header.acceptors]
         width = self.query_one("#picture").size.width or self.size.width
-        if timeline.takes_moves:
-            first = SINGLE_FIRST_COLUMN if timeline.is_single else 0
+        if self.spec.mode is Mode.LAB:
+            first = 0 if self.spec.has_clients else SINGLE_FIRST_COLUMN
             columns = lay_out(nodes, width, for_labels=LAB_LABEL_WIDTH, min_first=first)
         else:
             columns = lay_out_overview(nodes, width)
@@ -428,12 +372,14 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def on_resize(self, event: events.Resize) -> None:
         """Choose the layout for the new size, or show that the terminal is too small."""
         width, height = event.size
+        self.is_too_small = width < MIN_SIZE[0] or height < MIN_SIZE[1]
+        self.ladder.is_low = self.choices.is_low = height < LOW
         self.update_classes(
             {
-                "-too-small": width < MIN_SIZE[0] or height < MIN_SIZE[1],
+                "-too-small": self.is_too_small,
                 "-wide": width >= WIDE,
                 "-lowest": height < 20,
-                "-low": height < 30,
+                "-low": height < LOW,
                 "-high": height >= 45,
             }
         )
@@ -449,23 +395,19 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self._focus_active()
         self.redraw()
 
-    @property
-    def zoomed(self) -> bool:
-        """Whether the user has maximised the active pane."""
-        return self.has_class("-zoomed")
-
     def zoom(self) -> None:
         """Maximise the active pane, or restore the layout."""
-        self.toggle_class("-zoomed")
+        self.zoomed = not self.zoomed
+        self.set_class(self.zoomed, "-zoomed")
         self.call_after_refresh(self.redraw)
 
     # --- moving between lists --------------------------------------------------------------
 
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
-        panes = self.panes
-        if self._is_in_course and self._active in (short := ("ladder", *COURSE_SIDE)):
-            panes = short
+        panes, untaught = self.spec.panes, self.spec.untaught_panes
+        if self._active not in untaught:
+            panes = tuple(name for name in panes if name not in untaught)
         self.activate(panes[(panes.index(self._active) + step) % len(panes)])
 
     def activate(self, name: str) -> None:
@@ -486,15 +428,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._active = name
         if name in CODE_SIDE:
             self._bring_to_front(name)
-        elif not any(pane.has_class("-front") for pane in self._lists.values()):
-            self._node.add_class("-front")
         self.set_class(name in CODE_SIDE, "-aside")
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Track the active pane, however it got the focus."""
         name = event.widget.id
-        if name in CODE_PANES and name != self._active:
+        if name is not None and name in ("ladder", *self._lists) and name != self._active:
             self._mark_active(name)
             self.call_after_refresh(self.redraw)
 
@@ -526,17 +466,21 @@ class MainScreen(UsesLatestSize, Screen[None]):
         drawn = self._heads.text if headings == "heads" else self._drawn_at_cursor()
         area = "heads" if headings == "heads" else "ladder" if self.table() is None else "instances"
         glyphs = [*glyphs_in(drawn, self.glyphs, area), *HEADINGS.get(headings, {}).items()]
-        self.set_class(True, "-why")
+        self._set_explaining(is_open=True)
         self.call_later(self.why.show_explanation, explanation, more, glyphs, remedy)
         self.why.focus()
         self.call_after_refresh(self.redraw)
 
     def close_explanation(self) -> None:
         """Close the explanation pane if it is open."""
-        if self.has_class("-why"):
-            self.remove_class("-why")
+        if self.is_explaining:
+            self._set_explaining(is_open=False)
             self._focus_active()
             self.call_after_refresh(self.redraw)
+
+    def _set_explaining(self, *, is_open: bool) -> None:
+        self.is_explaining = is_open
+        self.set_class(is_open, "-why")
 
     def _drawn_at_cursor(self) -> str:
         """Return the text of the node columns in the line under the cursor."""
@@ -555,7 +499,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def open_filter(self) -> None:
         """Open the filter field; the rows are filtered as the user types."""
         field = self.query_one("#filter", Input)
-        self.remove_class("-why")  # or escape would close it, and leave the field open
+        self._set_explaining(is_open=False)  # or escape would close it, and leave the field open
         field.display = True
         self.set_focus(field)
 
@@ -571,7 +515,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def action_back(self) -> None:
         """Leave the first that applies: explanation, filter, zoom, other pane, scenario."""
         field = self.query_one("#filter", Input)
-        if self.has_class("-why"):
+        if self.is_explaining:
             self.close_explanation()
         elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
             field.value = ""
@@ -582,7 +526,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         elif self._active != "ladder":
             self.activate("ladder")
         else:
-            self.post_message(Do("enter.leave" if self.has_class("-lab") else "look.back"))
+            self.post_message(Do("enter.leave" if self.spec.mode is Mode.LAB else "look.back"))
         self.redraw()
 
     def _close_filter(self) -> None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from rich.cells import cell_len
 from textual import events
 
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.ladder import heading_rule
@@ -37,22 +38,22 @@ class _Line(NamedTuple):
 class ChoicePane(Drawn):
     """Shows one line per round of messages in flight; the selected message is in brackets."""
 
+    is_low = False  # whether the terminal has few rows
     _shown: Sequence[_Line] = ()
-    _source: tuple[LabTimeline, Columns] | None = None
+    _source: tuple[LabTimeline, ViewSpec, Columns] | None = None
     _top = 0
 
-    def show(self, timeline: LabTimeline, columns: Columns) -> None:
+    def show(self, timeline: LabTimeline, spec: ViewSpec, columns: Columns) -> None:
         """Paint the choices at the cursor, scrolled to the selection."""
-        self._source = (timeline, columns)
+        self._source = (timeline, spec, columns)
         choices, height = timeline.choices, max(1, self.size.height - 1)
         lines = [*_lines(choices, columns)]
         if all(choice.kind == "wait" for choice in choices.rows):
-            advice = "Backspace undoes a move." if timeline.is_single else IDLE_ADVICE
+            advice = IDLE_ADVICE if spec.has_clients else "Backspace undoes a move."
             lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
         # A low terminal leaves the message log few rows: give it the empty ones.
-        is_tight = self.screen.has_class("-low")
-        if is_tight or self.styles.inline.has_rule("max_height"):  # None always causes a layout
-            self.styles.max_height = max(3, len(lines) + 1) if is_tight else None
+        if self.is_low or self.styles.inline.has_rule("max_height"):  # None always causes a layout
+            self.styles.max_height = max(3, len(lines) + 1) if self.is_low else None
         at = next((y for y, line in enumerate(lines) if line.is_selected), 0)
         self._top = max(0, at - height + 1, min(self._top, at, len(lines) - height))
         title, hint = "what can happen next", "arrows select"

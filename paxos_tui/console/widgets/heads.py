@@ -6,6 +6,7 @@ from textual import events
 from textual.message import Message
 
 from paxos_engine import ClusterView
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.heads import HEARTBEAT_LINE, heads, heartbeat_line
@@ -22,11 +23,11 @@ class Heads(DrawnLines):
             super().__init__()
             self.node = node
 
-    shows_elections = True
-    shows_phases = True
     _columns: Columns | None = None
 
-    def show(self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs) -> None:
+    def show(
+        self, view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs, spec: ViewSpec
+    ) -> None:
         """Update the headers from `view`."""
         if columns != self._columns:
             self.styles.width = columns.label_x
@@ -37,8 +38,8 @@ class Heads(DrawnLines):
             focus,
             self.size.height,
             glyphs,
-            elections=self.shows_elections,
-            phases=self.shows_phases,
+            elections=spec.has_elections,
+            phases=spec.has_phases,
         )
         self.refresh_changed()
 

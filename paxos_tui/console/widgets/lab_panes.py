@@ -12,6 +12,7 @@ from textual import events
 from paxos_engine import ClusterView
 from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.trace.wording import counted
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.console.widgets.line_table import LineTable
@@ -30,21 +31,17 @@ MAX_REMARK_LINES: Final = 4
 class AcceptorPane(DrawnLines):
     """Shows what each acceptor has promised and accepted, and what each leader has heard of it."""
 
-    def show(self, timeline: LabTimeline, columns: Columns, instance: int | None) -> None:
+    def show(
+        self, timeline: LabTimeline, spec: ViewSpec, columns: Columns, instance: int | None
+    ) -> None:
         """Show `instance`, or else the one that the task or the last move is about."""
         from paxos_tui.picture.node_state import state_lines  # noqa: PLC0415 - slow to import
 
         instance = instance or timeline.shown_instance
         tracker, states = timeline.tracker(instance), timeline.acceptors(instance)
-        since, single = timeline.changed_after, timeline.is_single
+        since, single = timeline.changed_after, spec.has_one_instance
         self._lines = state_lines(
-            timeline.view,
-            tracker,
-            states,
-            columns,
-            since,
-            single=single,
-            rules=timeline.rules,
+            timeline.view, tracker, states, columns, since, single=single, rules=timeline.rules
         )
         self.refresh_changed()
 

@@ -11,6 +11,7 @@ from textual.binding import Binding, BindingType
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
+from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.columns import Columns
@@ -52,8 +53,8 @@ class LadderPane(Drawn, can_focus=True):
         Binding("pagedown", "page(1)", "Page down", show=False),
     ]
 
-    in_lab = False
-    shows_elections = True
+    spec = ViewSpec()
+    is_low = False  # whether the terminal has few rows
     startup_seq = 0  # a lesson leaves out the rows up to this event
     legend: str | None = None  # replaces the usual signs and keys in the heading
     filter_text = ""
@@ -77,9 +78,9 @@ class LadderPane(Drawn, can_focus=True):
 
     def shows(self, row: Row) -> bool:
         """Return whether a row matches the filter and has not been cleared."""
-        if row.seq <= self.cleared_seq or (row.event is BecamePrimary and not self.shows_elections):
+        if row.seq <= self.cleared_seq or row.seq <= self.startup_seq:
             return False
-        if row.seq <= self.startup_seq:
+        if row.event is BecamePrimary and not self.spec.has_elections:
             return False
         if not self.filter_text:
             return True
@@ -283,14 +284,15 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
     elif pane.legend is not None:
         legend, hint = pane.legend, ""
     else:
-        panes = ["branches"] if pane.in_lab else []
-        if pane.screen.has_class("-single", "-low"):
+        in_lab = pane.spec.mode is Mode.LAB
+        panes = ["branches"] if in_lab else []
+        if pane.spec.has_one_instance and pane.is_low:
             panes.append("instance table")
-        panes += ["gap filling", "heartbeats"] if pane.in_lab else []
+        panes += ["gap filling", "heartbeats"] if in_lab else []
         for parts in (
             (legend, hint),
             (legend, "enter explains"),
-            (legend,) if pane.in_lab else (hint,),
+            (legend,) if in_lab else (hint,),
             (hint,),
             ("enter explains",),
             (),

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Final
 
 from textual import events
 
+from paxos_engine import Header
 from paxos_engine.scenarios.single import VALUES
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine, DrawnLines
 from paxos_tui.picture.columns import Columns
@@ -18,7 +20,6 @@ from paxos_tui.text import Quoted
 if TYPE_CHECKING:
     from paxos_tui.course.pages import Paragraph
     from paxos_tui.course.session import LessonSession
-    from paxos_tui.timeline.timeline import Timeline
 
 MAX_TEXT_WIDTH: Final = 100
 """Longer lines are hard to read."""
@@ -133,16 +134,16 @@ def _hanging(paragraph: Paragraph, width: int) -> list[str]:
 class CastPane(DrawnLines):
     """Shows only the names of the nodes, their roles, and what each leader wants."""
 
-    def show(self, timeline: Timeline, columns: Columns) -> None:
+    def show(self, header: Header, spec: ViewSpec, columns: Columns) -> None:
         """Paint the nodes in their columns."""
-        header, positions = timeline.header, columns.positions
+        positions = columns.positions
         _, roles, names, wants = canvases = [Canvas(columns.width) for _ in range(4)]
         for role, nodes in (("leaders", header.leaders), ("acceptors", header.acceptors)):
             if xs := [positions[node] for node in nodes if node in positions]:
                 roles.centre((xs[0] + xs[-1] + 1) // 2, role, "dim")
         for node, x in positions.items():
             names.centre(x, node, "strong")
-        if timeline.is_single:
+        if not spec.has_clients:
             wants.write(1, "wants", "dim")
             for leader, value in zip(header.leaders, VALUES, strict=False):
                 if leader in positions:

@@ -10,6 +10,7 @@ from rich.text import Text
 
 from paxos_engine import Header, words
 from paxos_tui.console.restrictions import refusal
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
@@ -85,7 +86,7 @@ class TopLine(Line):
         parts = [title, *(piece for part in items for piece in (Part("  "), part))]
         self.set_parts([*parts, Part(" " * (max_width - width_of(parts))), verdict])
 
-    def show_lesson(self, lesson: LessonTimeline) -> None:
+    def show_lesson(self, lesson: LessonTimeline, spec: ViewSpec) -> None:
         """Show the lesson's number and title, the page or move, and perhaps the verdict."""
         width, session = self.size.width, lesson.session
         number = Part(Quoted(f" {lesson.title} "), "title")
@@ -94,9 +95,9 @@ class TopLine(Line):
         faults = [Part(f" {text} ", "doubt") for text in active_faults(lesson.view)]
         warning = Part(" WRONG RULE " if lesson.rules.is_wrong else "", "alarm")
         right = [*faults, position, warning, Part(" ")]
-        if lesson.shows_verdict and lesson.verdict.violation:
+        if spec.has_verdict and lesson.verdict.violation:
             right.append(Part(" NOT SAFE ", "alarm"))  # the log has the details
-        elif lesson.shows_verdict:
+        elif spec.has_verdict:
             right.append(title_and_verdict("", lesson.verdict, width)[1])
         for optional in (position, warning, *faults):
             if width_of([number, *right]) + width_of([title]) > width:
@@ -109,7 +110,6 @@ class TopLine(Line):
 class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
-    shows_cluster = True
     _wrapped: Sequence[Sequence[Part]] = ()  # the lines of a message that does not fit in one
 
     def line(self, y: int, width: int) -> DrawnLine:
@@ -123,7 +123,7 @@ class StatusLine(Line):
             self.styles.height = len(lines) or 1
         self._wrapped = lines
 
-    def _show_message(self, message: Part, timeline: Timeline, width: int) -> None:
+    def _show_message(self, message: Part, timeline: Timeline, spec: ViewSpec, width: int) -> None:
         """Show a message, and who leads and is down: always after a result, else if it fits."""
         texts = [message.text]
         if 0 < width < cell_len(message.text):
@@ -133,7 +133,7 @@ class StatusLine(Line):
         if len(texts) > MAX_MESSAGE_LINES:
             texts[MAX_MESSAGE_LINES - 1 :] = [" ".join(texts[MAX_MESSAGE_LINES - 1 :])]
         lines = [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
-        if timeline.has_clock and not timeline.is_single:
+        if timeline.has_clock and spec.has_elections:
             ways = [_spaced(sentences) for sentences in standing(timeline.view)]
             room = width - cell_len(texts[-1]) - 1
             if fitting := next((way for way in ways if width_of(way) <= room), None):
@@ -143,19 +143,20 @@ class StatusLine(Line):
         self._set_wrapped(lines if len(lines) > 1 else ())
         self.set_parts(lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)])
 
-    def show(self, timeline: Timeline, notes: Sequence[str], message: Part) -> None:
+    def show(self, timeline: Timeline, spec: ViewSpec, notes: Sequence[str], message: Part) -> None:
         """Update the line.
 
         Args:
             timeline: the displayed run.
+            spec: what its view has.
             notes: background activity, such as a workload or a failed recording.
             message: a transient message that replaces the notes, unless it is empty.
         """
         width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
         advice = [Part(timeline.advice, "strong")] if timeline.advice else []
-        self.set_class(not (self.shows_cluster or message.text or notes or advice), "-blank")
+        self.set_class(not (spec.has_status or message.text or notes or advice), "-blank")
         if message.text:
-            self._show_message(message, timeline, width)
+            self._show_message(message, timeline, spec, width)
             return
         self._set_wrapped(())
         is_over = timeline.is_recorded and timeline.is_now
@@ -164,9 +165,9 @@ class StatusLine(Line):
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")
             redundant = [past, leading]
-        if timeline.is_single:
+        if spec.has_one_instance:
             redundant, others = [], [_single_status(timeline)]
-        if not self.shows_cluster:
+        if not spec.has_status:
             redundant, others = [], []
         is_present = timeline.is_live and timeline.is_now
         can_recover = is_present and not refusal(timeline, "nodes.recover_all")

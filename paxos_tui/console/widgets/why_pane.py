@@ -35,12 +35,12 @@ class ReasonLine(Quoting, Painter, Static):
 
     def __init__(self, reason: Reason, *, is_title: bool = False) -> None:
         super().__init__(markup=False, classes="title" if is_title else "reason")
-        self.reason = reason
+        self.reason, self._is_title = reason, is_title
 
     def on_mount(self) -> None:
         """Render the sentence."""
         wrong = self.reason.wording.calls_wrong(self.reason.kind)
-        style = self.paint("down" if wrong else "strong" if self.has_class("title") else "plain")
+        style = self.paint("down" if wrong else "strong" if self._is_title else "plain")
         self.update(Text(visible(self.reason.text, full=True), style))
 
     def on_click(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from textual import events
 
 from paxos_tui.console.handlers.submit import validate_count
-from paxos_tui.console.screens.main import LAB_PANES
+from paxos_tui.console.view_spec import LAB_SIDE, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from tests.tui.driving import open_trace
 from tests.tui.lab_driving import open_lab
@@ -60,7 +60,7 @@ async def test_a_key_that_arrives_after_the_last_screen_has_closed_is_dropped() 
 
 async def test_keys_work_in_a_pane_that_is_not_painted_yet() -> None:
     async with open_lab() as console:
-        for pane in LAB_PANES:
+        for pane in ViewSpec(side=LAB_SIDE).panes:
             console.app.main.activate(pane)
             console.app.action_do("look.copy")
             console.app.action_do("why.here")

@@ -13,6 +13,7 @@ import pytest
 
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.console.settings import settings_path
+from paxos_tui.console.view_spec import view_spec
 from paxos_tui.web import console as web_console
 from paxos_tui.web.allowed import ALLOWED_ACTIONS, LEFT_OUT_ACTIONS, NOT_ALLOWED
 from paxos_tui.web.console import VisitorApp
@@ -132,7 +133,7 @@ async def test_a_pane_is_filled_even_if_its_layout_comes_after_the_frames():
         app.handlers.course._open(COURSE.find("log"))
         await asyncio.sleep(1)
         with patch.object(app.main, "_refresh_layout"):  # held back, as on a busy machine
-            while not app.timeline.shows_table:
+            while not view_spec(app.timeline).has_table:
                 app.action_do("lesson.proceed")
             await asyncio.sleep(1)
         assert not app._is_frame_due

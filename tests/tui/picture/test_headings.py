@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_tui.console.screens.main import SIDE
+from paxos_tui.console.view_spec import SIDE
 from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.heads import CUT_OFF, MAJORITY_LABELS, PHASES, STATUS_LABELS, heads

@@ -13,8 +13,8 @@ from paxos_engine.runtime import journal_writer
 from paxos_engine.scenarios import shipped_scenarios
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers import seek
-from paxos_tui.console.screens.main import PANES
 from paxos_tui.console.screens.scenarios import ScenarioList
+from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.timeline import index, sources
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
 from tests.bundled_scenarios import played
@@ -107,7 +107,7 @@ def under_cursor(console: ConsoleDriver) -> str:
 async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text() -> None:
     async with open_run("fresh") as console:
         last = console.app.timeline.cursor.count
-        for name in PANES:
+        for name in ViewSpec().panes:
             assert console.app.main.active == name
             await console.press("end")
             assert console.position == last, name

@@ -28,6 +28,7 @@ from paxos_tui.console.handlers.submit import (
     validate_count,
     validate_lines,
 )
+from paxos_tui.console.view_spec import view_spec
 from paxos_tui.picture.status import failed_primary, wiped_text
 from paxos_tui.text import sentence
 
@@ -48,10 +49,9 @@ class FaultHandler(LabHandler):
 
     def one(self) -> None:
         """Ask for a value and submit it to the newest primary."""
-        if self._has_clients():
-            self.dialogs.ask(
-                "Submit a value", self._submit_text, history=self._history, validate=_validate_text
-            )
+        self.dialogs.ask(
+            "Submit a value", self._submit_text, history=self._history, validate=_validate_text
+        )
 
     def _submit_text(self, text: str) -> None:
         lines = numbered_lines(text).values()
@@ -61,9 +61,8 @@ class FaultHandler(LabHandler):
 
     def burst(self) -> None:
         """Ask how many values to submit at once."""
-        if self._has_clients():
-            validate = partial(validate_count, limit=MAX_VALUES)
-            self.dialogs.ask("How many values?", self._burst, initial="3", validate=validate)
+        validate = partial(validate_count, limit=MAX_VALUES)
+        self.dialogs.ask("How many values?", self._burst, initial="3", validate=validate)
 
     def _burst(self, text: str) -> None:
         move = self.timeline.move_number + 1
@@ -77,15 +76,9 @@ class FaultHandler(LabHandler):
 
         self.change(lambda lab: lab.submit(*values), show)
 
-    def _has_clients(self) -> bool:
-        if self.timeline.is_single:
-            self.refuse("Here each leader has its own value. Press T to let one propose.")
-        return not self.timeline.is_single
-
     def workload(self) -> None:
         """Refuse, because a workload needs a running clock."""
-        if self._has_clients():
-            self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
+        self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
 
     rate = workload
 
@@ -108,7 +101,7 @@ class FaultHandler(LabHandler):
 
     def toggle_primary(self) -> None:
         """Fail the primary, or recover a primary that was failed earlier."""
-        if self.timeline.is_single:
+        if not view_spec(self.timeline).has_elections:
             self._toggle_proposer()
             return
         failed = failed_primary(self.timeline.view)
@@ -210,16 +203,11 @@ class FaultHandler(LabHandler):
 
     def make_gap(self, outcome: str) -> None:
         """Say how to make a gap by hand."""
-        if self.timeline.is_single:
-            self.refuse("There is only one instance here, so there are no gaps.")
-        else:
-            self.refuse("To make a gap, lose the accepts of one value, and get the next chosen.")
+        self.refuse("To make a gap, lose the accepts of one value, and get the next chosen.")
 
     def fill_gaps(self) -> None:
         """Make the primary fill its gaps now."""
-        if self.timeline.is_single:
-            self.refuse("There is only one instance here, so there are no gaps.")
-        elif self.timeline.view.open_gaps:
+        if self.timeline.view.open_gaps:
             self.change(lambda lab: lab.do(f"fill-gaps {_primary(lab)}"), self.select_newest)
         else:
             self.refuse("There is no gap. Lose the accepts of one value, and get the next chosen.")

@@ -23,7 +23,7 @@ from paxos_tui.console.handlers.nodes import NodeHandler
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.screens.help import HelpScreen
-from paxos_tui.console.screens.main import PANES, SIDE
+from paxos_tui.console.view_spec import SIDE, ViewSpec
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
 from tests.tui.driving import lines_of, open_run, open_trace, recorded
 
@@ -54,7 +54,7 @@ def test_each_action_is_a_method_of_a_part_of_the_console() -> None:
 async def test_tab_goes_through_every_list_and_escape_returns_to_the_messages() -> None:
     async with open_trace("durable", size=(80, 24)) as console:
         main = console.app.main
-        for name in (*PANES[1:], *PANES[:2]):
+        for name in (*ViewSpec().panes[1:], *ViewSpec().panes[:2]):
             await console.press("tab")
             assert main.active == name
             used = main.ladder if name == "ladder" else console.pane(name)

@@ -321,7 +321,7 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("is filled with a no-op.")
         await console.why("enter")
         await console.press("end", "w")
-        assert not app.main.has_class("-why")
+        assert not app.main.is_explaining
         assert "Gap" not in app.dialogs.status_message.text
         await console.wait_for_text("G makes one")
         assert "w load" in app.main.footer.text

@@ -10,7 +10,7 @@ import pytest
 from paxos_engine import ClusterView, NoOp, ProposalNumber, SafetyChecker, Violation
 from paxos_engine.roles import events as ev
 from paxos_tui.console.screens.lists import ENTRIES
-from paxos_tui.console.screens.main import CODE_PANES, PANES
+from paxos_tui.console.view_spec import CODE_SIDE, ViewSpec
 from paxos_tui.console.widgets.lines import title_and_verdict
 from paxos_tui.picture.columns import NARROW, TIGHT_LABEL_WIDTH, lay_out_overview
 from paxos_tui.picture.gaps import gap_lines
@@ -63,9 +63,9 @@ async def test_a_scenario_leaves_the_message_log_ten_rows_and_still_shows_messag
 
 
 async def test_tab_always_changes_the_text_and_two_keys_open_every_list() -> None:
-    assert {*ENTRIES} == {*CODE_PANES}
+    assert {*ENTRIES} == {*ViewSpec(side=CODE_SIDE).panes}
     async with open_trace("fresh", SIZES[0]) as console:
-        for _ in PANES:
+        for _ in ViewSpec().panes:
             before = console.screen()
             await console.press("tab")
             await console.until(lambda before=before: console.screen() != before)

@@ -8,8 +8,8 @@ from paxos_engine.lab import Lab
 from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
-from paxos_tui.console.screens.footer_actions import Mode
 from paxos_tui.console.screens.help_pages import MAIN_KEYS, help_pages
+from paxos_tui.console.view_spec import Mode
 from paxos_tui.console.widgets.paint import COLOURS, PAINTS
 from paxos_tui.picture.activity_parts import mark_signs
 from paxos_tui.picture.legend import HEADINGS, LEGEND, NOTATION, STATUS, activity_legend, status

@@ -8,7 +8,7 @@ from textual.widgets import OptionList
 from paxos_engine.lab import Lab
 from paxos_tui.console.actions import SECTIONS
 from paxos_tui.console.screens.commands import palette_actions
-from paxos_tui.console.screens.main import LAB_PANES, PANES
+from paxos_tui.console.view_spec import LAB_SIDE, ViewSpec
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.tui.driving import open_trace, timeline_of
@@ -33,7 +33,10 @@ def test_what_ends_a_fault_comes_first(trace: str, first: list[str], monkeypatch
 
 
 def test_every_pane_has_an_entry_with_a_description() -> None:
-    for timeline, panes in ((timeline_of("fresh"), PANES), (LabTimeline(Lab()), LAB_PANES)):
+    for timeline, panes in (
+        (timeline_of("fresh"), ViewSpec().panes),
+        (LabTimeline(Lab()), ViewSpec(side=LAB_SIDE).panes),
+    ):
         entries = [a for a in palette_actions(timeline, SECTIONS) if a.name == "look.show_pane"]
         assert {entry.args[0] for entry in entries if entry.help} == {*panes}
 

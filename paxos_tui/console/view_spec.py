@@ -1,0 +1,159 @@
+"""Which panes, columns and keys the console has for a cluster, a recording, a lab or a lesson."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import Enum, auto
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.restrictions import FOREIGN_FAULTS, refusal
+from paxos_tui.course.detect import as_lesson
+from paxos_tui.timeline.timeline import Timeline
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonTimeline
+
+SIDE: Final = {
+    "node": "node",
+    "log": "single messages",
+    "gaps": "gap filling",
+    "disks": "disks",
+    "clients": "clients",
+    "state": "state",
+    "hearts": "heartbeats",
+}
+"""Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
+
+LAB_SIDE: Final = {"branches": "branches", **SIDE}
+CODE_SIDE: Final = {"code": "your code", **LAB_SIDE}
+
+_OWN_VALUES: Final = "Here each leader has its own value. Press T to let one propose."
+_NO_GAPS: Final = "There is only one instance here, so there are no gaps."
+_TEXTBOOK_REFUSALS: Final = {
+    **dict.fromkeys(("submit.one", "submit.burst", "submit.workload", "submit.rate"), _OWN_VALUES),
+    **dict.fromkeys(("network.make_gap", "network.fill_gaps"), _NO_GAPS),
+}
+
+
+class Mode(Enum):
+    """A kind of run with keys of its own. Scenarios and read-only consoles count as recordings."""
+
+    CLUSTER = auto()
+    RECORDING = auto()
+    LAB = auto()
+
+
+class ViewSpec(NamedTuple):
+    """What a view has. The screen, the footer, the palette and the help all follow it."""
+
+    # Keys
+    mode: Mode = Mode.CLUSTER
+    omitted_keys: frozenset[str] = frozenset()  # not in the footer, or on the first page of help
+    refused_moves: Mapping[str, str] = {}  # the reason, by the name of the action
+
+    # Panes
+    side: Mapping[str, str] = SIDE  # the first one begins in front
+    untaught_panes: frozenset[str] = frozenset()  # they have no tab, but the menu opens them
+    has_welcome: bool = False
+    has_progress: bool = False
+    has_narration: bool = False
+    has_page: bool = False  # of a lesson
+    has_task: bool = False  # of a lesson
+    has_log: bool = True
+    has_table: bool = True
+    has_status: bool = True
+    has_verdict: bool = True
+
+    # Columns, and the lines at their heads
+    has_clients: bool = True  # otherwise each leader wants a value of its own
+    has_elections: bool = True
+    has_one_instance: bool = False
+    has_times: bool = True
+    has_phases: bool = True
+    has_node_state: bool = True
+    has_standing: bool = True  # whether each node is up
+    marks_selection: bool = True  # even before the user has selected a node
+
+    @property
+    def panes(self) -> tuple[str, ...]:
+        """The names of all panes, in tab order."""
+        return ("ladder", *(name for name in self.side if name not in SIDE), "instances", *SIDE)
+
+    @property
+    def css_classes(self) -> dict[str, bool]:
+        """The classes by which the stylesheet lays this view out."""
+        return {
+            "-lab": self.mode is Mode.LAB,
+            "-code": "code" in self.side,
+            "-single": self.has_one_instance,
+            "-untouched": self.has_welcome,
+            "-recorded": self.has_progress,
+            "-told": self.has_narration,
+            "-lesson": self.has_page or self.has_task,
+            "-reading": self.has_page,
+            "-task": self.has_task,
+            "-no-table": not self.has_table,
+            "-no-state": not self.has_node_state,
+            "-no-standing": not self.has_standing,
+        }
+
+
+def view_spec(timeline: Timeline) -> ViewSpec:
+    """Return what the view of `timeline` has at this moment."""
+    spec = _lab_spec(timeline) if timeline.takes_moves else _run_spec(timeline)
+    if timeline.is_single:
+        spec = spec._replace(
+            omitted_keys=spec.omitted_keys | {"s", "p"},
+            refused_moves=_TEXTBOOK_REFUSALS,
+            has_clients=False,
+            has_elections=False,
+            has_one_instance=True,
+        )
+    return _narrow_to_lesson(spec, lesson) if (lesson := as_lesson(timeline)) else spec
+
+
+def _run_spec(timeline: Timeline) -> ViewSpec:
+    story, view = timeline.story, timeline.latest
+    omitted = set() if story is not None and story.scenario.wrong_rule else {"R"}
+    if timeline.is_attached:
+        reasons = ((each, refusal(timeline, each.name, each.args)) for each in ACTIONS)
+        omitted |= {each.key_label for each, why in reasons if why not in ("", FOREIGN_FAULTS)}
+    is_used = view.pending or view.answered or view.unknown or view.highest_instance
+    return ViewSpec(
+        Mode.CLUSTER if timeline.is_live and not timeline.is_read_only else Mode.RECORDING,
+        frozenset(omitted),
+        # A real cluster is no place for first experiments.
+        has_welcome=timeline.is_live and not (is_used or timeline.is_attached),
+        has_progress=timeline.is_recorded,
+        has_narration=story is not None,
+    )
+
+
+def _lab_spec(timeline: Timeline) -> ViewSpec:
+    if timeline.rules.is_user_code:
+        return ViewSpec(Mode.LAB, side=CODE_SIDE, has_phases=False)
+    return ViewSpec(Mode.LAB, side=LAB_SIDE)
+
+
+def _narrow_to_lesson(spec: ViewSpec, lesson: LessonTimeline) -> ViewSpec:
+    """Leave out what the course has not introduced yet."""
+    from paxos_engine.scenarios.model import Feature  # noqa: PLC0415 - slow to import
+
+    hidden, is_built_in = lesson.session.hidden, lesson.session.course.is_built_in
+    has_log, is_textbook = Feature.MESSAGE_LOG not in hidden, spec.has_one_instance
+    return spec._replace(
+        omitted_keys=spec.omitted_keys | {"R", "B"},
+        untaught_panes=frozenset(("instances", *SIDE) if is_built_in else ()),
+        has_page=not lesson.session.can_move,
+        has_task=lesson.session.can_move,
+        has_log=has_log,
+        has_table=not is_textbook and Feature.INSTANCE_TABLE not in hidden,
+        # The status of a log names keys that the built-in course does not teach.
+        has_status=has_log and (is_textbook or not is_built_in),
+        has_verdict=Feature.CHECKER not in hidden,
+        has_times=not is_textbook and Feature.INSTANCES not in hidden,
+        has_node_state=Feature.NODE_STATE not in hidden,
+        has_standing=not is_textbook or any(n.status != "up" for n in lesson.view.nodes.values()),
+        marks_selection=Feature.POWER_CUTS not in hidden,
+    )
