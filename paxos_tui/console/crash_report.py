@@ -62,7 +62,7 @@ def _save_labs(labs: Mapping[LabTimeline, set[SavedMoves]], folder: Path) -> tup
     """Return the files of the saved branches, and the log's text about those that failed."""
     files: list[Path] = []
     unsaved = ""
-    for timeline, saved in [*labs.items()]:
+    for timeline, saved in list(labs.items()):
         stem = f"lab-{len(files) + 1}" if files else "lab"
         try:
             for file in _save_branches(timeline, saved, folder / stem):

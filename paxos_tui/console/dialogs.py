@@ -42,7 +42,7 @@ class Dialogs:
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
-        self._guide: Callable[[], str] = str
+        self._guide: Callable[[], str] | None = None
 
     def show_status(self, text: str, *, warning: bool = False, background: bool = False) -> None:
         """Replace the status message.
@@ -63,9 +63,9 @@ class Dialogs:
         """The current status message; once it has expired, the guide's text or nothing."""
         if self._clock() < self._expires_at:
             return self._message
-        if text := self._guide():
+        if self._guide is not None and (text := self._guide()):
             return Part(text, "strong")
-        self._guide = str
+        self._guide = None
         return Part("")
 
     def show_guide(self, describe: Callable[[], str]) -> None:

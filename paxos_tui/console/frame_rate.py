@@ -290,13 +290,9 @@ def fault_fingerprint(view: ClusterView) -> object:
 
 def view_fingerprint(view: ClusterView) -> object:
     """Return a value that changes on any activity in `view` other than heartbeats."""
-    nodes = [
-        (
-            *(node.standing, node.status_reason, node.phase, node.number, node.is_primary),
-            *(node.applied_up_to, node.fetched, node.written, node.synced, node.is_joining),
-        )
-        for node in view.nodes.values()
-    ]
+    nodes = view.nodes.values()
+    states = [(n.standing, n.status_reason, n.phase, n.number, n.is_primary) for n in nodes]
+    progress = [(n.applied_up_to, n.fetched, n.written, n.synced, n.is_joining) for n in nodes]
     commands = (view.answered, view.unknown, view.retried, len(view.pending))
     versions = (view.matrix.version, view.messages.version, len(view.gaps), len(view.open_gaps))
-    return (nodes, commands, versions, view.fault_text, view.written_off, view.skipped)
+    return (states, progress, commands, versions, view.fault_text, view.written_off, view.skipped)

@@ -28,7 +28,9 @@ class ThrottledSelector(selectors.DefaultSelector):
         super().__init__()
         self._clock = clock
         self._next_poll = float("-inf")
-        self.before_sleep: Callable[[], bool] = bool  # returns whether it has found more work
+        self.before_sleep: Callable[[], bool] = lambda: (
+            False
+        )  # returns whether it has found more work
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         """Return the ready descriptors; skip a non-blocking poll if the last one was recent."""

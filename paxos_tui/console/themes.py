@@ -39,9 +39,9 @@ DEFAULT_VARIABLES: Final = {
 _KEYS: Final = ("name", "dark", "colors", "variables")
 
 _COLOURS: Final = (
-    *("primary", "secondary", "warning", "error", "success", "accent"),
-    *("foreground", "background", "surface", "panel"),
-)
+    "primary", "secondary", "warning", "error", "success", "accent",
+    "foreground", "background", "surface", "panel",
+)  # fmt: skip
 
 
 class ThemeError(ValueError):

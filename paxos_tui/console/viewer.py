@@ -42,7 +42,7 @@ class Viewer:
         self.home = self.timeline = home
         self.repaint = repaint
         self.runner = runner
-        self.key_waits: Callable[[], bool] = bool
+        self.key_waits: Callable[[], bool] = lambda: False
         self._on_switch = on_switch
         self.labs: WeakKeyDictionary[LabTimeline, set[SavedMoves]] = WeakKeyDictionary()
         self._track_lab()

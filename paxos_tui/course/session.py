@@ -99,7 +99,7 @@ class LessonSession:
         self.course, self.lesson, self.progress = course, lesson, progress
         self.stage = Stage.INTRODUCTION
         self.marked = 0  # the number of the answer under the cursor; 0 for none
-        self._pages = [*pages_of(lesson)]
+        self._pages = list(pages_of(lesson))
         self._page = 0
         self.hidden: frozenset[Feature] = frozenset()  # what the course has yet to introduce
         self._guesses: dict[Prediction, str] = {}

@@ -61,7 +61,7 @@ def describe_marks(marks: Sequence[Mark], omitted: int = 0) -> str:
     """List marks with their times; nodes to which the same happens in a row share a phrase."""
     texts = []
     for plural, run in groupby(marks, key=lambda mark: mark.plural):
-        group = [*run]
+        group = list(run)
         if len(group) > 1 and plural:
             nodes = listed(sorted(str(visible(mark.node)) for mark in group))
             times = dict.fromkeys(f"{mark.t:,.3f}" for mark in (group[0], group[-1]))

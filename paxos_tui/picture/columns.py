@@ -50,14 +50,14 @@ class Columns:
     @property
     def ends(self) -> tuple[int, int]:
         """The x positions of the first and the last column."""
-        positions = [*self.positions.values()]
+        positions = list(self.positions.values())
         return positions[0], positions[-1]
 
 
 def ordered(header: Header, senders: Iterable[str]) -> list[str]:
     """Return the node names in column order: clients, leaders, acceptors."""
     known = [*header.leaders, *header.acceptors]
-    clients = {*senders, *(header.ports or {})} - {*known}
+    clients = {*senders, *(header.ports or {})} - set(known)
     return [*sorted(clients, key=lambda name: (len(name), name)), *known]
 
 
@@ -92,16 +92,16 @@ def lay_out(
     label_width = min(MAX_LABEL_WIDTH, max(for_labels, int(width * LABEL_SHARE)))
     narrowest = max(NARROWEST, 1 + max(map(len, nodes), default=0))  # names do not run together
     max_columns = 1 + max(narrowest, width - first - GAP - MIN_LABEL_WIDTH) // narrowest
-    shown = [*nodes]
+    shown = list(nodes)
     if len(shown) > max_columns:
-        kept = {*[*dict.fromkeys([*busy, *nodes])][:max_columns]}
+        kept = set(list(dict.fromkeys([*busy, *nodes]))[:max_columns])
         shown = [name for name in nodes if name in kept]
     others = max(1, len(shown) - 1)
     min_step = NARROW if others * NARROW <= width - first - GAP - MIN_LABEL_WIDTH else NARROWEST
     step = max(min_step, narrowest, min(WIDEST, (width - first - GAP - label_width) // others))
     positions = {name: first + at * step for at, name in enumerate(shown)}
     hidden = tuple(name for name in nodes if name not in positions)
-    return Columns(positions, step, [*positions.values()][-1] + GAP, width, hidden)
+    return Columns(positions, step, list(positions.values())[-1] + GAP, width, hidden)
 
 
 def lay_out_overview(nodes: Sequence[str], width: int) -> Columns:

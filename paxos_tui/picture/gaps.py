@@ -43,7 +43,7 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
     if height == 1:
         latest = _latest(view, heading_room(TITLE, width, count))
         return [pane_heading(TITLE, width, count, latest)]
-    shown = [*islice(reversed(view.gaps), height - 1)][::-1]
+    shown = list(islice(reversed(view.gaps), height - 1))[::-1]
     return [pane_heading(TITLE, width, count), *_rows(shown, width - 1)]
 
 

@@ -86,7 +86,7 @@ def partition_sides(view: ClusterView) -> list[list[str]]:
 
     Clients that no group names reach every side, and are omitted.
     """
-    groups = [[*group] for group in view.faults.get("groups") or []]
+    groups = [list(group) for group in view.faults.get("groups") or []]
     if not groups:
         return []
     named = {name for group in groups for name in group}

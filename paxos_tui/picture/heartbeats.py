@@ -69,7 +69,7 @@ def heartbeat_strip(
 
     Time that the view knows nothing about is blank, because a dot would mean a missed beat.
     """
-    marks = [*islice(_marks(node, clock, glyphs), width)] if clock is not None else []
+    marks = list(islice(_marks(node, clock, glyphs), width)) if clock is not None else []
     marks += [" "] * (width - len(marks))
     heard = "primary" if node.status == "up" else "dim"
     missed = "fault" if node.status == "up" else "down"

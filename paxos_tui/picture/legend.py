@@ -120,12 +120,12 @@ def glyphs_in(text: str, glyphs: Glyphs, area: str) -> Iterator[tuple[str, str]]
 
 AREAS: Final = {
     "ladder": (
-        *("sender", "right", "left", "flying_right", "flying_left", "sent_earlier", "lost"),
-        *("down", "cut_off", "fails", "other", "leads", "across"),
+        "sender", "right", "left", "flying_right", "flying_left", "sent_earlier", "lost",
+        "down", "cut_off", "fails", "other", "leads", "across",
     ),
     "instances": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "compacted"),
     "heads": ("leads", "focus"),
-}
+}  # fmt: skip
 """The glyphs that an explanation defines, by area: in ASCII, one character has several uses."""
 
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
@@ -205,4 +205,4 @@ def meanings(word: str) -> list[str]:
             found.append(status(full))
         elif word.lower() in map(str.lower, ABBREVIATIONS.get(full, ())):
             found.append(f"{full}: {STATUS[full]}")
-    return [*dict.fromkeys(text for text in found if text)]
+    return list(dict.fromkeys(text for text in found if text))

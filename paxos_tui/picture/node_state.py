@@ -231,7 +231,7 @@ def _with_titles(
     """Draw the lines, each with the longest title that fits. One of them names the instance."""
     titles = {
         "number": ("number", "no."),
-        "promised": (f"promised{instance * is_exact}", "promised", "prom."),
+        "promised": (f"promised{instance}" if is_exact else "promised", "promised", "prom."),
         "accepted": (f"accepted{instance}", "accepted", "acc."),
         "value": (f"value{instance}", instance.strip() or "value", "val."),
     }

@@ -53,9 +53,32 @@ class Glyphs(NamedTuple):
 GLYPHS: Final = Glyphs()
 
 ASCII: Final = Glyphs(
-    *("|", ":", ".", "-", "o", ">", "<", "x", "v", "*", "!", "="),
-    *("#", "+", "%", "o", ".", "_", "~", "i", ">"),
-    *("}", "{", "^", "|", "c"),
+    alive="|",
+    down=":",
+    cut_off=".",
+    line="-",
+    sender="o",
+    right=">",
+    left="<",
+    lost="x",
+    fails="v",
+    leads="*",
+    other="!",
+    across="=",
+    knows="#",
+    accepted="+",
+    differs="%",
+    proposed="o",
+    nothing=".",
+    gap="_",
+    unsynced="~",
+    beat="i",
+    focus=">",
+    flying_right="}",
+    flying_left="{",
+    sent_earlier="^",
+    tall_beat="|",
+    compacted="c",
 )
 """For terminals that cannot draw the Unicode glyphs, or draw them two cells wide."""
 
@@ -95,7 +118,7 @@ class Canvas:
         """Return the line as parts, merging adjacent cells of the same style."""
         parts, end = [], 0
         for paint, run in groupby(self._paints):
-            start, end = end, end + len([*run])
+            start, end = end, end + len(list(run))
             parts.append(Part("".join(self._glyphs[start:end]), paint))
         return parts
 
@@ -112,7 +135,7 @@ def width_of(parts: list[Part]) -> int:
 
 def clipped(parts: Iterable[Part], width: int) -> list[Part]:
     """Return `parts` in at most `width` cells; an ellipsis shows that something was cut."""
-    kept = [*parts]
+    kept = list(parts)
     if width_of(kept) <= width:
         return kept
     while len(kept) > 1 and width_of(kept[:-1]) >= width:

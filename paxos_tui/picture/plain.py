@@ -69,7 +69,7 @@ def lines(
         notes: the narration to print between the rows.
     """
     rest = iter(rows)
-    first = [*islice(rest, BUFFERED_ROWS)]
+    first = list(islice(rest, BUFFERED_ROWS))
     nodes = nodes_of(header, first)
     columns = lay_out(nodes, width, active_nodes(first, nodes))
     convert = to_ascii if glyphs is ASCII else str

@@ -164,7 +164,7 @@ def _without_one_piece(pieces: Sequence[LabelPart], shown: Sequence[LabelPart]) 
         return []
     last = later[-1]
     if shown[last].tone == "why":
-        return [*pieces[:last]]
+        return list(pieces[:last])
     details = [at for at in later if shown[at].tone in ("value", "number")]
     if details and shown[last].tone in ("chosen", "count"):
         return [piece for at, piece in enumerate(pieces) if at != details[-1]]
@@ -172,7 +172,7 @@ def _without_one_piece(pieces: Sequence[LabelPart], shown: Sequence[LabelPart]) 
 
 
 def _with_values_cut(pieces: Sequence[LabelPart], width: int) -> list[LabelPart]:
-    shown, over = [*pieces], _cells(pieces) - width
+    shown, over = list(pieces), _cells(pieces) - width
     for at, piece in enumerate(shown):
         if over > 0 and piece.tone == "value":
             wide = cell_len(piece.text)
@@ -196,9 +196,9 @@ def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
     full = [piece._replace(text=visible(piece.text)) for piece in pieces]
     if _cells(full) <= max_width:
         return full
-    shown, changed = [*full], []
+    shown, changed = list(full), []
     for drop in (True, False):
-        for at, piece in reversed([*enumerate(full)]):
+        for at, piece in reversed(list(enumerate(full))):
             if piece.short is not None and (not piece.short) is drop and _cells(shown) > max_width:
                 shown[at] = piece._replace(text=piece.short and visible(piece.short))
                 changed.append(at)

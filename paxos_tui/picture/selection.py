@@ -64,7 +64,7 @@ def select_instances(all_rows: Iterable[Row], instances: Span) -> list[Row]:
         return isinstance(body, Prepare | Promise) and instances.overlaps(body.first, body.last)
 
     rows = [row for row in all_rows if not row.instances or is_about(row) or is_phase_one(row)]
-    about = [*filter(is_about, rows)]
+    about = list(filter(is_about, rows))
     if not about:
         return []
     numbers = {row.number for row in about}

@@ -83,7 +83,7 @@ def load_note(rate: float, events: int, *, is_held_back: bool) -> str:
 
 def shorter_notes(notes: Sequence[str]) -> Iterator[list[str]]:
     """Yield the notes, then without the event count, then without the load: the footer has it."""
-    yield [*notes]
+    yield list(notes)
     yield [note.short if isinstance(note, LoadNote) else note for note in notes]
     yield [note for note in notes if not isinstance(note, LoadNote)]
 
@@ -115,7 +115,7 @@ def active_faults(view: ClusterView) -> Iterator[str]:
     if view.faults.get("disk_delay"):
         yield "DISKS SLOW"
     elif slow:
-        yield f"DISK OF {names([*slow])} SLOW"
+        yield f"DISK OF {names(list(slow))} SLOW"
 
 
 def names(nodes: Sequence[str], join: Callable[[Sequence[str]], str] = listed) -> str:

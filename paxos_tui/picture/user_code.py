@@ -162,7 +162,7 @@ class CodeView:
                 if used > INDENT and used + len(piece) > width:
                     yield line
                     line, used = [Part(" " * INDENT)], INDENT
-                gap = "  " * (used > INDENT)
+                gap = "  " if used > INDENT else ""
                 line += [Part(gap), Part(piece, "accepted" if has_changed else "plain")]
                 used += len(piece) + 2
         yield line

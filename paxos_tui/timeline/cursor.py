@@ -434,5 +434,5 @@ def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Eviden
     end = min(last, first + EVIDENCE_ENTRIES)
     while (entry := next(reader, None)) is not None and reader.line <= end:
         recent.append(entry)
-    entries = [*recent]
+    entries = list(recent)
     return Evidence(cursor.view, entries), entries

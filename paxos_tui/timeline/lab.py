@@ -115,7 +115,7 @@ class LabTimeline(Timeline):
 
     def _read_violations(self) -> None:
         checker, index = self.lab.checker, self._index
-        found = [*zip(checker.found_at, checker.violations, strict=True)]
+        found = list(zip(checker.found_at, checker.violations, strict=True))
         unchecked = checker.unchecked
         try:
             if not found and (history := self.lab.linearizability()) is not None:
@@ -218,7 +218,7 @@ class LabTimeline(Timeline):
 
     def _pointed_instance(self) -> int:
         if not self.follows:
-            rows = [*self.ladder().rows]
+            rows = list(self.ladder().rows)
             earlier = reversed(rows[: self.selected_row(rows) + 1])
             return next((row.instances[0][0] for row in earlier if row.instances), self.focus)
         message = self.choices.message

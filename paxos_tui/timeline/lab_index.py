@@ -34,7 +34,7 @@ class LabSource:
         self.lines = lab.begins + 1
         self._history = lab.history
         self._branch: list[Entry] = []
-        self._recent = [*lab.history(lab.begins + 1 - recent)] if recent else []
+        self._recent = list(lab.history(lab.begins + 1 - recent)) if recent else []
 
     def replace_branch(self, entries: Sequence[Entry]) -> int:
         """Replace the events after the cut; return the last `seq` that has not changed."""
@@ -43,7 +43,7 @@ class LabSource:
             if old is not new and old != new:
                 break
             shared += 1
-        self._branch = [*entries]
+        self._branch = list(entries)
         self.lines = self.begins + len(entries) + 1
         return self.begins + shared
 

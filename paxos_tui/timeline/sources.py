@@ -108,7 +108,7 @@ class LiveSource:
 
     def pin(self) -> None:
         """Keep the cached entries until `unpin`. Under load they would be gone within seconds."""
-        self._pinned = [*self._recent]
+        self._pinned = list(self._recent)
 
     def unpin(self) -> None:
         """Drop the pinned entries."""
@@ -146,7 +146,7 @@ class LiveSource:
                 seq = last
             else:
                 at = bisect_right(recent, seq, key=lambda entry: entry.seq)
-                for entry in [*islice(recent, at, None)]:
+                for entry in list(islice(recent, at, None)):
                     yield entry
                     seq = seq_after(entry) - 1
 

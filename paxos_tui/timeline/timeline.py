@@ -368,7 +368,7 @@ class Timeline:
         if self._row_seek is not None and self._row_seek.target is cursor.target:
             _, ladder_rows, at = self._row_seek  # the cursor is only passing through
         else:
-            ladder_rows = [*cursor.rows().rows]
+            ladder_rows = list(cursor.rows().rows)
             at = self.selected_row(ladder_rows)
         if moved and at >= 0 and shown(ladder_rows[at]):
             rows += 1  # the first step is onto the last row
@@ -389,13 +389,13 @@ class Timeline:
 
     def go_to_row(self, seq: int) -> None:
         """Go to the row that begins with event `seq`."""
-        rows = [*self.cursor.rows().rows]
+        rows = list(self.cursor.rows().rows)
         self._go_to(rows, row_at(rows, seq))
 
     def go_to_row_of_instance(self, instance: int) -> None:
         """Move from the first event of an instance to the row that proposes it, or names it."""
         self.cursor.index.advance(LOOKAHEAD_ENTRIES)
-        rows = [*self.cursor.rows().rows]
+        rows = list(self.cursor.rows().rows)
         found = [
             at
             for at, row in enumerate(rows)
@@ -555,7 +555,7 @@ class ScenarioTimeline(Timeline):
     @property
     def explanation(self) -> list[str]:
         """The lines that explain `violation`."""
-        return [*self.story.performance.explanation] or super().explanation
+        return list(self.story.performance.explanation) or super().explanation
 
     @property
     def verdict(self) -> SafetyVerdict:

@@ -179,7 +179,7 @@ class DisplayHandler(Handler):
 
     def save_range(self) -> None:
         """Ask for instances or events, and save their rows."""
-        rows = [*self.timeline.ladder().rows]
+        rows = list(self.timeline.ladder().rows)
         if not rows:
             self.dialogs.show_status("There are no rows to save.", warning=True)
             return
@@ -202,7 +202,7 @@ class DisplayHandler(Handler):
         from paxos_tui.picture.mermaid import diagram
 
         header = self.timeline.header
-        notes = attach_notes([*self.timeline.ladder().rows], self.timeline.transcript)
+        notes = attach_notes(list(self.timeline.ladder().rows), self.timeline.transcript)
         width, glyphs = max(EXPORT_WIDTH, self.main.app.size.width), self.main.glyphs
         opened = self.main.ladder.expanded_rows
         text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
@@ -287,7 +287,7 @@ def _select(rows: list[Row], text: str) -> tuple[list[Row], str]:
     text = text.strip().lower()
     span = parse_span(re.sub(r"^(event|instance)s?", "", text))
     if text.startswith("event"):
-        kind, selected = "events", [*select_events(rows, span)]
+        kind, selected = "events", list(select_events(rows, span))
     else:
         kind, selected = "instance", select_instances(rows, span)
     if not selected:

@@ -183,7 +183,7 @@ def isolated_acceptors(acceptors: Sequence[str], phase1: int, phase2: int) -> Se
 
 def parse_groups(text: str) -> list[set[str]]:
     """Parse groups of node names, such as "L1,A1 | L2,A2"."""
-    return [{*group.replace(",", " ").upper().split()} for group in text.split("|")]
+    return [set(group.replace(",", " ").upper().split()) for group in text.split("|")]
 
 
 def validate_groups(nodes: Collection[str], text: str) -> str:

@@ -70,7 +70,7 @@ class NodeHandler(ClusterHandler):
                 still_down[node] = self._why_down(node)
         diskless = [node for node in still_down if self._needs_disk(node)]
         if diskless and len(diskless) == len(still_down):
-            standing = " or ".join(sorted({*still_down.values()}))
+            standing = " or ".join(sorted(set(still_down.values())))
             self.dialogs.show_status(sentence(wiped_text(diskless, standing)), warning=True)
         elif still_down:
             listed = ", ".join(f"{node} ({why})" for node, why in still_down.items())

@@ -164,7 +164,7 @@ class SubmitHandler(ClusterHandler):
             )
             question = f"Submit {len(commands):,} commands, one for each line?{first}{more}"
             if self._has_store and (lines := lines_with_comments(text)):
-                others = f" and {len(lines) - 1:,} more" * (len(lines) > 1)
+                others = f" and {len(lines) - 1:,} more" if len(lines) > 1 else ""
                 question += f"\nComments would be stored too: line {lines[0]:,}{others}."
             self.dialogs.confirm(lambda: question, lambda: self._pasted.extend(commands))
 

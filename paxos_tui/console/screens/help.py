@@ -82,7 +82,7 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
 
     def action_turn(self, step: int) -> None:
         """Go to the next or previous page."""
-        names = [*self._pages]
+        names = list(self._pages)
         self._page = (self._page + step) % len(names)
         shown = names[self._page]
         tabs = [(f"[{name}]", "bold") if name == shown else f" {name} " for name in names]

@@ -159,7 +159,7 @@ def _all_keys(timeline: Timeline, keymap: Keymap) -> Iterator[Section]:
         keys = [
             (each.key_label, _describe(timeline, each))
             for each in actions
-            if each.group is group and each.key_label not in {*"23456789"}
+            if each.group is group and each.key_label not in set("23456789")
         ]
         shown = ((shown_key(timeline, key), text) for key, text in _with_added_keys(keys, keymap))
         yield _key_section(title, shown)

@@ -35,7 +35,7 @@ class ListsScreen(DialogScreen[str | None]):
 
     def __init__(self, panes: Iterable[str]) -> None:
         super().__init__()
-        offered = {*panes}
+        offered = set(panes)
         self._entries = {name: entry for name, entry in ENTRIES.items() if name in offered}
         self._by_letter = {entry[0]: name for name, entry in self._entries.items()}
         self._list = FilterableOptionList(id="lists", markup=False)
@@ -65,7 +65,7 @@ class ListsScreen(DialogScreen[str | None]):
         elif event.key in ("down", "j"):
             self._list.action_cursor_down()
         elif event.key == "enter":
-            self.dismiss([*self._entries][self._list.highlighted or 0])
+            self.dismiss(list(self._entries)[self._list.highlighted or 0])
         elif event.key == "escape":
             self.dismiss(None)
 

@@ -336,12 +336,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
             columns = lay_out_overview(nodes, width)
         if not columns.hidden:
             return columns
-        rows = [*timeline.ladder().rows]
+        rows = list(timeline.ladder().rows)
         here = timeline.selected_row(rows)
         leading = [node.name for node in timeline.view.leaders if node.leads]
         around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]
         busy = [self.selected_node, *leading, *active_nodes(around, nodes)]
-        shown = {*self._columns.positions} if self._columns is not None else set()
+        shown = set(self._columns.positions) if self._columns is not None else set()
         return lay_out(nodes, width, shown if shown.issuperset(busy) else busy)
 
     def _update_titles(self, view: ClusterView) -> None:

@@ -51,7 +51,7 @@ class Job(Generic[T]):
         self.is_cancelled = False
         self.progress = (0, 0)
         self.future: Future[T] = Future()
-        self.elapsed: Callable[[], float] = float  # seconds since the start
+        self.elapsed: Callable[[], float] = lambda: 0.0  # seconds since the start
         self._work = work
 
     def start(self, runner: Runner) -> bool:

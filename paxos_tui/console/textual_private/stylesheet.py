@@ -74,7 +74,7 @@ class IncrementalStylesheet(Stylesheet):
         candidates = self._candidates.get(names)
         if candidates is None:
             found = (rule for name in sorted(names) for rule in rules_map[name])
-            candidates = self._candidates[names] = _Candidates([*dict.fromkeys(found)])
+            candidates = self._candidates[names] = _Candidates(list(dict.fromkeys(found)))
         path = node.css_path_nodes
         classes = {name for each in path for name in each.classes}
         # The public `match` only says whether any selector matches, but each has its specificity.

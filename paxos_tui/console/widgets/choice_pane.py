@@ -47,7 +47,7 @@ class ChoicePane(Drawn):
         """Paint the choices at the cursor, scrolled to the selection."""
         self._source = (timeline, spec, columns)
         choices, height = timeline.choices, max(1, self.size.height - 1)
-        lines = [*_lines(choices, columns)]
+        lines = list(_lines(choices, columns))
         if all(choice.kind == "wait" for choice in choices.rows):
             advice = IDLE_ADVICE if spec.has_clients else "Backspace undoes a move."
             lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
@@ -128,7 +128,7 @@ def _round_line(row: int, choice: Choice, selected: int | None, columns: Columns
         free = columns.label_x - 3 - len(before) - len(after)
         count = max(1, free // (max(map(len, names)) + 2))
         first = (selected or 0) // count * count
-        for at, name in [*enumerate(names)][first : first + count]:
+        for at, name in list(enumerate(names))[first : first + count]:
             targets.append((width_of(parts), width_of(parts) + len(name) + 2, at))
             paint = "delayed" if choice.messages[at].is_copy else "strong"
             parts.append(

@@ -57,7 +57,9 @@ def facts_of(view: ClusterView, instance: int, glyphs: Glyphs = GLYPHS) -> Insta
         return InstanceFacts("no longer kept")
     holders = tuple(
         Holder(
-            *(name, is_leader, view.cell(name, instance)),
+            name,
+            is_leader,
+            view.cell(name, instance),
             *cell_glyph(view, name, instance, glyphs),
             not is_leader and view.is_unsynced(name, instance),
         )

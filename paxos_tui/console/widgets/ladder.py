@@ -156,7 +156,7 @@ class LadderPane(Drawn, can_focus=True):
         for row in newest_first:
             state, known = row.state, before.get(row.seq)
             if known is None or known[0] != state:
-                known = state, [*painter.row(row)]
+                known = state, list(painter.row(row))
             self._newest[row.seq] = known
             lines += reversed(known[1])
             if len(lines) >= height:
@@ -258,7 +258,7 @@ class _RowRenderer:
             first = Part(">" if under_cursor else CHANGED, "primary")
         yield LadderLine(row.seq, (first, *parts), under_cursor)
         if row.seq in self._expanded:
-            messages = [*row.until(self.seq)]
+            messages = list(row.until(self.seq))
             for message in messages[: self._max_messages]:
                 message_parts = draw_message(row, message, self.columns, self.seq, self._glyphs)
                 yield LadderLine(row.seq, tuple(message_parts))

@@ -74,20 +74,20 @@ class LessonPane(Drawn):
         self._lay_out(session, room, is_page=True)
         left = min(log_rows + 1, room - len(self._lines))
         has_log = log_rows > 0 and left >= min(log_rows + 1, MIN_LOG_LINES)
-        self.styles.height = max(self._max_lines - left * has_log, 1)
+        self.styles.height = max(self._max_lines - (left if has_log else 0), 1)
         self.refresh_changed()
         return has_log
 
     def _lay_out(self, session: LessonSession, max_lines: int, *, is_page: bool) -> None:
         margins = 2 * PAGE_MARGIN if is_page else 3
         width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - margins))
-        paragraphs = [*session.paragraphs()]
+        paragraphs = list(session.paragraphs())
         self._max_lines = max(2, max_lines)
         # The signs in the built-in text have to follow those of the picture into ASCII.
         self._is_quoted = not session.course.is_built_in
         if (paragraphs, width, max_lines) != self._content:
             self._content, self._top = (paragraphs, width, max_lines), 0
-            self._lines = [*_wrapped(paragraphs, width, is_spaced=is_page)]
+            self._lines = list(_wrapped(paragraphs, width, is_spaced=is_page))
             if len(self._lines) > self._max_lines:
                 self._lines = [line for line in self._lines if line.text]
 

@@ -257,7 +257,7 @@ def fit_sentences(
         others: dropped next, from the end.
         width: the available cells.
     """
-    above = [*redundant]
+    above = list(redundant)
     while above and _width([*first, *above, *others]) > width:
         del above[0]
     left = [*first, *above, *others]

@@ -33,7 +33,7 @@ class MessageLogPane(LineTable):
         super().load(view)
         if self.fingerprint(view) != self._painted:
             words = self.filter.lower().split()
-            self._rows = [*reversed(view.log)]
+            self._rows = list(reversed(view.log))
             if words:
                 self._rows = [row for row in self._rows if all(word in row.text for word in words)]
 

@@ -32,9 +32,9 @@ COLOURS: Final = {
 
 PAINTS: Final = (
     *COLOURS,
-    *("strong", "result", "head", "key", "on", "cursor", "title", "badge", "doubt", "alarm"),
-    "changed",
-)
+    "strong", "result", "head", "key", "on", "changed",
+    "cursor", "title", "badge", "doubt", "alarm",
+)  # fmt: skip
 
 
 class PaintingApp(App[None]):

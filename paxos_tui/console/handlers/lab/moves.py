@@ -167,7 +167,7 @@ class MoveHandler(LabHandler):
 
     def _play(self, count: int) -> None:
         timeline, self._waited = self.timeline, 0.0
-        moves, remark = [*timeline.queued_moves], timeline.remark
+        moves, remark = list(timeline.queued_moves), timeline.remark
 
         def played(_: object) -> None:
             timeline.remark = remark or timeline.remark
