@@ -13,10 +13,10 @@ import ctypes
 import gc
 import sys
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable
 from typing import Final
 
-from textual.strip import Strip
+from paxos_tui.console.textual_private.compositor import divide_without_cycles
 
 GC_THRESHOLDS: Final = (100_000, 1, 2**31 - 1)
 """Python itself collects only if that many objects are made between two frames, and never all."""
@@ -120,17 +120,7 @@ class GarbageCollector:
 def configure_process() -> None:
     """Leave full collections to a `GarbageCollector`, and let memory be reused without them."""
     gc.set_threshold(*GC_THRESHOLDS)
-    Strip.divide = _divide_without_cycle  # type: ignore[method-assign]
+    divide_without_cycles()
     if sys.platform == "linux" and (mallopt := getattr(ctypes.CDLL(None), "mallopt", None)):
         for option, value in MALLOC_OPTIONS.items():
             mallopt(option, value)
-
-
-_divide: Final = Strip.divide
-
-
-def _divide_without_cycle(self: Strip, cuts: Iterable[int]) -> Sequence[Strip]:
-    """Divide a line. Textual would store an undivided one in its own cache, which is a cycle."""
-    length = self.cell_length
-    within = [cut for cut in cuts if cut <= length]
-    return [self] if within == [length] else _divide(self, within)

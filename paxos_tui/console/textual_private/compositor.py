@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise
-from typing import Any, cast
+from typing import Any, Final, cast
 
 import textual.screen
 from textual._compositor import Compositor  # the class has no public name
@@ -12,6 +12,8 @@ from textual.geometry import Region
 from textual.screen import Screen
 from textual.strip import Strip
 from textual.widget import Widget
+
+_divide: Final = Strip.divide
 
 
 class OcclusionCompositor(Compositor):
@@ -75,6 +77,17 @@ def paint_without_delay() -> None:
     its public setting, `TEXTUAL_FPS`, only when it is imported.
     """
     textual.screen.UPDATE_PERIOD = 0.0001  # type: ignore[misc]  # too short for its timer to sleep
+
+
+def divide_without_cycles() -> None:
+    """Keep a line that needs no cut out of its own cache, where Textual makes it a cycle."""
+
+    def divide(self: Strip, cuts: Iterable[int]) -> Sequence[Strip]:
+        length = self.cell_length
+        within = [cut for cut in cuts if cut <= length]
+        return [self] if within == [length] else _divide(self, within)
+
+    Strip.divide = divide  # type: ignore[method-assign]  # Textual itself makes most strips
 
 
 def repaint_soon(widget: Widget, *regions: Region) -> None:

@@ -55,6 +55,7 @@ FINGERPRINTS = {
     ("textual.screen", "_on_timer_update"): "2482d734d146",
     ("textual.screen", "_screen_resized"): "bcb180132c79",
     ("textual.screen", "_scroll_required"): "61a7f2fd02a3",
+    ("textual.strip", "divide"): "216d79cbb12b",
     ("textual.widget", "_scroll_update"): "d3ef861e191b",
     ("textual.widget", "_set_dirty"): "894875bbbbee",
     ("textual.widgets._input", "_position_to_cell"): "b6d0d949ccfc",
@@ -110,9 +111,23 @@ def inherited_private_members() -> dict[tuple[Path, str], set[str]]:
     return inherited
 
 
+def patched_names(source: str) -> set[str]:
+    """Return the attributes of Textual's modules and classes that `source` replaces."""
+    nodes, imported = list(ast.walk(ast.parse(source))), {"textual"}
+    for node in nodes:
+        if isinstance(node, ast.ImportFrom) and is_textual(node.module or ""):
+            imported |= {alias.asname or alias.name for alias in node.names}
+    return {
+        node.attr
+        for node in nodes
+        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)
+        if ast.unparse(node).split(".")[0] in imported
+    }
+
+
 def private_uses(source: str, inherited) -> set[str]:
     """Return the private names that `source` uses; `inherited(name)` are those of a class."""
-    used = set()
+    used = patched_names(source)
     for node in ast.walk(ast.parse(source)):
         match node:
             case ast.Import(names=names):
@@ -152,7 +167,7 @@ def test_no_private_part_of_textual_has_changed():
 
 def test_every_private_part_in_use_has_a_fingerprint():
     used = set().union(*map(private_uses_in, PACKAGE.glob("*.py")))
-    assert used | {"UPDATE_PERIOD"} == {name for _, name in FINGERPRINTS}  # an internal constant
+    assert used == {name for _, name in FINGERPRINTS}
 
 
 def test_no_other_module_uses_a_private_part_of_textual():
@@ -166,6 +181,7 @@ def test_no_other_module_uses_a_private_part_of_textual():
         ("from textual._compositor import Compositor", "Compositor"),
         ("from textual import _wait", "_wait"),
         ("import textual._wait", "textual._wait"),
+        ("from textual.strip import Strip\nStrip.divide = mine", "divide"),
         ("screen._dirty_widgets.clear()", "_dirty_widgets"),
         ("getattr(screen, '_compositor')", "_compositor"),
         ("class Mine(Screen):\n def _screen_resized(self): self._own = 1", "_screen_resized"),
