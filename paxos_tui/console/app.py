@@ -37,6 +37,7 @@ from paxos_tui.console.frame_rate import (
     fault_fingerprint,
     view_fingerprint,
 )
+from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
 from paxos_tui.console.keymap import Keymap, key_event
@@ -152,7 +153,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
         self.handlers = self.HANDLERS(
-            self.viewer, self.main, self.dialogs, cluster, self.theme_names, settings
+            Ui(self.viewer, self.main, self.dialogs), cluster, self.theme_names, settings
         )
         self.time, self.submit = self.handlers.time, self.handlers.submit
         self._glyph_filters = [AsciiFilter()] if glyphs is ASCII else []

@@ -126,13 +126,13 @@ class VisitorHandlers(Handlers):
     @cached_property
     def course(self) -> VisitorCourse:
         """The handler of the "course" and "lesson" actions."""
-        return VisitorCourse(*self._ui)
+        return VisitorCourse(self._ui)
 
     @cached_property
     def display(self) -> VisitorDisplay:
         """The handler of the "look" actions."""
-        return VisitorDisplay(*self._ui, self._theme_names)
+        return VisitorDisplay(self._ui, self._theme_names)
 
     @cached_property
     def _lab_branches(self) -> VisitorBranches:
-        return VisitorBranches(*self._ui)
+        return VisitorBranches(self._ui)

@@ -11,6 +11,7 @@ from benchmarks import aims, console, keys, terminal
 from benchmarks.scale import USUAL
 from benchmarks.screen_text import ScreenText
 from paxos_engine import ClusterConfig
+from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.submit import SubmitHandler
 
 
@@ -72,7 +73,7 @@ def test_no_workload_is_beyond_what_the_console_takes() -> None:
 @pytest.mark.parametrize("events", [0, 17, 1_234_567])
 def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) -> None:
     cluster = SimpleNamespace(checked_events=events, config=ClusterConfig())
-    submitting = SubmitHandler(Mock(), Mock(), None, cluster)
+    submitting = SubmitHandler(Ui(Mock(), Mock(), None), cluster)
     submitting.workload()
     (text,) = submitting.notes()
     assert console.EVENTS.findall(text) == [f"{events:,}"]

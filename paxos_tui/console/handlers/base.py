@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from paxos_engine import Cluster, ClusterView
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.screens.main import MainScreen
@@ -10,14 +12,20 @@ from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.timeline.timeline import Timeline
 
 
+class Ui(NamedTuple):
+    """The parts of the console that every handler works with."""
+
+    viewer: Viewer
+    main: MainScreen
+    dialogs: Dialogs
+
+
 class Handler:
     """Carries out one group of the actions in `actions.py`."""
 
-    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
-        self.viewer = viewer
-        self.main = main
-        self.dialogs = dialogs
-        self.clock = viewer.runner.clock
+    def __init__(self, ui: Ui) -> None:
+        self.viewer, self.main, self.dialogs = self.ui = ui
+        self.clock = ui.viewer.runner.clock
 
     @property
     def timeline(self) -> Timeline:
@@ -33,10 +41,8 @@ class Handler:
 class ClusterHandler(Handler):
     """A handler that acts on the live cluster, never on a recording or scenario."""
 
-    def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: LiveCluster
-    ) -> None:
-        super().__init__(viewer, main, dialogs)
+    def __init__(self, ui: Ui, cluster: LiveCluster) -> None:
+        super().__init__(ui)
         self.cluster = cluster
 
     @property

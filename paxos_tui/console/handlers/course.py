@@ -8,11 +8,8 @@ from typing import Final
 from paxos_engine.lab import LabError
 from paxos_engine.lessons.catalog import Course, read_course
 from paxos_engine.lessons.lesson import Lesson
-from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.lessons import LessonsScreen
-from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.viewer import Viewer
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, Stage
@@ -25,8 +22,8 @@ READ_ONLY_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save"
 class CourseHandler(Handler):
     """Handles the "course" and "lesson" actions."""
 
-    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
-        super().__init__(viewer, main, dialogs)
+    def __init__(self, ui: Ui) -> None:
+        super().__init__(ui)
         self._last = self.session  # the lesson to resume
         if self._last is not None:
             self._last.timeline.on_leave = self._leave

@@ -15,12 +15,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.ladder.rows import Row
-from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.closing import OneCommandPalette
-from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
-from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import text_of
@@ -40,14 +37,9 @@ class DisplayHandler(Handler):
     """Handles the display actions ("look.*"): filter, zoom, export, theme and help."""
 
     def __init__(
-        self,
-        viewer: Viewer,
-        main: MainScreen,
-        dialogs: Dialogs,
-        theme_names: Sequence[str],
-        settings: Settings | None = None,
+        self, ui: Ui, theme_names: Sequence[str], settings: Settings | None = None
     ) -> None:
-        super().__init__(viewer, main, dialogs)
+        super().__init__(ui)
         self._theme_names = theme_names
         self._settings = settings
 

@@ -18,12 +18,9 @@ from paxos_engine import (
 )
 from paxos_engine.roles.events import Sent
 from paxos_tui.console.actions import ACTIONS
-from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.handlers.base import Handler
+from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.restrictions import refusal
-from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.gap_pane import GapPane
@@ -42,10 +39,8 @@ MAX_LINES: Final = 12
 class ExplainHandler(Handler):
     """Handles the actions that open an explanation ("why.*")."""
 
-    def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, seek: SeekHandler
-    ) -> None:
-        super().__init__(viewer, main, dialogs)
+    def __init__(self, ui: Ui, seek: SeekHandler) -> None:
+        super().__init__(ui)
         self._seek = seek
 
     def here(self) -> None:

@@ -29,7 +29,7 @@ class NetworkHandler(ClusterHandler):
     """Handles the "network" actions."""
 
     def __init__(self, seek: SeekHandler, submit: SubmitHandler) -> None:
-        super().__init__(submit.viewer, submit.main, submit.dialogs, submit.cluster)
+        super().__init__(submit.ui, submit.cluster)
         self._seek, self._submit = seek, submit
         self._making_gap = False
 

@@ -9,12 +9,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from paxos_tui.console.actions import CHANGING_GROUPS, Group
-from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
-from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.settings import Settings
-from paxos_tui.console.viewer import Viewer
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.live_cluster import LiveCluster
 
@@ -35,18 +33,16 @@ class Handlers:
 
     def __init__(
         self,
-        viewer: Viewer,
-        main: MainScreen,
-        dialogs: Dialogs,
+        ui: Ui,
         cluster: LiveCluster | None,
         theme_names: Sequence[str],
         settings: Settings | None,
     ) -> None:
-        self._ui = viewer, main, dialogs
+        self._ui = ui
         self._cluster, self._theme_names, self._settings = cluster, theme_names, settings
-        self._is_attached = viewer.home.is_attached
-        self.time = SeekHandler(*self._ui)
-        self.submit = None if cluster is None else SubmitHandler(*self._ui, cluster)
+        self._is_attached = ui.viewer.home.is_attached
+        self.time = SeekHandler(self._ui)
+        self.submit = None if cluster is None else SubmitHandler(self._ui, cluster)
         self.usual: dict[Group, Callable[[], object]] = {
             **dict.fromkeys((Group.COURSE, Group.LESSON), lambda: self.course),
             Group.TIME: lambda: self.time,
@@ -63,7 +59,7 @@ class Handlers:
             Group.BRANCH: lambda: self._lab_branches,
             **dict.fromkeys(CHANGING_GROUPS, lambda: self._lab_faults),
         }
-        if as_lesson(viewer.home):
+        if as_lesson(ui.viewer.home):
             _ = self.course  # it has to see the lesson with which the console starts
 
     @cached_property
@@ -71,46 +67,46 @@ class Handlers:
         """The handler of the "look" actions."""
         from paxos_tui.console.handlers.display import DisplayHandler
 
-        return DisplayHandler(*self._ui, self._theme_names, self._settings)
+        return DisplayHandler(self._ui, self._theme_names, self._settings)
 
     @cached_property
     def explain(self) -> ExplainHandler:
         """The handler of the "why" actions."""
         from paxos_tui.console.handlers.explain import ExplainHandler
 
-        return ExplainHandler(*self._ui, self.time)
+        return ExplainHandler(self._ui, self.time)
 
     @cached_property
     def course(self) -> CourseHandler:
         """The handler of the "course" and "lesson" actions."""
         from paxos_tui.console.handlers.course import CourseHandler
 
-        return CourseHandler(*self._ui)
+        return CourseHandler(self._ui)
 
     @cached_property
     def lab_moves(self) -> MoveHandler:
         """The handler of the "lab" actions."""
         from paxos_tui.console.handlers.lab.moves import MoveHandler
 
-        return MoveHandler(*self._ui, self.time, self.display, self.explain)
+        return MoveHandler(self._ui, self.time, self.display, self.explain)
 
     @cached_property
     def _lab_entry(self) -> object:
         from paxos_tui.console.handlers.lab.entry import EntryHandler
 
-        return EntryHandler(*self._ui)
+        return EntryHandler(self._ui)
 
     @cached_property
     def _lab_branches(self) -> object:
         from paxos_tui.console.handlers.lab.branch import BranchHandler
 
-        return BranchHandler(*self._ui)
+        return BranchHandler(self._ui)
 
     @cached_property
     def _lab_faults(self) -> object:
         from paxos_tui.console.handlers.lab.faults import FaultHandler
 
-        return FaultHandler(*self._ui)
+        return FaultHandler(self._ui)
 
     @cached_property
     def _nodes(self) -> object:
@@ -118,7 +114,7 @@ class Handlers:
         from paxos_tui.console.handlers.processes import ProcessHandler
 
         assert self._cluster is not None
-        return (ProcessHandler if self._is_attached else NodeHandler)(*self._ui, self._cluster)
+        return (ProcessHandler if self._is_attached else NodeHandler)(self._ui, self._cluster)
 
     @cached_property
     def _network(self) -> object:

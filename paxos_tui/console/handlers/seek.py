@@ -7,10 +7,7 @@ import re
 from typing import Final
 
 from paxos_engine import Entry
-from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.handlers.base import Handler
-from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.viewer import Viewer
+from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import ScenarioTimeline
@@ -35,8 +32,8 @@ _TARGET: Final = re.compile(
 class SeekHandler(Handler):
     """Handles the "time" actions, which move the cursor."""
 
-    def __init__(self, viewer: Viewer, main: MainScreen, dialogs: Dialogs) -> None:
-        super().__init__(viewer, main, dialogs)
+    def __init__(self, ui: Ui) -> None:
+        super().__init__(ui)
         self._slice_scheduled = False  # the next slice of work is already scheduled
         self._violation_pending = False  # show the violation when the cursor reaches it
         self._violation_shown = False  # playback started after the violation

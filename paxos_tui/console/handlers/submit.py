@@ -13,10 +13,7 @@ from functools import partial
 from paxos_engine import ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.machine import KeyValueStore
 from paxos_engine.roles.typed import is_store_command, parse_value, stores_comment
-from paxos_tui.console.dialogs import Dialogs
-from paxos_tui.console.handlers.base import ClusterHandler
-from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.viewer import Viewer
+from paxos_tui.console.handlers.base import ClusterHandler, Ui
 from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.status import load_note
 from paxos_tui.text import answer_text, visible
@@ -45,10 +42,8 @@ RATE_PROMPT = "Values per second"
 class SubmitHandler(ClusterHandler):
     """Handles the "submit" actions."""
 
-    def __init__(
-        self, viewer: Viewer, main: MainScreen, dialogs: Dialogs, cluster: LiveCluster
-    ) -> None:
-        super().__init__(viewer, main, dialogs, cluster)
+    def __init__(self, ui: Ui, cluster: LiveCluster) -> None:
+        super().__init__(ui, cluster)
         self._has_store = cluster.config.machine is KeyValueStore
         self._pending: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []

@@ -13,6 +13,7 @@ from textual.widgets import Input
 from paxos_engine.distributed.events import archive
 from paxos_engine.journal import past
 from paxos_engine.trace.store.block_store import BlockStore
+from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.submit import BURST_CHUNK, SubmitHandler
 from paxos_tui.timeline import sources
 from tests.tui.driving import open_console, open_run, recorded
@@ -23,7 +24,7 @@ DISK_FULL = OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 def submitted_per_frame(rate: float, times: list[float]) -> list[int]:
     cluster, viewer = Mock(unanswered=0), Mock()
     viewer.runner.clock.return_value = 0.0
-    handler = SubmitHandler(viewer, Mock(), Mock(), cluster)
+    handler = SubmitHandler(Ui(viewer, Mock(), Mock()), cluster)
     handler._set_rate(str(rate))
     counts = []
     for viewer.runner.clock.return_value in times:

@@ -5,13 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 from paxos_engine.lab import Lab, LabError
-from paxos_tui.console.dialogs import Dialogs
+from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.display import DisplayHandler
 from paxos_tui.console.handlers.explain import ExplainHandler
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.handlers.seek import SeekHandler
-from paxos_tui.console.screens.main import MainScreen
-from paxos_tui.console.viewer import Viewer
 from paxos_tui.timeline.lab import FIXED_RULES
 
 MOVE_SECONDS: Final = 0.6
@@ -22,15 +20,9 @@ class MoveHandler(LabHandler):
     """Handles the "lab" actions. Keys for earlier rows are passed to the usual handlers."""
 
     def __init__(
-        self,
-        viewer: Viewer,
-        main: MainScreen,
-        dialogs: Dialogs,
-        seek: SeekHandler,
-        display: DisplayHandler,
-        explain: ExplainHandler,
+        self, ui: Ui, seek: SeekHandler, display: DisplayHandler, explain: ExplainHandler
     ) -> None:
-        super().__init__(viewer, main, dialogs)
+        super().__init__(ui)
         self._seek, self._display, self._explain = seek, display, explain
         self._typed: list[str] = []
         self._waited = 0.0
