@@ -209,7 +209,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         if self.cluster is not None:
             self.cluster.start()
         if self._notice:
-            self.dialogs.show_status(self._notice, warning=True)
+            self.dialogs.warn(self._notice)
         self.call_after_refresh(self.frame)
         if self._fps:
             self.set_interval(1 / self._fps, self._scheduler.on_frame_timer)
@@ -311,7 +311,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             await super().on_event(event)
         elif self.screen is self.main:
             hint = "Pasted text does nothing here. Press s first."
-            self.dialogs.show_status(refusal(self.timeline, "submit.one") or hint, warning=True)
+            self.dialogs.warn(refusal(self.timeline, "submit.one") or hint)
 
     async def _press(self, event: events.Key) -> None:
         """Pass a key to Textual; for one that the user has added, the built-in key."""
@@ -333,19 +333,15 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             if self.handlers.course.refuses(name):
                 return
             if reason := view_spec(self.timeline).refused_moves.get(name):
-                self.dialogs.show_status(reason, warning=True)
+                self.dialogs.warn(reason)
             else:
                 getattr(self.handlers.in_lab[group](), method)(*args)
         elif group not in self.handlers.usual:
-            self.dialogs.show_status(
-                "A recording cannot be changed. This needs a running cluster.", warning=True
-            )
+            self.dialogs.warn("A recording cannot be changed. This needs a running cluster.")
         elif group in CHANGING_GROUPS and not self.viewer.is_home:
-            self.dialogs.show_status(
-                "This is a scenario. Press escape to return to the cluster.", warning=True
-            )
+            self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
-            self.dialogs.show_status(reason, warning=True)
+            self.dialogs.warn(reason)
         else:
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()

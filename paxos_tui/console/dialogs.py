@@ -58,6 +58,10 @@ class Dialogs:
         self._expires_at = self._clock() + (WARNING_SECONDS if warning else MESSAGE_SECONDS)
         self._redraw()
 
+    def warn(self, text: str) -> None:
+        """Report in the status line that an action failed."""
+        self.show_status(text, warning=True)
+
     @property
     def status_message(self) -> Part:
         """The current status message; once it has expired, the guide's text or nothing."""

@@ -69,7 +69,7 @@ class VisitorApp(PaxosApp):
         if name in ALLOWED_ACTIONS:
             super().action_do(name, *args)
         else:
-            self.dialogs.show_status(NOT_ALLOWED, warning=True)
+            self.dialogs.warn(NOT_ALLOWED)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Disable the application's actions that are not allowed."""

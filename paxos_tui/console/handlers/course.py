@@ -92,7 +92,7 @@ class CourseHandler(Handler):
         try:
             self._show(self._start(course, lesson, progress))
         except LabError as error:  # its source has changed since the course was checked
-            self.dialogs.show_status(self._describe_failure(error), warning=True)
+            self.dialogs.warn(self._describe_failure(error))
 
     def _describe_failure(self, error: Exception) -> str:
         return visible(sentence(error), full=True)

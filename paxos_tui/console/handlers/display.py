@@ -51,7 +51,7 @@ class DisplayHandler(Handler):
             main.ladder.toggle(rows[-1].seq)
             main.redraw()
         else:
-            self.dialogs.show_status("This row has no messages to expand.", warning=True)
+            self.dialogs.warn("This row has no messages to expand.")
 
     def filter(self) -> None:
         """Open the input field that filters the rows."""
@@ -127,7 +127,7 @@ class DisplayHandler(Handler):
             self.main.app.copy_to_clipboard(text)
             self.dialogs.show_status(f"Asked your terminal to copy the {what}.")
         else:
-            self.dialogs.show_status("There is no row to copy.", warning=True)
+            self.dialogs.warn("There is no row to copy.")
 
     def _row_text(self) -> str:
         """Return the row under the cursor, or "" if there is none."""
@@ -156,7 +156,7 @@ class DisplayHandler(Handler):
                 self.main.post_message(action)
 
         if not self.timeline.has_clock:
-            self.dialogs.show_status("The lab has no chart: time stands still here.", warning=True)
+            self.dialogs.warn("The lab has no chart: time stands still here.")
         else:
             self.dialogs.open(ChartScreen(self.timeline, self.main.glyphs), closed)
 
@@ -165,7 +165,7 @@ class DisplayHandler(Handler):
         timeline = self.timeline
         rows = [row for row in self.main.ladder.rows(timeline) if row.seq <= timeline.seq]
         if not rows:
-            self.dialogs.show_status("There are no rows to save.", warning=True)
+            self.dialogs.warn("There are no rows to save.")
             return
         self._save_rows(rows, str(timeline.seq))
 
@@ -173,7 +173,7 @@ class DisplayHandler(Handler):
         """Ask for instances or events, and save their rows."""
         rows = list(self.timeline.ladder().rows)
         if not rows:
-            self.dialogs.show_status("There are no rows to save.", warning=True)
+            self.dialogs.warn("There are no rows to save.")
             return
         question = "Save which instances (4, 4-9) or events (events 100-400)?"
         if not self.timeline.has_all_rows:
@@ -209,14 +209,12 @@ class DisplayHandler(Handler):
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
             stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
         except OSError as error:
-            self.dialogs.show_status(f"The rows cannot be saved: {error.strerror}.", warning=True)
+            self.dialogs.warn(f"The rows cannot be saved: {error.strerror}.")
             return
         self.main.app.copy_to_clipboard(text)
         saved = f"Saved {stem.resolve()}.txt and .mmd, and asked your terminal to copy the text."
         if length_warning(drawn):
-            self.dialogs.show_status(
-                f"Too long for Mermaid: Y saves a range. {saved}", warning=True
-            )
+            self.dialogs.warn(f"Too long for Mermaid: Y saves a range. {saved}")
         else:
             self.dialogs.show_status(saved)
 
@@ -228,9 +226,7 @@ class DisplayHandler(Handler):
         try:
             path.write_text(screenshot(self.main.app), encoding="utf-8")
         except OSError as error:
-            self.dialogs.show_status(
-                f"The screenshot cannot be saved: {error.strerror}.", warning=True
-            )
+            self.dialogs.warn(f"The screenshot cannot be saved: {error.strerror}.")
             return
         self.dialogs.show_status(f"Saved {path.resolve()}")
 
@@ -250,7 +246,7 @@ class DisplayHandler(Handler):
             self._settings.keep_theme(name)
         except OSError as error:
             problem = f"{FILE_NAME} cannot be changed ({error.strerror})"
-            self.dialogs.show_status(f"{name} is not kept: {problem}.", warning=True)
+            self.dialogs.warn(f"{name} is not kept: {problem}.")
         else:
             self.dialogs.show_status(f"Theme {name}, kept for the next start.")
 

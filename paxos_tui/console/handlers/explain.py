@@ -72,7 +72,7 @@ class ExplainHandler(Handler):
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
-            self.dialogs.show_status("There is nothing to explain here.", warning=True)
+            self.dialogs.warn("There is nothing to explain here.")
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
@@ -106,7 +106,7 @@ class ExplainHandler(Handler):
         elif here < 0 and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
         elif here < 0:
-            self.dialogs.show_status("There is no row to explain.", warning=True)
+            self.dialogs.warn("There is no row to explain.")
         elif (row := rows[here]).violation is not None:
             self._violation(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
         else:
@@ -124,7 +124,7 @@ class ExplainHandler(Handler):
         evidence, entries = self.timeline.evidence()
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
-            self.dialogs.show_status("This happened too long ago to be explained.", warning=True)
+            self.dialogs.warn("This happened too long ago to be explained.")
         else:
             self._show(explain_event(evidence, entry))
 

@@ -71,7 +71,7 @@ class NetworkHandler(ClusterHandler):
         try:
             self.cluster.faults.partition(groups)
         except ValueError as error:
-            self.dialogs.show_status(str(error), warning=True)
+            self.dialogs.warn(str(error))
             return
         sides = " | ".join(",".join(sorted(group)) for group in groups)
         self.dialogs.show_status(f"Partition: {sides}. Press h to heal it.")
@@ -82,7 +82,7 @@ class NetworkHandler(ClusterHandler):
             self.cluster.faults.heal()
             self.dialogs.show_status("Every partition is healed.")
         else:
-            self.dialogs.show_status("There is no partition.", warning=True)
+            self.dialogs.warn("There is no partition.")
 
     def fill_gaps(self) -> None:
         """Fill gaps now."""
@@ -97,7 +97,7 @@ class NetworkHandler(ClusterHandler):
     def make_gap(self, outcome: str) -> None:
         """Make a real gap that ends with `outcome`, "no-op" or "found", and go to it."""
         if self._making_gap:
-            self.dialogs.show_status("A gap is being made already.", warning=True)
+            self.dialogs.warn("A gap is being made already.")
             return
         # Under a load that saturates the cluster, the two commands of the gap would find no room.
         self._making_gap = self._submit.is_held = True
@@ -118,7 +118,7 @@ class NetworkHandler(ClusterHandler):
             self.dialogs.show_guide(describe)
             filled, seq = await make_gap(self.local_cluster, found=found)
         except GapError as error:
-            self.dialogs.show_status(sentence(error), warning=True)
+            self.dialogs.warn(sentence(error))
         else:
             while self.viewer.home.indexed_count <= seq:
                 await asyncio.sleep(POLL_INTERVAL)

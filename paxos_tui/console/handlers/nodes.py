@@ -19,7 +19,7 @@ class NodeHandler(ClusterHandler):
         """Fail a node, or let it recover."""
         cluster = self.cluster
         if node not in cluster.nodes:
-            self.dialogs.show_status(f"There is no {node} in this cluster.", warning=True)
+            self.dialogs.warn(f"There is no {node} in this cluster.")
         elif cluster.is_failed(node):
             if self._recover(node):
                 self.dialogs.show_status(f"{node} recovers. {availability_text(cluster, node)}")
@@ -35,7 +35,7 @@ class NodeHandler(ClusterHandler):
             text = sentence(error)
             if self._needs_disk(node):
                 text = sentence(wiped_text([node], self._why_down(node)))
-            self.dialogs.show_status(text, warning=True)
+            self.dialogs.warn(text)
             return False
         return True
 
@@ -47,9 +47,7 @@ class NodeHandler(ClusterHandler):
         """Fail the primary, or recover a primary that was failed earlier."""
         primary = failed_primary(self.view) or next(reversed(self.view.primaries), None)
         if primary is None:
-            self.dialogs.show_status(
-                "There is no primary. Press r to recover every failed node.", warning=True
-            )
+            self.dialogs.warn("There is no primary. Press r to recover every failed node.")
         elif self.cluster.status(primary) == "failed":
             self.toggle(primary)
         else:
@@ -71,11 +69,11 @@ class NodeHandler(ClusterHandler):
         diskless = [node for node in still_down if self._needs_disk(node)]
         if diskless and len(diskless) == len(still_down):
             standing = " or ".join(sorted(set(still_down.values())))
-            self.dialogs.show_status(sentence(wiped_text(diskless, standing)), warning=True)
+            self.dialogs.warn(sentence(wiped_text(diskless, standing)))
         elif still_down:
             listed = ", ".join(f"{node} ({why})" for node, why in still_down.items())
             hint = "D gives a new disk" if diskless else "Every other node is up"
-            self.dialogs.show_status(f"{listed} cannot recover. {hint}.", warning=True)
+            self.dialogs.warn(f"{listed} cannot recover. {hint}.")
         elif down and not isinstance(cluster, Cluster):  # a process may fail to start
             self.dialogs.show_status(f"Asked {', '.join(down)} to recover.")
         else:
@@ -99,9 +97,7 @@ class NodeHandler(ClusterHandler):
         if is_down and kind == "wipe":
             self.new_disk()
         elif is_down:
-            self.dialogs.show_status(
-                f"{node} is already down: {self._why_down(node)}.", warning=True
-            )
+            self.dialogs.warn(f"{node} is already down: {self._why_down(node)}.")
         elif kind == "wipe":
             self._ask_to_wipe(cluster, node)
         else:
@@ -120,7 +116,7 @@ class NodeHandler(ClusterHandler):
         try:
             self.local_cluster.new_disk(node)
         except (ValueError, RuntimeError, StorageError) as error:
-            self.dialogs.show_status(sentence(error), warning=True)
+            self.dialogs.warn(sentence(error))
             return
         self.dialogs.show_status(f"{node} got a new disk.")
 
@@ -140,9 +136,7 @@ class NodeHandler(ClusterHandler):
 
         def answered(text: str) -> None:
             if text.strip().lower() != "yes":
-                self.dialogs.show_status(
-                    f"{node} was not wiped, because you did not type yes.", warning=True
-                )
+                self.dialogs.warn(f"{node} was not wiped, because you did not type yes.")
                 return
             if self._refuses_wipe(cluster, node):  # the cluster ran on behind the dialog
                 return
@@ -161,7 +155,7 @@ class NodeHandler(ClusterHandler):
         try:
             cluster.may_wipe(node)
         except ValueError as error:
-            self.dialogs.show_status(f"Not wiped: {error}.", warning=True)
+            self.dialogs.warn(f"Not wiped: {error}.")
             return True
         return False
 
@@ -169,14 +163,12 @@ class NodeHandler(ClusterHandler):
         """Stop compaction from waiting for the selected leader, after a confirmation."""
         cluster, node = self.local_cluster, self.selected_node
         if node in cluster.written_off:
-            self.dialogs.show_status(
-                f"{node} is already written off, and {self._why_down(node)}.", warning=True
-            )
+            self.dialogs.warn(f"{node} is already written off, and {self._why_down(node)}.")
             return
         try:
             cluster.may_write_off(node)
         except ValueError as error:
-            self.dialogs.show_status(sentence(error), warning=True)
+            self.dialogs.warn(sentence(error))
             return
         left = [n for n in cluster.leaders if n not in {node, *cluster.written_off}]
         self.dialogs.confirm(
@@ -191,7 +183,7 @@ class NodeHandler(ClusterHandler):
         try:
             cluster.write_off(node)
         except ValueError as error:  # the leader recovered while the dialog was open
-            self.dialogs.show_status(sentence(error), warning=True)
+            self.dialogs.warn(sentence(error))
             return
         self.dialogs.show_status(
             f"{node} is written off. Nothing waits for its snapshots any more."
@@ -209,9 +201,7 @@ class NodeHandler(ClusterHandler):
                 self.dialogs.show_status(f"{node} is paused. Press v to resume it.")
             case _:
                 why = self._why_down(node)
-                self.dialogs.show_status(
-                    f"{node} is down ({why}), so it cannot be paused.", warning=True
-                )
+                self.dialogs.warn(f"{node} is down ({why}), so it cannot be paused.")
 
     def slow_disks(self) -> None:
         """Toggle a delay of half a second on every fsync."""

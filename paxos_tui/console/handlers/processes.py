@@ -22,7 +22,7 @@ class ProcessHandler(NodeHandler):
         if not self._check_reachable(node):
             return
         if self.cluster.status(node) in ("crashed", "broken"):
-            self.dialogs.show_status(f"{node} is already down. Press f to start it.", warning=True)
+            self.dialogs.warn(f"{node} is already down. Press f to start it.")
             return
         question = (
             f"Kill the process of {node} at {self.cluster.spec.nodes[node]} with SIGKILL? As in a"
@@ -46,7 +46,7 @@ class ProcessHandler(NodeHandler):
     def _check_reachable(self, node: str) -> bool:
         if not (is_reachable := self.cluster.is_reachable(node)):
             text = f"{node} is unreachable, so it cannot be controlled."
-            self.dialogs.show_status(text, warning=True)
+            self.dialogs.warn(text)
         return is_reachable
 
     def _why_down(self, node: str) -> str:

@@ -108,9 +108,7 @@ class SeekHandler(Handler):
         if timeline.follows:
             timeline.stop_following()
         elif timeline.is_now and not timeline.is_growing:
-            self.dialogs.show_status(
-                "This is the end. Press home to go back to the start.", warning=True
-            )
+            self.dialogs.warn("This is the end. Press home to go back to the start.")
         else:
             self._violation_shown = timeline.verdict.violation is not None
             timeline.player.toggle()
@@ -134,7 +132,7 @@ class SeekHandler(Handler):
     def violation(self) -> None:
         """Go to the first violation and show its explanation."""
         if self.timeline.violation is None and self.timeline.is_indexed:
-            self.dialogs.show_status("No invariant is violated here.", warning=True)
+            self.dialogs.warn("No invariant is violated here.")
             return
         self._take_control()
         self._violation_pending = True
@@ -171,13 +169,11 @@ class SeekHandler(Handler):
         """Play the scenario under its wrong rule, or under the right ones again."""
         story = self.timeline.story
         if story is None:
-            self.dialogs.show_status(
-                "Only scenarios have a wrong rule. Press o to list them.", warning=True
-            )
+            self.dialogs.warn("Only scenarios have a wrong rule. Press o to list them.")
             return
         other = story.under_other_rules()
         if other is None:
-            self.dialogs.show_status("This scenario has no wrong rule.", warning=True)
+            self.dialogs.warn("This scenario has no wrong rule.")
             return
         self.viewer.switch(ScenarioTimeline(other))
         self.dialogs.show_status(f"Now playing under the {other.performance.rules.label}.")
@@ -205,7 +201,7 @@ class SeekHandler(Handler):
 
     def _warn_at_edge(self, direction: int) -> None:
         text = "This is the end." if direction > 0 else "This is the start."
-        self.dialogs.show_status(text, warning=True)
+        self.dialogs.warn(text)
 
     def _take_control(self) -> None:
         """Stop playback and automatic positioning, because the user is moving the cursor."""
@@ -258,14 +254,14 @@ class SeekHandler(Handler):
             self._violation_pending = self.timeline.violation is not None
         if not self.timeline.is_seeking:
             if was_seeking and (missing := self.timeline.describe_missing()):
-                self.dialogs.show_status(visible(missing, full=True), warning=True)
+                self.dialogs.warn(visible(missing, full=True))
             self._finish_seek()
         return has_more
 
     def _finish_seek(self) -> None:
         instance, self._seeking = self._seeking, None
         if missed := self.timeline.pop_missed_target():
-            self.dialogs.show_status(f"There is no {missed} here.", warning=True)
+            self.dialogs.warn(f"There is no {missed} here.")
             self._violation_pending = False
         elif instance is not None:
             self._find_row(instance)

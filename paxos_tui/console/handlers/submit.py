@@ -106,9 +106,7 @@ class SubmitHandler(ClusterHandler):
                 reply = future.result()
             except ClusterFailed as error:
                 reason = visible(str(error), full=True)
-                self.dialogs.show_status(
-                    f"{visible(value, 30)}: no answer, because {reason}.", warning=True
-                )
+                self.dialogs.warn(f"{visible(value, 30)}: no answer, because {reason}.")
             except OutcomeUnknown as error:
                 unknown = "the outcome is unknown. It may or may not be chosen."
                 if isinstance(error, NotSent):
@@ -141,13 +139,11 @@ class SubmitHandler(ClusterHandler):
         """Submit `text`; several lines become one command each, after a confirmation."""
         commands = list(numbered_lines(text).values())
         if not commands:
-            self.dialogs.show_status(
-                "Nothing was submitted, because the value is empty.", warning=True
-            )
+            self.dialogs.warn("Nothing was submitted, because the value is empty.")
         elif len(commands) == 1:
             self._submit(commands[0])
             if self._has_store and stores_comment(commands[0]):
-                self.dialogs.show_status(COMMENT_WARNING, warning=True)
+                self.dialogs.warn(COMMENT_WARNING)
         else:
             first = "".join(
                 f"\n  {visible(self._parse(line), 60)}" for line in commands[:PREVIEW_COMMANDS]
@@ -200,7 +196,7 @@ class SubmitHandler(ClusterHandler):
         """Abandon unanswered commands, and discard the rest of any paste or burst."""
         to_go = self._pasted or self._burst_left
         if not self.view.pending and not self._pending and not to_go:
-            self.dialogs.show_status("No command is waiting.", warning=True)
+            self.dialogs.warn("No command is waiting.")
             return
         self._pasted.clear()
         self._burst_left = 0

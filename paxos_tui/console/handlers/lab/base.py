@@ -38,7 +38,7 @@ class JobHandler(Handler):
 
     def refuse(self, reason: str) -> None:
         """Show why an action did nothing."""
-        self.dialogs.show_status(visible(reason, full=True), warning=True)
+        self.dialogs.warn(visible(reason, full=True))
 
 
 class LabHandler(JobHandler):

@@ -72,7 +72,7 @@ class FaultHandler(LabHandler):
         def show(result: object) -> None:
             self.select_newest(result)
             if warning:
-                self.dialogs.show_status(warning, warning=True)
+                self.dialogs.warn(warning)
 
         self.change(lambda lab: lab.submit(*values), show)
 
