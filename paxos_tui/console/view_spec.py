@@ -14,19 +14,11 @@ from paxos_tui.timeline.timeline import Timeline
 if TYPE_CHECKING:
     from paxos_tui.course.session import LessonTimeline
 
-SIDE: Final = {
-    "node": "node",
-    "log": "single messages",
-    "gaps": "gap filling",
-    "disks": "disks",
-    "clients": "clients",
-    "state": "state",
-    "hearts": "heartbeats",
-}
-"""Titles of the side panes. In a narrow terminal the active one replaces the ladder."""
+SIDE: Final = ("node", "log", "gaps", "disks", "clients", "state", "hearts")
+"""The side panes. In a narrow terminal the active one replaces the ladder."""
 
-LAB_SIDE: Final = {"branches": "branches", **SIDE}
-CODE_SIDE: Final = {"code": "your code", **LAB_SIDE}
+LAB_SIDE: Final = ("branches", *SIDE)
+CODE_SIDE: Final = ("code", *LAB_SIDE)
 
 _OWN_VALUES: Final = "Here each leader has its own value. Press T to let one propose."
 _NO_GAPS: Final = "There is only one instance here, so there are no gaps."
@@ -53,7 +45,7 @@ class ViewSpec(NamedTuple):
     refused_moves: Mapping[str, str] = {}  # the reason, by the name of the action
 
     # Panes
-    side: Mapping[str, str] = SIDE  # the first one begins in front
+    side: tuple[str, ...] = SIDE  # the first one begins in front
     untaught_panes: frozenset[str] = frozenset()  # they have no tab, but the menu opens them
     has_welcome: bool = False
     has_progress: bool = False

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.ladder.rows import Row
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.closing import OneCommandPalette
+from paxos_tui.console.screens.lists import ListsScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.picture.notes import attach_notes
@@ -73,7 +74,6 @@ class DisplayHandler(Handler):
 
     def lists(self) -> None:
         """Open the menu of lists, and then the list that is picked."""
-        from paxos_tui.console.screens.lists import ListsScreen
 
         def picked(name: str | None) -> None:
             if name is not None:

@@ -9,10 +9,9 @@ from rich.text import Text
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
-from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
@@ -80,7 +79,7 @@ def _describe_scenario(story: NarratedScenario) -> Iterator[Paragraph]:
     )
 
 
-class AboutScreen(ClosesOnce, ModalScreen[None]):
+class AboutScreen(DialogScreen[None]):
     """A scrollable dialog that describes a run.
 
     Args:

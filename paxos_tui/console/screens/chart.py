@@ -7,11 +7,10 @@ from typing import ClassVar, Final
 from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.screen import ModalScreen
 
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.console.actions import CHART
-from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.activity_chart import LEFT, ActivityChartPicture, plot_cells
 from paxos_tui.picture.activity_text import (
@@ -147,7 +146,7 @@ def _fitting(line: list[Part], entries: list[list[Part]], width: int) -> list[Pa
     return line
 
 
-class ChartScreen(ClosesOnce, ModalScreen[int]):
+class ChartScreen(DialogScreen[int]):
     """The chart. Its result is the new time of the cursor in microseconds, or `PRESENT`.
 
     Args:

@@ -12,13 +12,12 @@ from paxos_tui.console.actions import ACTIONS, CHART, NEW_DISK, PALETTE_ACTIONS,
 from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.console.screens.lists import TITLES
 from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.timeline.timeline import Timeline
 
 DESCRIPTION_SCORE: Final = 0.01
 """The score of a match in the description only, which ranks below every name match."""
-
-_MAIN_PANES: Final = {"instances": "instance table", "ladder": "message log"}
 
 _PANE_CONTENTS: Final = {
     "instances": "What each node holds in each instance",
@@ -43,8 +42,8 @@ def palette_actions(timeline: Timeline, groups: Collection[Group]) -> list[Actio
         actions = [*LAB_ACTIONS, *(each for each in ACTIONS if each.key_label not in replaced)]
         actions.append(NEW_DISK)
     lists = [
-        Action("look.show_pane", "", f"show {title}", _PANE_CONTENTS.get(name, ""), (name,))
-        for name, title in {**_MAIN_PANES, **spec.side}.items()
+        Action("look.show_pane", "", f"show {TITLES[name]}", _PANE_CONTENTS[name], (name,))
+        for name in ("instances", "ladder", *spec.side)
     ]
     lists += [CHART] if CHART in actions else []
     urgent = [each for name in _called_for(timeline) for each in actions if each.name == name]

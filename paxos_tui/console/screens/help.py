@@ -12,11 +12,10 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.screens.help_pages import Section, help_pages
+from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.settings import Settings
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import QuotedText
@@ -47,7 +46,7 @@ class HelpText(Painter, Static):
         yield table
 
 
-class HelpScreen(ClosesOnce, ModalScreen[None]):
+class HelpScreen(DialogScreen[None]):
     """A dialog with the pages of the help."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -106,7 +105,7 @@ class HelpScreen(ClosesOnce, ModalScreen[None]):
             self.action_turn(1)
 
 
-class ViolationScreen(ClosesOnce, ModalScreen[None]):
+class ViolationScreen(DialogScreen[None]):
     """A dialog that shows a violated invariant and the evidence for it.
 
     Args:

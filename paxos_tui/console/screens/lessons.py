@@ -9,12 +9,11 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
-from textual.screen import ModalScreen
 from textual.widgets import OptionList, Static
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
-from paxos_tui.console.screens.closing import ClosesOnce
+from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.course.progress import CourseProgress
@@ -31,7 +30,7 @@ FINISHED: Final = (
 )
 
 
-class LessonsScreen(ClosesOnce, ModalScreen[Lesson | None]):
+class LessonsScreen(DialogScreen[Lesson | None]):
     """A dialog for choosing a lesson, with `offered` highlighted; escape returns None."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

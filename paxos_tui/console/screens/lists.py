@@ -6,13 +6,10 @@ from collections.abc import Iterable
 from typing import Final
 
 from rich.text import Text
-from textual import events, on
-from textual.app import ComposeResult
-from textual.widgets import OptionList
+from textual import events
 from textual.widgets.option_list import Option
 
-from paxos_tui.console.screens.prompt import DialogScreen
-from paxos_tui.console.widgets.options import FilterableOptionList
+from paxos_tui.console.screens.prompt import MenuScreen
 
 ENTRIES: Final = {
     "instances": ("i", "instance table", "what each node has of each instance"),
@@ -29,23 +26,18 @@ ENTRIES: Final = {
 }
 """Pane -> its letter, title and description."""
 
+TITLES: Final = {name: title for name, (_, title, _) in ENTRIES.items()}
 
-class ListsScreen(DialogScreen[str | None]):
+
+class ListsScreen(MenuScreen):
     """Offers `panes`. The result is the name of one, or None after escape."""
 
     def __init__(self, panes: Iterable[str]) -> None:
-        super().__init__()
+        super().__init__("lists", "lists")
         offered = set(panes)
         self._entries = {name: entry for name, entry in ENTRIES.items() if name in offered}
         self._by_letter = {entry[0]: name for name, entry in self._entries.items()}
-        self._list = FilterableOptionList(id="lists", markup=False)
-        self._list.border_title = "lists"
         self._list.border_subtitle = "a letter opens its list   escape: back"
-        self._list.can_focus = False  # the screen handles all keys
-
-    def compose(self) -> ComposeResult:
-        """Show the menu."""
-        yield self._list
 
     def on_mount(self) -> None:
         """Fill the menu."""
@@ -68,7 +60,3 @@ class ListsScreen(DialogScreen[str | None]):
             self.dismiss(list(self._entries)[self._list.highlighted or 0])
         elif event.key == "escape":
             self.dismiss(None)
-
-    @on(OptionList.OptionSelected)
-    def _pick(self, event: OptionList.OptionSelected) -> None:
-        self.dismiss(event.option.id)

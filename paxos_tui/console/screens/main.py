@@ -15,6 +15,7 @@ from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
 from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.console.screens.lists import TITLES
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.view_spec import CODE_SIDE, SIDE, Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
@@ -133,7 +134,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._gap_summary = GapSummary()
         self._activity = ActivityStrip(glyphs)
         self.why = WhyPane(id="why")
-        self._tabs = PaneTabs(SIDE, SHORT, id="tabs")
+        self._tabs = PaneTabs({name: TITLES[name] for name in SIDE}, SHORT, id="tabs")
         self._progress, self._narration, self._status = Progress(), NarrationPane(), StatusLine()
         self.footer = KeyLine()
 
@@ -173,7 +174,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.query_one("#filter").display = False
         self._instances.glyphs = self._node.glyphs = self.ladder.glyphs = self.glyphs
         for name in PINNED:
-            self._lists[name].add_class("-pinned").set_titles(SIDE[name], "")
+            self._lists[name].add_class("-pinned").set_titles(TITLES[name], "")
         self._mark_active("ladder")
         self.ladder.focus()
         self.ready = True
@@ -282,10 +283,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self.call_after_refresh(self.redraw)
         if lab is not self.branches.timeline or spec.side != before.side:
             self.branches.timeline = self._code.timeline = lab
-            self._tabs.set_names(
-                {name: text for name, text in spec.side.items() if name not in spec.untaught_panes}
-            )
-            self._bring_to_front(next(iter(spec.side)))
+            tabs = (name for name in spec.side if name not in spec.untaught_panes)
+            self._tabs.set_names({name: TITLES[name] for name in tabs})
+            self._bring_to_front(spec.side[0])
             if self._active not in spec.panes:
                 self.activate("ladder")
             self.call_after_refresh(self.redraw)

@@ -10,10 +10,11 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.screen import ModalScreen
-from textual.widgets import Input
+from textual.widgets import Input, OptionList
 
 from paxos_tui.console.screens.closing import ClosesOnce
 from paxos_tui.console.textual_private.widgets import EscapesControlCharacters
+from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import Field, QuotedText
 
 Answer = TypeVar("Answer")
@@ -47,6 +48,23 @@ class DialogScreen(ClosesOnce, ModalScreen[Answer]):
         return False
 
 
+class MenuScreen(DialogScreen[str | None]):
+    """A list whose keys the screen handles. The result is an option's id, or None after escape."""
+
+    def __init__(self, name: str, title: str) -> None:
+        super().__init__()
+        self._list = FilterableOptionList(id=name, markup=False)
+        self._list.border_title, self._list.can_focus = title, False
+
+    def compose(self) -> ComposeResult:
+        """Show the list."""
+        yield self._list
+
+    def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
+        """Close with the option that was clicked."""
+        self.dismiss(event.option.id)
+
+
 class PromptScreen(DialogScreen[str | None]):
     """Prompts for one line of text. The result is None if the user cancels.
 
@@ -59,7 +77,7 @@ class PromptScreen(DialogScreen[str | None]):
 
     AUTO_FOCUS = None
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "cancel", "Cancel"),
+        Binding("escape", "dismiss(None)", "Cancel"),
         Binding("enter", "answer", "Answer"),
         Binding("up", "recall(-1)", "Earlier", priority=True),
         Binding("down", "recall(1)", "Later", priority=True),
@@ -100,10 +118,6 @@ class PromptScreen(DialogScreen[str | None]):
     async def action_answer(self) -> None:
         """Submit the field's content, even if the field is not focused."""
         await self.query_one(Input).action_submit()
-
-    def action_cancel(self) -> None:
-        """Close without an answer."""
-        self.dismiss(None)
 
     def action_recall(self, step: int) -> None:
         """Put an earlier or later answer into the input."""

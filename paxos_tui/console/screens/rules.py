@@ -7,17 +7,14 @@ from typing import ClassVar
 
 from rich.table import Table
 from rich.text import Text
-from textual import events, on
-from textual.app import ComposeResult
+from textual import events
 from textual.content import Content
-from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from paxos_tui.console.screens.prompt import DialogScreen
-from paxos_tui.console.widgets.options import FilterableOptionList
+from paxos_tui.console.screens.prompt import MenuScreen
 
 
-class RulesScreen(DialogScreen[str | None]):
+class RulesScreen(MenuScreen):
     """A list of rules that typing narrows down. The result is a name, or None after escape.
 
     Args:
@@ -29,15 +26,8 @@ class RulesScreen(DialogScreen[str | None]):
     TAKES_TEXT: ClassVar = True
 
     def __init__(self, title: str, rules: Mapping[str, str], current: str) -> None:
-        super().__init__()
+        super().__init__("rules", title)
         self._rules, self._current, self._typed = rules, current, ""
-        self._list = FilterableOptionList(id="rules", markup=False)
-        self._list.border_title = title
-        self._list.can_focus = False  # the screen handles all keys
-
-    def compose(self) -> ComposeResult:
-        """Show the list."""
-        yield self._list
 
     def on_mount(self) -> None:
         """Fill the list."""
@@ -82,7 +72,3 @@ class RulesScreen(DialogScreen[str | None]):
             self._list.highlighted = names.index(self._current) if is_listed else 0
         search = f"{'rules' if names else 'no rule'} with: {typed}" if typed else "type to search"
         self._list.border_subtitle = Content(f"{search}   enter: choose   escape: back")
-
-    @on(OptionList.OptionSelected)
-    def _pick(self, event: OptionList.OptionSelected) -> None:
-        self.dismiss(event.option.id)

@@ -51,7 +51,7 @@ class Line(Drawn):
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return the line; what does not fit is cut with an ellipsis."""
-        return DrawnLine(_fitted(self.parts, width)) if y == 0 else DrawnLine()
+        return DrawnLine(tuple(clipped(self.parts, width))) if y == 0 else DrawnLine()
 
 
 class TopLine(Line):
@@ -116,7 +116,8 @@ class StatusLine(Line):
         """Return the status, or one line of a long message."""
         if not self._wrapped:
             return super().line(y, width - 1)
-        return DrawnLine(_fitted(self._wrapped[y], width - 1) if y < len(self._wrapped) else ())
+        parts = self._wrapped[y] if y < len(self._wrapped) else ()
+        return DrawnLine(tuple(clipped(parts, width - 1)))
 
     def _set_wrapped(self, lines: Sequence[Sequence[Part]]) -> None:
         if len(lines) != len(self._wrapped):
@@ -280,7 +281,3 @@ def _cluster_summary(header: Header) -> str:
     phase1, phase2 = header.quorum
     agree = f"{phase2} must agree" if phase1 == phase2 else f"{phase1} promise, {phase2} accept"
     return f"{counted(leaders, 'leader')}  {counted(acceptors, 'acceptor')}  {agree}"
-
-
-def _fitted(parts: Sequence[Part], width: int) -> tuple[Part, ...]:
-    return tuple(clipped(parts, width))
