@@ -53,8 +53,7 @@ class NetworkHandler(ClusterHandler):
         primary = (self.view.primaries or cluster.leaders)[-1]
         phase1, phase2 = cluster.quorums.phase1, cluster.quorums.phase2
         minority = isolated_acceptors(cluster.acceptors, phase1, phase2)
-        inside = {primary, *minority}
-        self._apply_partition([inside, {node for node in cluster.nodes if node not in inside}])
+        self._apply_partition(complete_groups(cluster.nodes, [{primary, *minority}]))
 
     def partition(self) -> None:
         """Prompt for the groups of a partition; unnamed nodes form one more group."""

@@ -45,8 +45,7 @@ class ProcessHandler(NodeHandler):
 
     def _check_reachable(self, node: str) -> bool:
         if not (is_reachable := self.cluster.is_reachable(node)):
-            text = f"{node} is unreachable, so it cannot be controlled."
-            self.dialogs.warn(text)
+            self.dialogs.warn(f"{node} is unreachable, so it cannot be controlled.")
         return is_reachable
 
     def _why_down(self, node: str) -> str:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Final
 
 from paxos_engine import Entry
@@ -50,56 +52,48 @@ class SeekHandler(Handler):
 
     def rows(self, rows: int) -> None:
         """Move forward by `rows` ladder rows, or back if negative."""
-        self._take_control()
-        if not self.timeline.move(rows, self.main.ladder.shows):
-            self._warn_at_edge(rows)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            if not self.timeline.move(rows, self.main.ladder.shows):
+                self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
         """Go to the row that begins with an event."""
-        self._take_control()
-        self.timeline.go_to_row(seq)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_row(seq)
 
     def event(self, seq: int) -> None:
         """Go to an event."""
-        self._take_control()
-        self.timeline.go_to_event(seq)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_event(seq)
 
     def moment(self, microseconds: int) -> None:
         """Go to the last event at or before a time."""
-        self._take_control()
-        self.timeline.go_to_time(microseconds / 1e6)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_time(microseconds / 1e6)
 
     def step(self, step: int) -> None:
         """Go one event forward or back."""
-        self._take_control()
-        if not self.timeline.step(step):
-            self._warn_at_edge(step)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            if not self.timeline.step(step):
+                self._warn_at_edge(step)
 
     def interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
-        self._take_control()
-        self.timeline.go_to_event_of_interest(step)
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_event_of_interest(step)
 
     def start(self) -> None:
         """Go to the start."""
-        self._take_control()
-        self.timeline.go_to_start()
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_start()
 
     def now(self) -> None:
         """Go to the present, or to the end of what is recorded."""
-        self._take_control()
-        self.timeline.go_to_now()
-        if self.timeline.is_live:
-            self.main.close_explanation()  # its row is about to scroll away
-        self.main.follow()
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self.timeline.go_to_now()
+            if self.timeline.is_live:
+                self.main.close_explanation()  # its row is about to scroll away
+            self.main.follow()
 
     def play(self) -> None:
         """Pause, or play from the cursor."""
@@ -134,10 +128,9 @@ class SeekHandler(Handler):
         if self.timeline.violation is None and self.timeline.is_indexed:
             self.dialogs.warn("No invariant is violated here.")
             return
-        self._take_control()
-        self._violation_pending = True
-        self.timeline.go_to_violation()
-        self._seek_and_paint()
+        with self._moving_cursor():
+            self._violation_pending = True
+            self.timeline.go_to_violation()
 
     def seek(self) -> None:
         """Prompt for an instance, event or time to go to."""
@@ -146,16 +139,15 @@ class SeekHandler(Handler):
     def _seek(self, text: str) -> None:
         found = _TARGET.fullmatch(text.strip().lower())
         assert found is not None, "the prompt refuses what is no place"
-        self._take_control()
-        if found["instance"]:
-            instance = _number(found["instance"])
-            self.timeline.go_to_instance(instance)
-            self._seeking = instance
-        elif found["event"]:
-            self.timeline.go_to_event(_number(found["event"]))
-        else:
-            self.timeline.go_to_time(float(found["time"]))
-        self._seek_and_paint()
+        with self._moving_cursor():
+            if found["instance"]:
+                instance = _number(found["instance"])
+                self.timeline.go_to_instance(instance)
+                self._seeking = instance
+            elif found["event"]:
+                self.timeline.go_to_event(_number(found["event"]))
+            else:
+                self.timeline.go_to_time(float(found["time"]))
 
     def _find_row(self, instance: int) -> None:
         self.timeline.go_to_row_of_instance(instance)
@@ -200,14 +192,16 @@ class SeekHandler(Handler):
         self.dialogs.open(ViolationScreen(self.timeline.explanation))
 
     def _warn_at_edge(self, direction: int) -> None:
-        text = "This is the end." if direction > 0 else "This is the start."
-        self.dialogs.warn(text)
+        self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
 
-    def _take_control(self) -> None:
-        """Stop playback and automatic positioning, because the user is moving the cursor."""
+    @contextmanager
+    def _moving_cursor(self) -> Iterator[None]:
+        """Stop playback and automatic positioning for a move by the user, then seek and paint."""
         self._violation_pending = False
         self._seeking = self._sought = None
         self.timeline.halt()
+        yield
+        self._seek_and_paint()
 
     def _seek_and_paint(self) -> None:
         """Seek for up to `WORK_SECONDS`, schedule any remainder, and repaint."""

@@ -103,7 +103,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.is_too_small = False  # the terminal is smaller than `MIN_SIZE`
         self.is_explaining = False  # the explanation pane is open
         self.zoomed = False  # the user has maximised the active pane
-        self._active = "ladder"
+        self.active = "ladder"  # the name of the active pane
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
@@ -187,18 +187,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
         return self.ready and self._status.is_attached
 
     @property
-    def active(self) -> str:
-        """The name of the active pane."""
-        return self._active
-
-    @property
     def is_ladder_active(self) -> bool:
         """Whether the arrow keys belong to the ladder, and in the lab to the choices below it."""
-        return self._active == "ladder" and not self.why.has_focus
+        return self.active == "ladder" and not self.why.has_focus
 
     def table(self) -> LineTable | None:
         """Return the active table, or None if the ladder is active."""
-        table = self._lists.get(self._active)
+        table = self._lists.get(self.active)
         if table is not None and table.view is None and self._timeline is not None:
             table.load(self._timeline.view)  # a key may reach it before its first paint
         return table
@@ -286,12 +281,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
             tabs = (name for name in spec.side if name not in spec.untaught_panes)
             self._tabs.set_names({name: TITLES[name] for name in tabs})
             self._bring_to_front(spec.side[0])
-            if self._active not in spec.panes:
+            if self.active not in spec.panes:
                 self.activate("ladder")
             self.call_after_refresh(self.redraw)
 
     def _show_lab(self, lab: LabTimeline, columns: Columns) -> None:
-        picked = self._instances.instance_at_cursor if self._active == "instances" else None
+        picked = self._instances.instance_at_cursor if self.active == "instances" else None
         self.acceptors.show(lab, self.spec, columns, picked)
         self.last_move.show(lab, columns)
         self.choices.show(lab, self.spec, columns)
@@ -349,7 +344,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         found = view.nodes.get(self.selected_node)
         port = f"  port {found.port}" if found is not None and found.port else ""
         node.set_titles(f"{self.selected_node}{port}", node.counters())
-        self._tabs.show(self._active)
+        self._tabs.show(self.active)
 
     def redraw(self) -> None:
         """Repaint at the same cursor position, after a display setting has changed."""
@@ -406,9 +401,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
         panes, untaught = self.spec.panes, self.spec.untaught_panes
-        if self._active not in untaught:
+        if self.active not in untaught:
             panes = tuple(name for name in panes if name not in untaught)
-        self.activate(panes[(panes.index(self._active) + step) % len(panes)])
+        self.activate(panes[(panes.index(self.active) + step) % len(panes)])
 
     def activate(self, name: str) -> None:
         """Show and focus the pane `name`."""
@@ -425,7 +420,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._tabs.show(name)
 
     def _mark_active(self, name: str) -> None:
-        self._active = name
+        self.active = name
         if name in CODE_SIDE:
             self._bring_to_front(name)
         self.set_class(name in CODE_SIDE, "-aside")
@@ -434,7 +429,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Track the active pane, however it got the focus."""
         name = event.widget.id
-        if name is not None and name in ("ladder", *self._lists) and name != self._active:
+        if name is not None and name in ("ladder", *self._lists) and name != self.active:
             self._mark_active(name)
             self.call_after_refresh(self.redraw)
 
@@ -523,7 +518,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self._close_filter()
         elif self.zoomed:
             self.zoom()
-        elif self._active != "ladder":
+        elif self.active != "ladder":
             self.activate("ladder")
         else:
             self.post_message(Do("enter.leave" if self.spec.mode is Mode.LAB else "look.back"))

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
+from collections.abc import Iterable, Iterator
+from typing import ClassVar, Final, NamedTuple
 
 from rich.cells import cell_len
 from textual import events
@@ -20,9 +21,6 @@ from paxos_tui.picture.parts import CHANGED, GLYPHS, Glyphs, Part
 from paxos_tui.picture.rows import draw, draw_message
 from paxos_tui.text import counted, visible
 from paxos_tui.timeline.timeline import Timeline, row_at
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
 
 MAX_EXPANDED_MESSAGES: Final = 12
 """Maximum number of messages listed under an expanded row."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final, Self
 
 from rich.cells import cell_len
 from textual import events
@@ -18,11 +18,15 @@ from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped
 from paxos_tui.text import fit
 
-if TYPE_CHECKING:
-    from typing import Self
-
 MARGIN: Final = 1
 """Cells that stay empty at the right edge."""
+
+CURSOR_BINDINGS: Final = (
+    Binding("up,k", "move(-1)", "Up", show=False),
+    Binding("down,j", "move(1)", "Down", show=False),
+    Binding("pageup", "page(-1)", "Page up", show=False),
+    Binding("pagedown", "page(1)", "Page down", show=False),
+)
 
 
 class LineTable(ScrollView, Drawn, can_focus=True):
@@ -30,12 +34,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     # Styles are inherited from the first base alone, which has to be the one that scrolls.
 
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("up,k", "move(-1)", "Up", show=False),
-        Binding("down,j", "move(1)", "Down", show=False),
-        Binding("pageup", "page(-1)", "Page up", show=False),
-        Binding("pagedown", "page(1)", "Page down", show=False),
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = list(CURSOR_BINDINGS)
 
     CHRONOLOGICAL: ClassVar = False
     """Whether row 0 is the newest. If so, it is shown at the bottom and the table follows it."""

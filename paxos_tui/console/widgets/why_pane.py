@@ -7,13 +7,14 @@ from typing import ClassVar, Final, TypeAlias
 
 from rich.text import Text
 from textual import events
-from textual.binding import Binding, BindingType
+from textual.binding import BindingType
 from textual.containers import VerticalScroll
 from textual.widgets import Static
 
 from paxos_engine import Explanation, Reason, words_in
 from paxos_engine.why.wording import Wording
 from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.widgets.line_table import CURSOR_BINDINGS
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.console.widgets.quoting import Quoting
 from paxos_tui.text import visible
@@ -52,12 +53,7 @@ class ReasonLine(Quoting, Painter, Static):
 class WhyPane(VerticalScroll, can_focus=True):
     """Shows an explanation, and stays open while the user visits its events."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("up,k", "move(-1)", "Up", show=False),
-        Binding("down,j", "move(1)", "Down", show=False),
-        Binding("pageup", "page(-1)", "Page up", show=False),
-        Binding("pagedown", "page(1)", "Page down", show=False),
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = list(CURSOR_BINDINGS)
 
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
