@@ -125,11 +125,14 @@ def test_a_test_that_shares_a_rare_word_with_the_change_comes_first(root):
 
 
 def test_a_test_that_reads_all_modules_is_run_but_does_not_vouch_for_one(root):
-    write(root, {"tests/test_style.py": 'ROOT.rglob("*.py")\n'})
+    write(root, {"tests/test_style.py": 'ROOT.glob("**/*.py")\n'})
     git(root, "add", ".")
     git(root, "commit", "--no-verify", "--message=Add")
     write(root, {"paxos_engine/guarded.py": "# changed\n"})
     assert select(Checkout(root)) == Selection(["tests/test_style.py"], ["paxos_engine/guarded.py"])
+    git(root, "checkout", ".")
+    write(root, {"tests/test_core.py": "# changed\n"})
+    assert names(select(Checkout(root))) == ["core"]
 
 
 @pytest.mark.parametrize(

@@ -83,13 +83,17 @@ class Graph:
 
     def scanners(self, path: str) -> set[str]:
         """Return the modules outside the product with a pattern, such as "*.py", that matches."""
-        return {
+        found = {
             user
             for string, users in self._strings.items()
-            if re.search(r"\*.*\.\w+$", string) and PurePosixPath(path).match(string)
+            if re.search(r"\*.*\.\w+$", string)
+            and fnmatchcase(f"/{path}", "*/" + string.replace("**/", ""))
             for user in users
             if not user.startswith(PRODUCT)
         }
+        if path.startswith("tests/") and path.endswith(".py"):  # most scan only the product
+            return {user for user in found if re.search(r'"tests[/"]', self._modules[user])}
+        return found
 
     def _imports(self) -> Iterator[tuple[str, str]]:
         command = [sys.executable, "-m", "ruff", "analyze", "graph", "--preview"]
