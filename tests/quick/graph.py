@@ -25,6 +25,9 @@ CLI: Final = "paxos_tui/cli.py"
 COMMANDS: Final = "paxos_tui/commands"
 ROOT_CONFTEST: Final = "tests/conftest.py"
 
+ONLY_MENTIONS: Final = ("tests/quick/graph.py", "tests/test_quick.py")
+"""These name files in their strings without using them."""
+
 _PACKAGE: Final = r"(?:paxos_engine|paxos_tui|benchmarks|examples|docs|tests)"
 _MODULE: Final = re.compile(rf"({_PACKAGE}(?:\.\w+)+|(?<=from ){_PACKAGE}|(?<=import ){_PACKAGE})")
 _COMPUTED_MODULE: Final = re.compile(rf'import_module\(f"({_PACKAGE}[\w.]*)\.\{{')
@@ -45,7 +48,9 @@ class Graph:
     def __init__(self, checkout: Checkout) -> None:
         self._checkout = checkout
         self._modules = {
-            path: text for path, text in checkout.texts.items() if path.endswith(".py")
+            path: "" if path in ONLY_MENTIONS else text
+            for path, text in checkout.texts.items()
+            if path.endswith(".py")
         }
         self._users: defaultdict[str, set[str]] = defaultdict(set)
         self._used: defaultdict[str, set[str]] = defaultdict(set)
