@@ -9,13 +9,13 @@ and the admission of new disks in `rejoin.py`.
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Final
 
 from paxos_engine.roles.compaction import SnapshotTracker
 from paxos_engine.roles.disks import DiskTable, disk_of
 from paxos_engine.roles.effects import DisksRecord, Effects, Record, Role, RoundRecord
-from paxos_engine.roles.election import Election, LeaderState, Timing
+from paxos_engine.roles.election import Election, LeaderState
 from paxos_engine.roles.events import (
     Admitted,
     BecamePrimary,
@@ -32,7 +32,6 @@ from paxos_engine.roles.heartbeat import HeartbeatTracker
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseReceived, ProposalState
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.log import ReplicatedLog
-from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.messages import (
     Accepted,
     AcceptedReport,
@@ -52,6 +51,7 @@ from paxos_engine.roles.messages import (
     SnapshotChunk,
     TakeSnapshot,
 )
+from paxos_engine.roles.parameters import Parameters
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.pre_vote import PreVotePoll
 from paxos_engine.roles.proposer import Proposals, send_proposal
@@ -60,7 +60,6 @@ from paxos_engine.roles.quorum_probe import PhaseOneRequest, QuorumProbe
 from paxos_engine.roles.rejoin import Admissions
 from paxos_engine.roles.requests import RequestHandler
 from paxos_engine.roles.retransmit import retransmit_timers
-from paxos_engine.roles.revision import CURRENT_REVISION, HISTORY_FIRST
 from paxos_engine.roles.validation import refusal_reason
 from paxos_engine.roles.values import NOOP, ZERO, Command
 
@@ -77,21 +76,13 @@ class PaxosLeader(Role):
         name: the node id, such as `L2`; its rank is its position in `leaders`, from 1.
         leaders: all leaders, including this one.
         quorums: the acceptors and the quorum sizes.
-        timing: the intervals and timeouts.
+        config: the intervals, limits and modes.
         rng: the source of jitter, injected so that runs are reproducible.
-        classic: run both phases for each command, as Robinson's toy Paxos does.
-        pipeline: the maximum number of instances in flight.
-        batch: the maximum number of commands per instance.
-        thrifty: send an accept to a quorum first, and to the other acceptors only on timeout.
-        distinguished: see `Learner`.
+        log: its replicated log, still empty.
         election: the election policy.
         protocol: the state machine of one proposal; a wrong rule is a subclass of it.
-        machine: the factory for the replicated state machine.
-        snapshot_every: instances between two snapshots.
-        retain: the number of uncompacted instances above which new commands are refused.
-        log: the replicated log class; a wrong rule is a subclass of it.
         phase_one: the class that collects promises; a wrong rule is a subclass of it.
-        revision: the revision of the protocol; an earlier one only replays old recordings.
+        learner: the class that learns what is chosen.
     """
 
     def __init__(
@@ -99,30 +90,26 @@ class PaxosLeader(Role):
         name: str,
         leaders: Iterable[str],
         quorums: Quorums,
-        timing: Timing,
+        config: Parameters,
         rng: random.Random,
         *,
-        classic: bool = False,
-        pipeline: int = 256,
-        batch: int = 1,
-        thrifty: bool = False,
-        distinguished: bool = False,
-        election: type[Election] = Election,
-        protocol: type[PaxosLeaderProtocol] = PaxosLeaderProtocol,
-        machine: Callable[[], StateMachine] = KeyValueStore,
-        snapshot_every: int = 10_000,
-        retain: int = 1_000_000,
-        log: type[ReplicatedLog] = ReplicatedLog,
-        phase_one: type[PhaseOne] = PhaseOne,
-        revision: int = CURRENT_REVISION,
+        log: ReplicatedLog,
+        election: type[Election],
+        protocol: type[PaxosLeaderProtocol],
+        phase_one: type[PhaseOne],
+        learner: type[Learner] = Learner,
     ) -> None:
-        everyone = tuple(leaders)
+        everyone, timing = tuple(leaders), config.timing
         self.name = name
         self.peers = tuple(leader for leader in everyone if leader != name)
         self.quorums = quorums
         self.timing = timing
-        self._classic, self._thrifty, self._pipeline = classic, thrifty, pipeline
-        self._phase_one_class, self._revision = phase_one, revision
+        self._classic, self._thrifty, self._pipeline = (
+            config.mode == "classic",
+            config.thrifty,
+            config.pipeline,
+        )
+        self._phase_one_class = phase_one
         self._rng = rng
 
         # Who leads. `number` only grows. It is ours while preparing or primary, and stale after.
@@ -133,10 +120,8 @@ class PaxosLeader(Role):
         self._heartbeats = HeartbeatTracker(quorums, timing)
 
         # What is chosen. Every leader keeps this up to date, in every state.
-        self.learner = Learner(
-            quorums, self.peers, timing, protocol, machine, snapshot_every, log, distinguished
-        )
-        self.log = self.learner.log
+        self.learner = learner(quorums, self.peers, config, log, protocol)
+        self.log = log
         self.snapshot_tracker = SnapshotTracker(name, everyone)
         self._admissions = Admissions(name, self.peers, self.learner, self.snapshot_tracker)
 
@@ -158,8 +143,8 @@ class PaxosLeader(Role):
         self._recover_next = 1
         self._recover_last = 0
         self._next_instance = 1
-        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), batch)
-        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, retain)
+        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), config.batch)
+        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, config.retain)
 
         # Gaps. For events, `_filling` has the reason and reported vote of each that is still open.
         self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
@@ -380,7 +365,7 @@ class PaxosLeader(Role):
         self, reason: str, now: float, effects: Effects, admits: DiskTable = ()
     ) -> None:
         """Run another phase 1 as the primary, without stopping a cluster that works."""
-        if self.quorums.phase1 > self.quorums.phase2 and self._revision >= HISTORY_FIRST:
+        if self.quorums.phase1 > self.quorums.phase2:
             self._probe.request(PhaseOneRequest(reason, admits))
         else:
             self._prepare(reason, now, effects, admits)
@@ -646,15 +631,17 @@ class PaxosLeader(Role):
         disk = disk_of(self.disks, self.name)
         if not self.is_joining or disk_of(admit.disks, self.name) != disk:
             return
-        needs_history = self._revision >= HISTORY_FIRST
-        if needs_history and self.log.chosen_up_to < admit.floor:
+        if not self._has_history(admit.floor):
             return  # the primary repeats `admit` for every `rejoin`
         self._round_used = admit.number.round
         self._disk = DisksRecord(self.disks, is_joining=False)
         effects.record(RoundRecord(self._round_used))
         mark = effects.record(self._disk)
-        effects.emit(Admitted(disk, admit.number, admit.floor, mark, needs_history))
+        effects.emit(Admitted(disk, admit.number, admit.floor, mark, has_history=True))
         self.election.start(now)
+
+    def _has_history(self, floor: int) -> bool:
+        return self.log.chosen_up_to >= floor
 
     # --- clients -------------------------------------------------------------------------
 

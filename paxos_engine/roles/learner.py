@@ -23,7 +23,6 @@ from paxos_engine.roles.effects import (
     Record,
     SnapshotRecord,
 )
-from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import (
     Applied,
     CatchUpAsked,
@@ -43,7 +42,6 @@ from paxos_engine.roles.leader_protocol import (
     VoteReceived,
 )
 from paxos_engine.roles.log import ReplicatedLog
-from paxos_engine.roles.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.messages import (
     Accept,
     Accepted,
@@ -55,12 +53,13 @@ from paxos_engine.roles.messages import (
     SnapshotChunk,
     SnapshotRequest,
 )
+from paxos_engine.roles.parameters import Parameters
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.transfer import SnapshotFetch, SnapshotSender, TransferProgress
 from paxos_engine.roles.values import ProposalNumber, Value
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
-from paxos_engine.roles.window import MAX_REQUESTS, STOP_AND_WAIT, RequestWindow
+from paxos_engine.roles.window import RequestWindow
 
 CATCH_UP_SPAN: Final = 4096
 """The maximum number of instances in one catch-up request."""
@@ -75,59 +74,43 @@ class Learner:
     Args:
         quorums: the acceptors and the quorum sizes.
         peers: the other leaders, which serve catch-up requests.
-        timing: the catch-up and retransmission timeouts.
+        config: the timeouts and limits.
+        log: the log to fill.
         protocol: the state machine of one proposal.
-        machine: the factory for the replicated state machine.
-        snapshot_every: instances between two snapshots.
-        log: the replicated log class; a wrong rule is a subclass of it.
-        distinguished: the peers receive no votes for this leader's proposals, so send them
-            decisions ("Paxos Made Simple", 2.3).
     """
 
     def __init__(
         self,
         quorums: Quorums,
         peers: tuple[str, ...],
-        timing: Timing,
+        config: Parameters,
+        log: ReplicatedLog,
         protocol: type[PaxosLeaderProtocol],
-        machine: Callable[[], StateMachine] = KeyValueStore,
-        snapshot_every: int = 10_000,
-        log: type[ReplicatedLog] = ReplicatedLog,
-        distinguished: bool = False,
     ) -> None:
-        self.log = log(machine)
-        self._snapshot_every = snapshot_every
+        self.log = log
+        self._snapshot_every = config.snapshot_every
         self._attempted_at = 0  # the instance of the last snapshot that was too large
         # A driver's hook, called before work that takes longer the larger the state is.
         self.before_snapshot_work: Callable[[], None] | None = None
-        self._window, self._max_held = MAX_REQUESTS, MAX_INSTANCE_JUMP
+        self._window = config.fetch_window
+        self._max_held = config.retain // 2  # instances kept for peers; commands wait at `retain`
         self._fetch: SnapshotFetch | None = None
         # The peer that keeps the log after its snapshot, and until when to ask only that one.
         self._log_source: tuple[str, float] | None = None
         self._pages: RequestWindow | None = None  # of a catch-up with large values
-        self._sender = SnapshotSender(keeps_log=True)
+        self._sender = SnapshotSender()
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None
         self._quorums = quorums
         self.peers = peers
-        self._timing = timing
+        self._timing = config.timing
         self._protocol = protocol
-        self._distinguished = distinguished
+        self._distinguished = config.distinguished
         self._target = 0
         self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
         self._asked_from = 0
         self._last_chunk_at = 0.0
         self._turn = 0
-
-    def limit_transfers(self, window: int, retain: int) -> None:
-        """Set the limits of what is fetched from peers, and kept for them; before any message.
-
-        Args:
-            window: the most requests for chunks or pages in flight, or `STOP_AND_WAIT`.
-            retain: the number of uncompacted instances above which the leader refuses commands.
-        """
-        self._window, self._max_held = window, retain // 2
-        self._sender = SnapshotSender(keeps_log=window != STOP_AND_WAIT)
 
     def record(self, instance: int) -> InstanceRecord:
         """Return the table of proposals of an undecided instance."""
@@ -371,7 +354,7 @@ class Learner:
         self.ask_at = None
         self._persist_snapshot(snapshot, "installed", effects)
         effects.compact = True
-        if self._window != STOP_AND_WAIT and len(incoming.data) < incoming.size:
+        if len(incoming.data) < incoming.size:
             self._continue_after(fetch, now, effects)
         self.check_lag(now)
         return snapshot
@@ -412,8 +395,7 @@ class Learner:
             return
         self.ask_at = None
         if (fetch := self._fetch) is not None:
-            is_needed = self.fetching is not None or self._window == STOP_AND_WAIT
-            if is_needed and now <= self._last_chunk_at + fetch.patience:
+            if self._keeps_fetching(fetch, now):
                 for request in fetch.on_timeout():
                     effects.send(fetch.source, request)
                 self.ask_at = now + fetch.window.timeout
@@ -423,6 +405,10 @@ class Learner:
             self._pages = None
             self._request_catch_up(self._next_peer(primary, now), effects)
         self.check_lag(now)
+
+    def _keeps_fetching(self, fetch: SnapshotFetch, now: float) -> bool:
+        """Return whether the snapshot is still needed, and its source may still answer."""
+        return self.fetching is not None and now <= self._last_chunk_at + fetch.patience
 
     def _on_catch_up_request(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
         """Send `peer` as many of the requested log entries as fit one message."""

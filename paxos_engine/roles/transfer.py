@@ -9,7 +9,7 @@ from paxos_engine.roles.catch_up import MAX_INSTANCES_AHEAD
 from paxos_engine.roles.election import Timing
 from paxos_engine.roles.messages import SnapshotChunk, SnapshotRequest
 from paxos_engine.roles.snapshot import PIECE_BYTES, Snapshot
-from paxos_engine.roles.window import MAX_REQUESTS, STOP_AND_WAIT, RequestWindow
+from paxos_engine.roles.window import MAX_REQUESTS, RequestWindow
 
 CHUNK_BYTES: Final = 32_000
 
@@ -55,13 +55,9 @@ class SnapshotSender:
     """Keeps what the peers that fetch a snapshot still need: that snapshot, and the log after it.
 
     Otherwise newer snapshots would overtake a slow transfer, and the peer would never finish.
-
-    Args:
-        keeps_log: False to compact as version 0.3.0 did.
     """
 
-    def __init__(self, keeps_log: bool) -> None:
-        self._keeps_log = keeps_log
+    def __init__(self) -> None:
         self._served: dict[str, Snapshot] = {}
         self._needs: dict[str, tuple[int, float]] = {}  # the log after an instance, until a time
 
@@ -78,9 +74,12 @@ class SnapshotSender:
         self._served[peer] = snapshot
         if chunk.offset + len(chunk.data) == chunk.size > PIECE_BYTES:
             del self._served[peer]  # too large to keep in case the last chunk is lost
-        if self._keeps_log and chunk.size > CHUNK_BYTES:
-            self._needs[peer] = (snapshot.applied, now + IDLE_SECONDS)
+        if chunk.size > CHUNK_BYTES:
+            self._keep_log_after(snapshot, peer, now)
         return chunk
+
+    def _keep_log_after(self, snapshot: Snapshot, peer: str, now: float) -> None:
+        self._needs[peer] = (snapshot.applied, now + IDLE_SECONDS)
 
     def on_catch_up_request(self, peer: str, first: int, now: float) -> None:
         """Follow a peer that has the snapshot, and asks for the entries from `first` on."""
@@ -173,7 +172,7 @@ class SnapshotFetch:
     Args:
         source: the peer.
         first: any chunk of the snapshot.
-        window: the most requests in flight, or `STOP_AND_WAIT`.
+        window: the most requests in flight.
         timing: the timeouts.
     """
 
@@ -183,8 +182,6 @@ class SnapshotFetch:
         self.window = RequestWindow(window, timing)
         self._stall_seconds = TRANSFER_STALLS * timing.catch_up_after
         self._pause_seconds = min(first.size * PAUSE_SECONDS_PER_BYTE, MAX_PAUSE_SECONDS)
-        if window == STOP_AND_WAIT:
-            self._pause_seconds = 0.0
 
     @property
     def patience(self) -> float:

@@ -16,9 +16,6 @@ from paxos_engine.roles.rtt import RttEstimator
 MAX_REQUESTS: Final = 32
 """The largest window. Its replies take a megabyte, and the sender a few milliseconds."""
 
-STOP_AND_WAIT: Final = 0
-"""In place of a window: fetch exactly as version 0.3.0 did, to replay its recordings."""
-
 
 class _Request(NamedTuple):
     end: int
@@ -40,7 +37,7 @@ class RequestWindow:
     """
 
     def __init__(self, limit: int, timing: Timing) -> None:
-        self._limit = max(1, limit)
+        self._limit = limit
         self._timing = timing
         self._size = 1.0
         self._in_flight: dict[int, _Request] = {}  # by start, in the order of sending

@@ -369,5 +369,5 @@ def _replacements(old: ProtocolConfig, new: ProtocolConfig) -> dict[Any, Any]:
     before, after = old.make("L1", 1), new.make("L1", 1)
     assert isinstance(before, PaxosLeader)
     assert isinstance(after, PaxosLeader)
-    classes = {getattr(old.rules, f.name): getattr(new.rules, f.name) for f in fields(Rules)}
+    classes = {getattr(old.classes, f.name): getattr(new.classes, f.name) for f in fields(Rules)}
     return {**classes, before.quorums: after.quorums}

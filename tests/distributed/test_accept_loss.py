@@ -17,8 +17,8 @@ from paxos_engine.distributed.init.salvage import Loss, recover_prefix
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.roles.config import node_names
 from paxos_engine.roles.effects import AcceptRecord, ChosenRecord, CompactedRecord
+from paxos_engine.roles.parameters import node_names
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP
 from paxos_engine.storage.record_codec import pack

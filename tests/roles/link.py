@@ -8,12 +8,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count
 
+from paxos_engine.roles import transfer
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.election import Timing
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.learner import Learner
+from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import CatchUpReply, Envelope, Message, SnapshotChunk
-from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_engine.roles.window import MAX_REQUESTS
 
@@ -30,10 +31,9 @@ class Network:
     seed: int = 0
 
 
-def learner(peers: tuple[str, ...], window: int, retain: int) -> Learner:
-    quorums = Quorums.majorities(("A1",))
-    made = Learner(quorums, peers, Timing(), PaxosLeaderProtocol)
-    made.limit_transfers(window, retain)
+def learner(kind: type[Learner], peers: tuple[str, ...], window: int, retain: int) -> Learner:
+    config = ProtocolConfig(acceptors=1, room=2 * window * transfer.CHUNK_BYTES, retain=retain)
+    made = kind(config.quorums, peers, config, ReplicatedLog(), PaxosLeaderProtocol)
     made.log.open_initial_session("c")
     return made
 
@@ -41,10 +41,16 @@ def learner(peers: tuple[str, ...], window: int, retain: int) -> Learner:
 class Link:
     """Runs the transfer on a virtual clock. `drops` may lose chosen messages."""
 
-    def __init__(self, network: Network, window: int = MAX_REQUESTS, retain: int = 10_000) -> None:
+    def __init__(
+        self,
+        network: Network,
+        window: int = MAX_REQUESTS,
+        retain: int = 10_000,
+        kind: type[Learner] = Learner,
+    ) -> None:
         self.network = network
-        self.receiver = learner(("L2", "L3"), window, retain)  # L3 never answers
-        self.sender = learner(("L1",), window, retain)
+        self.receiver = learner(kind, ("L2", "L3"), window, retain)  # L3 never answers
+        self.sender = learner(kind, ("L1",), window, retain)
         self.now = 0.0
         self.drops: Callable[[Message], bool] = lambda message: False
         self.sent: list[tuple[float, str, Message]] = []

@@ -30,7 +30,10 @@ from paxos_engine.roles.election import Election, PortElection, Timing
 from paxos_engine.roles.events import AcceptedValue, Event, Learned
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
+from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import KINDS, Envelope, Message, span
+from paxos_engine.roles.parameters import Parameters
+from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
 from tests.roles.event_lines import describe
@@ -99,21 +102,27 @@ class Stage:
                 page_bytes=page_bytes,
             )
 
+        parameters = Parameters(
+            mode="classic" if classic else "multi",
+            timing=timing or Timing(),
+            pipeline=pipeline,
+            batch=batch,
+            thrifty=thrifty,
+            distinguished=distinguished,
+            snapshot_every=snapshot_every,
+        )
+
         def make_leader(name: str) -> PaxosLeader:
             role = leader(
                 name,
                 self.leaders,
                 self.quorums,
-                timing or Timing(),
+                parameters,
                 random.Random(f"{seed}/{name}"),
-                classic=classic,
-                pipeline=pipeline,
-                batch=batch,
-                thrifty=thrifty,
-                distinguished=distinguished,
+                log=ReplicatedLog(),
                 election=PortElection if election == "port" else Election,
                 protocol=leader_protocol,
-                snapshot_every=snapshot_every,
+                phase_one=PhaseOne,
             )
             if session:  # opened before the story begins, so that the story is about its commands
                 role.log._sessions.open("C1", SESSION)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from collections.abc import Sequence
 
 import pytest
@@ -10,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.election import Timing
 from paxos_engine.roles.events import AcceptedValue, Event, Learned, Refused, Rejected
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import (
@@ -23,7 +22,6 @@ from paxos_engine.roles.messages import (
     Nack,
     Prepare,
 )
-from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value
 from paxos_engine.roles.watermark import MAX_INSTANCE_JUMP
 
@@ -112,8 +110,7 @@ def test_accepts_for_implausible_instances_get_no_vote(first: int, chosen_up_to:
 
 
 def leader(name: str) -> PaxosLeader:
-    quorums = Quorums.majorities(["A1", "A2", "A3"])
-    return PaxosLeader(name, LEADERS, quorums, Timing(), random.Random(1))
+    return ProtocolConfig(leaders=len(LEADERS), acceptors=3).make(name, 1)
 
 
 def learned(effects: Effects) -> list[tuple[int, Value]]:

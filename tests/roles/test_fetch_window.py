@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
+from paxos_engine.journal.revisions import StopAndWaitLearner
 from paxos_engine.roles import transfer
 from paxos_engine.roles.catch_up import MAX_INSTANCES_AHEAD, missing_pages
 from paxos_engine.roles.config import ProtocolConfig
@@ -22,7 +23,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.snapshot import Snapshot
 from paxos_engine.roles.transfer import IDLE_SECONDS, SnapshotTransfer, make_chunk
 from paxos_engine.roles.values import NOOP, ProposalNumber
-from paxos_engine.roles.window import MAX_REQUESTS, STOP_AND_WAIT, RequestWindow
+from paxos_engine.roles.window import MAX_REQUESTS, RequestWindow
 from tests.roles.link import Link, Network
 
 CHUNK = 100
@@ -241,7 +242,7 @@ def test_the_sender_compacts_again_once_the_peer_is_idle() -> None:
 
 
 def test_the_sender_keeps_only_what_the_peer_has_yet_to_ask_for() -> None:
-    sender = transfer.SnapshotSender(keeps_log=True)
+    sender = transfer.SnapshotSender()
     snapshot, request = Snapshot(10, "0" * 16, bytes(2 * CHUNK)), SnapshotRequest(10, 0)
     sender.serve("L1", snapshot, request, 0.0)
     sender.on_catch_up_request("L1", 10, 1.0)
@@ -265,7 +266,7 @@ def test_the_sender_compacts_before_commands_would_wait() -> None:
 
 def test_a_snapshot_of_one_chunk_travels_as_in_version_0_3(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.undo()
-    links = Link(Network(loss=0.3)), Link(Network(loss=0.3), window=STOP_AND_WAIT)
+    links = Link(Network(loss=0.3)), Link(Network(loss=0.3), kind=StopAndWaitLearner)
     for link in links:
         link.choose(10, 1)
         link.compact()
@@ -290,7 +291,7 @@ def test_progress_counts_each_chunk_once_in_any_order() -> None:
 
 @pytest.mark.parametrize("sizes", [[20_000], [5_000], [300, 20_000, 300]])
 def test_a_log_of_large_values_is_fetched_with_a_window(sizes: list[int]) -> None:
-    links = Link(Network()), Link(Network(), window=STOP_AND_WAIT)
+    links = Link(Network()), Link(Network(), kind=StopAndWaitLearner)
     for link in links:
         for size in sizes:
             link.choose(300, size)
@@ -342,7 +343,7 @@ def test_pages_leave_out_what_is_known_or_requested() -> None:
 
 
 def test_a_rest_that_fits_one_page_is_requested_as_in_version_0_3() -> None:
-    links = Link(Network()), Link(Network(), window=STOP_AND_WAIT)
+    links = Link(Network()), Link(Network(), kind=StopAndWaitLearner)
     for link in links:
         link.choose(20, 2000)
         link.receiver.log.learn(18, *link.sender.log.chosen(18))

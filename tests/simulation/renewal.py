@@ -28,10 +28,10 @@ class Renewal:
     Unlike a plan of `explore`, it never asks the simulator whether a disk can be spared.
     """
 
-    def __init__(self, seed: int, rules: Rules = RIGHT, **changes) -> None:
+    def __init__(self, seed: int, rules: Rules = RIGHT) -> None:
         self._rng = random.Random(f"{seed}/renewal")
         plan = generate_plan(seed, rules, new_disks=True)
-        config = replace(plan.shape, leaders=self._rng.choice((2, 2, 2, 3, 4)), **changes)
+        config = replace(plan.shape, leaders=self._rng.choice((2, 2, 2, 3, 4)))
         self.checker = RunChecker()
         self.answers: list[str] = []
         self.submitted = 0

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.roles.revision import FIRST_REVISION
+from paxos_engine.journal.revisions import Revision1Leader
+from paxos_engine.roles.config import Rules
 from tests.simulation.renewal import Renewal, Stuck
 from tests.work_budget import seeds
 
@@ -21,4 +22,4 @@ def test_the_state_equals_the_answers_after_every_disk_was_replaced(seeds: range
 
 def test_the_campaign_notices_a_leader_that_is_up_without_the_history() -> None:
     with pytest.raises(Stuck, match=r"is still joining|no answer"):
-        Renewal(EARLY_ADMISSION_SEED, revision=FIRST_REVISION).run()
+        Renewal(EARLY_ADMISSION_SEED, Rules(leader=Revision1Leader)).run()
