@@ -1,9 +1,9 @@
-"""The leader role: runs for primary, proposes values, fills gaps and serves clients.
+"""The leader role: runs for primary, and hands each message and timer to the part it concerns.
 
 A leader is following, preparing (phase 1 for every open instance) or primary. The main steps are
-`_prepare`, `_propose` and `_step_down`. The rule for choosing a safe value is in
-`leader_protocol.py`, leader election in `election.py`, vote counting and catch-up in `learner.py`,
-and the admission of new disks in `rejoin.py`.
+`_prepare`, `_begin_phase_two` and `_step_down`. Proposing is in `phase_two.py`, the rule for
+choosing a safe value in `leader_protocol.py`, leader election in `election.py`, vote counting and
+catch-up in `learner.py`, and the admission of new disks in `rejoin.py`.
 """
 
 from __future__ import annotations
@@ -19,22 +19,19 @@ from paxos_engine.roles.election import Election, LeaderState
 from paxos_engine.roles.events import (
     Admitted,
     BecamePrimary,
-    GapFound,
     HeartbeatHeard,
     Prepared,
-    Proposed,
     Refused,
     Suspected,
     Yielded,
 )
-from paxos_engine.roles.gaps import GapTimer, gap_filled_event
+from paxos_engine.roles.gaps import GapTimer
 from paxos_engine.roles.heartbeat import HeartbeatTracker
-from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseReceived, ProposalState
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.log import ReplicatedLog
 from paxos_engine.roles.messages import (
     Accepted,
-    AcceptedReport,
     Admit,
     Compacted,
     Decision,
@@ -53,15 +50,16 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.roles.parameters import Parameters
 from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.phase_two import PhaseTwo
 from paxos_engine.roles.pre_vote import PreVotePoll
-from paxos_engine.roles.proposer import Proposals, send_proposal
+from paxos_engine.roles.proposer import Proposals
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.quorum_probe import PhaseOneRequest, QuorumProbe
 from paxos_engine.roles.rejoin import Admissions
 from paxos_engine.roles.requests import RequestHandler
 from paxos_engine.roles.retransmit import retransmit_timers
 from paxos_engine.roles.validation import refusal_reason
-from paxos_engine.roles.values import NOOP, ZERO, Command
+from paxos_engine.roles.values import ZERO, Command
 
 # Python 3.11 looks up a member of an enum as slowly as it calls a function.
 FOLLOWING: Final = LeaderState.FOLLOWING
@@ -104,11 +102,6 @@ class PaxosLeader(Role):
         self.peers = tuple(leader for leader in everyone if leader != name)
         self.quorums = quorums
         self.timing = timing
-        self._classic, self._thrifty, self._pipeline = (
-            config.mode == "classic",
-            config.thrifty,
-            config.pipeline,
-        )
         self._phase_one_class = phase_one
         self._rng = rng
 
@@ -134,21 +127,14 @@ class PaxosLeader(Role):
         self._required_mark = 0  # how many of them a message waits for; at most `_mark`
 
         # Phase 1. `_phase_one` is the running one, also in a primary; nothing new is proposed
-        # meanwhile. Otherwise a primary proposes on `_promises`, the completed one of its `number`.
+        # meanwhile. Otherwise a primary proposes on the completed one of its `number`.
         self._phase_one: PhaseOne | None = None
-        self._promises = PhaseOne(ZERO, 1, quorums, "")
         self._probe = QuorumProbe(quorums)
-
-        # Phase 2. The instances that phase 1 left open are proposed again, then new commands.
-        self._recover_next = 1
-        self._recover_last = 0
-        self._next_instance = 1
-        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), config.batch)
-        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, config.retain)
-
-        # Gaps. For events, `_filling` has the reason and reported vote of each that is still open.
-        self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
         self._gaps = GapTimer(timing.gap_fill_after)
+
+        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), config.batch)
+        self._phase_two = PhaseTwo(quorums, config, self.learner, self._proposals, self._heartbeats)
+        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, config.retain)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -170,7 +156,7 @@ class PaxosLeader(Role):
     @property
     def last_assigned(self) -> int:
         """A primary's last instance in use. No number up to its own has chosen a later one."""
-        return self._next_instance - 1
+        return self._phase_two.next_instance - 1
 
     @property
     def phase_one_quorum(self) -> int:
@@ -180,7 +166,7 @@ class PaxosLeader(Role):
     @property
     def promised_by(self) -> tuple[str, ...]:
         """The acceptors whose promises of the latest phase 1 have arrived."""
-        return (self._phase_one or self._promises).promised_by
+        return (self._phase_one or self._phase_two.promises).promised_by
 
     @property
     def timers(self) -> dict[str, float | None]:
@@ -297,7 +283,7 @@ class PaxosLeader(Role):
             self._proposals.on_response(envelope, now)
             if new := self.learner.on_votes(envelope, message, now, effects):
                 self.election.on_progress(message.number, now)
-                self._on_decided(new, now, effects)
+                self._phase_two.on_decided(new, effects)
         elif type(message) is Request or type(message) is Requests:
             self._on_requests(sender, message.commands, now, effects)
         elif type(message) is HeartbeatReply:
@@ -325,18 +311,19 @@ class PaxosLeader(Role):
         elif type(message) is SnapshotChunk:
             snapshot = self.learner.on_snapshot_chunk(sender, envelope.id, message, now, effects)
             if snapshot is not None:
-                self._proposals.on_snapshot_installed(snapshot.applied)
+                self._phase_two.on_snapshot_installed(snapshot.applied)
                 # Commands in the snapshot produce no replies here, so make the clients retry.
                 self._request_handler.redirect_all(None, effects)
-                self._filling = {i: g for i, g in self._filling.items() if i > snapshot.applied}
         elif type(message) is Rejoin:
-            self._on_rejoin(envelope, message.disk, now, effects)
+            is_new = self._admissions.on_rejoin(envelope, message.disk, effects)
+            if is_new and self.state is PRIMARY:
+                self._begin_admission(sender, message.disk, now, effects)
         elif type(message) is Admit:
             self._on_admit(message, now, effects)
         elif type(message) is TakeSnapshot:
             self.learner.snapshot_up_to(message.up_to, effects)
         else:
-            self._on_decided(self.learner.receive(envelope, now, effects), now, effects)
+            self._phase_two.on_decided(self.learner.receive(envelope, now, effects), effects)
 
     def _finish(self, effects: Effects, now: float) -> Effects:
         if (phase := self._phase_one) is not None and phase.is_complete:
@@ -348,7 +335,7 @@ class PaxosLeader(Role):
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
             self._request_handler.send_replies(applied, effects)
-        if self.state is PRIMARY and self.log.applied_up_to >= self._recover_last:
+        if self.state is PRIMARY and self.log.applied_up_to >= self._phase_two.recover_last:
             # Duplicates are detectable now.
             for node, command in self._request_handler.drain_deferred():
                 self._on_request(node, command, now, effects)
@@ -395,7 +382,7 @@ class PaxosLeader(Role):
     ) -> None:
         acceptor = envelope.sender
         if promise.last is not None:
-            self._on_classic_promise(envelope, promise, now, effects)
+            self._phase_two.on_classic_promise(self.number, envelope, promise, now, effects)
             return
         phase = self._phase_one
         if phase is None or phase.drop_replaced(acceptor, promise, effects):
@@ -415,106 +402,24 @@ class PaxosLeader(Role):
             self.learner.on_peer_progress(phase.compacted, now)
 
     def _begin_phase_two(self, phase: PhaseOne, now: float, effects: Effects) -> None:
-        """Become primary: plan to re-propose the reported values, and no-ops for the holes.
-
-        Any two quorums share an acceptor, so whatever may be chosen already is in these reports.
-        Beyond the last instance that they name, the leader is free to propose new commands (3).
-        """
+        """Become primary, or continue as such under the new number."""
         assert phase.is_complete, "phase 2 begins with the promises of a quorum"
         assert phase.number == self.number, "only promises for this number count"
-        self._phase_one, self._promises = None, phase
+        self._phase_one = None
         was_primary = self.state is PRIMARY
         self.state = PRIMARY
-        self._recover_next = self.log.chosen_up_to + 1
-        wanted = max([self._admissions.highest_floor, *self._proposals.own])
-        self._recover_last = max(phase.highest_reported, self.log.highest_chosen, wanted)
-        self._next_instance = self._recover_last + 1
+        self._phase_two.begin(phase, self._round_mark, self._admissions.highest_floor)
         self._gaps.reset()
-        self._admissions.on_phase_one(phase, self._recover_last, effects)
+        self._admissions.on_phase_one(phase, self._phase_two.recover_last, effects)
         if not was_primary:
             self._heartbeats.begin(phase.promised_by, now)
             self.election.on_elected(self.number)
             effects.emit(BecamePrimary(self.number, phase.reason))
             self._send_heartbeat(now, effects)
 
-    def _on_classic_promise(
-        self, envelope: Envelope, promise: Promise, now: float, effects: Effects
-    ) -> None:
-        """Count a promise of classic mode, and propose when it completes the quorum.
-
-        It is asked for only after `_promises` is complete, so no disk that was replaced under a
-        lower number is left to give it (rule 5).
-        """
-        proposal = self._proposals.in_flight.get(promise.first)
-        if proposal is None or proposal.number != promise.number or not promise.is_complete_single:
-            return
-        was = proposal.state
-        report = promise.reported[0] if promise.reported else None
-        heard = PromiseReceived(envelope.sender, report, (envelope.id,))
-        if was is ProposalState.PREPARING and proposal.transition(heard) is ProposalState.PREPARED:
-            self._phase_two(proposal, now, effects)
-
-    # --- phase 2 -------------------------------------------------------------------------
-
     def _propose_more(self, now: float, effects: Effects) -> None:
-        """Fill the pipeline: first the instances that phase 1 left open, then new commands."""
-        if self._phase_one is not None:
-            return
-        in_flight = self._proposals.in_flight
-        while len(in_flight) < self._pipeline:
-            if self._recover_next <= self._recover_last:
-                instance, self._recover_next = self._recover_next, self._recover_next + 1
-                if not self.log.knows(instance):
-                    self._filling[instance] = (self._promises.reason, None)
-                    effects.emit(GapFound(instance, self._promises.reason))
-                    self._propose(instance, False, now, effects)
-            elif self.log.knows(self._next_instance):
-                self._next_instance += 1
-            elif (value := self._proposals.next_value(self.log)) is not None:
-                instance, self._next_instance = self._next_instance, self._next_instance + 1
-                self._proposals.own[instance] = value
-                self._propose(instance, self._classic, now, effects)
-            else:
-                return
-
-    def _propose(self, instance: int, prepare: bool, now: float, effects: Effects) -> None:
-        """Propose for `instance`, with its own phase 1 if `prepare`, else on range promises."""
-        proposal = self.learner.record(instance).proposal(self.number)
-        assert proposal.value is None, f"{self.number} has proposed for {instance} already"
-        if prepare:
-            effects.emit(Prepared(self.number, instance, instance, "classic", self._round_mark))
-            everyone = self.quorums.acceptors
-            send_proposal(proposal, everyone, self.peers, self.log.chosen_up_to, effects)
-        else:
-            assert self._promises.number == self.number, "only promises for this number count"
-            for promise in self._promises.promises_for(instance):
-                proposal.transition(promise)
-            self._phase_two(proposal, now, effects)
-        self._proposals.track(proposal, now)
-
-    def _phase_two(self, proposal: PaxosLeaderProtocol, now: float, effects: Effects) -> None:
-        assert proposal.number == self.number, "a number that was given up proposes nothing more"
-        instance = proposal.instance
-        own = self._proposals.own.get(instance, NOOP)
-        value = proposal.propose(own)
-        if instance in self._filling:
-            self._filling[instance] = (self._filling[instance][0], proposal.highest_report)
-        if value is not own and value != own:
-            self._proposals.requeue_displaced(instance, value)
-        effects.emit(Proposed(instance, proposal.number, value, proposal.promise_messages))
-        alive = self._heartbeats.active_acceptors(now) if self._thrifty else ()
-        everyone = self.quorums.acceptors
-        recipients = self.quorums.pick_phase2(instance, alive) if self._thrifty else everyone
-        send_proposal(proposal, recipients, self.peers, self.log.chosen_up_to, effects)
-
-    def _on_decided(self, instances: list[int], now: float, effects: Effects) -> None:
-        for instance in instances:
-            chosen = self.log.chosen(instance)
-            assert chosen is not None, "decided means chosen"
-            wanted = self._proposals.own.get(instance)
-            self._proposals.on_decided(instance, chosen.value)
-            if (gap := self._filling.pop(instance, None)) is not None:
-                effects.emit(gap_filled_event(instance, gap, chosen.value, wanted))
+        if self._phase_one is None:
+            self._phase_two.fill_pipeline(self.number, now, effects)
 
     # --- leading -------------------------------------------------------------------------
 
@@ -585,8 +490,7 @@ class PaxosLeader(Role):
         assert self.state is not FOLLOWING
         self.state = FOLLOWING
         self._phase_one = None
-        self._proposals.abandon()
-        self._filling.clear()
+        self._phase_two.abandon()
         self._admissions.clear()
         self._probe.clear()
         self._heartbeats.stop()
@@ -601,17 +505,6 @@ class PaxosLeader(Role):
             self._request_phase_one("gap", now, effects)
 
     # --- new disks -----------------------------------------------------------------------
-
-    def _on_rejoin(self, envelope: Envelope, disk: int, now: float, effects: Effects) -> None:
-        node = envelope.sender
-        if self._admissions.is_replaced(node, disk):
-            effects.emit(Refused(envelope.id, node, f"disk {disk} of {node} has been replaced"))
-        elif self._admissions.covers(node, disk):
-            self._admissions.send_when_ready(node, effects)
-        else:
-            self.snapshot_tracker.forget(node)
-            if self.state is PRIMARY:
-                self._begin_admission(node, disk, now, effects)
 
     def _begin_admission(self, node: str, disk: int, now: float, effects: Effects) -> None:
         """Run phase 1 for a new disk, to find or stop every vote of the old one (rule 3).

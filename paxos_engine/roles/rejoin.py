@@ -11,8 +11,9 @@ from __future__ import annotations
 from paxos_engine.roles.compaction import SnapshotTracker
 from paxos_engine.roles.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.effects import DisksRecord, Effects
+from paxos_engine.roles.events import Refused
 from paxos_engine.roles.learner import Learner
-from paxos_engine.roles.messages import Admit, TakeSnapshot
+from paxos_engine.roles.messages import Admit, Envelope, TakeSnapshot
 from paxos_engine.roles.phase_one import PhaseOne
 
 
@@ -53,10 +54,17 @@ class Admissions:
         """Return whether a phase 1 has shown a newer disk of `node`."""
         return disk < disk_of(self._known, node)
 
-    def covers(self, node: str, disk: int) -> bool:
-        """Return whether there is an admission for this disk of `node`."""
-        admit = self._by_node.get(node)
-        return admit is not None and disk_of(admit.disks, node) == disk
+    def on_rejoin(self, envelope: Envelope, disk: int, effects: Effects) -> bool:
+        """Refuse a replaced disk, or repeat its admission; return True if it still needs one."""
+        node, admit = envelope.sender, self._by_node.get(envelope.sender)
+        if self.is_replaced(node, disk):
+            effects.emit(Refused(envelope.id, node, f"disk {disk} of {node} has been replaced"))
+        elif admit is not None and disk_of(admit.disks, node) == disk:
+            self.send_when_ready(node, effects)
+        else:
+            self._snapshots.forget(node)
+            return True
+        return False
 
     def on_phase_one(self, phase: PhaseOne, floor: int, effects: Effects) -> None:
         """Take note of the disks that a completed phase 1 has shown, and admit the one it named."""

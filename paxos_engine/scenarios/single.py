@@ -46,7 +46,7 @@ class SingleInstanceLeader(PaxosLeader):
         if is_due and not self.log.knows(INSTANCE):
             self._proposed_under = self.number
             self._proposals.own[INSTANCE] = self.wanted
-            self._propose(INSTANCE, False, now, effects)
+            self._phase_two.propose(self.number, INSTANCE, False, now, effects)
 
     def _send_heartbeat(self, now: float, effects: Effects) -> None:
         """Send nothing."""

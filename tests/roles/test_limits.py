@@ -95,7 +95,7 @@ def test_leader_refuses_a_peers_accept_under_its_own_proposal_number() -> None:
     stage = Stage(acceptors=3, leaders=2)
     stage.run(2.0)
     leader = stage.leader("L2")
-    stage.inject("L1", "L2", Accept(leader.number, leader._next_instance, NOOP, 0))
+    stage.inject("L1", "L2", Accept(leader.number, leader.last_assigned + 1, NOOP, 0))
     assert [e.name for _, e in stage.events][-1] == "refused"
     stage.submit("x")
     stage.run(3.0)
@@ -108,7 +108,7 @@ def test_incomplete_promise_does_not_count_in_classic_mode() -> None:
     stage.submit("x")
     stage.deliver("request")
     leader = stage.leader("L1")
-    instance = leader._next_instance - 1
+    instance = leader.last_assigned
     half = Promise(leader.number, instance, instance, instance + 5, None, False, 0, ())
     for acceptor in ("A1", "A2"):
         stage.inject(acceptor, "L1", half)

@@ -135,7 +135,7 @@ def test_a_history_that_is_lost_before_a_new_leader_has_it_fails_the_cluster() -
         cluster._running["L1"].role.learner.receive = lambda *_: []  # L1 serves no history
         cluster.crash("L2", "wipe")
         admitted = cluster.new_disk("L2")
-        until(lambda: cluster._running["L1"].role._admissions.covers("L2", 2))
+        until(lambda: cluster._running["L1"].role._admissions._by_node.get("L2"))
         assert incr(cluster) == 2
         assert cluster.status("L2") == "joining"
         with pytest.raises(ValueError, match="L1 has the only copy of the history up to #2"):

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Hashable, Mapping
+from copy import copy
 from enum import Enum
 from functools import cache
 from typing import Any, Final
@@ -28,6 +29,7 @@ from paxos_engine.roles.leader_protocol import (
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.messages import Promise
 from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.phase_two import PhaseTwo
 from paxos_engine.roles.proposer import Proposals
 from paxos_engine.roles.requests import DeferredRequests, RequestHandler
 from paxos_engine.roles.values import ZERO
@@ -54,7 +56,8 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
 """Constants (the search replaces no disk), and random generators that only affect timing."""
 
 BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosLeader: {"_filling", "_mark", "_required_mark", "_round_mark", "_round_used"},
+    PaxosLeader: {"_mark", "_required_mark", "_round_mark", "_round_used"},
+    PhaseTwo: {"_filling", "_round_mark"},
     PaxosAcceptor: {"_mark"},
     PromiseReceived: {"messages"},
     VoteReceived: {"message"},
@@ -71,6 +74,7 @@ HINT_FIELDS: Final[dict[type, set[str]]] = {
 
 DERIVED_FIELDS: Final[dict[type, set[str]]] = {
     PhaseOne: {"_default_promises"},
+    PhaseTwo: {"_heartbeats", "_learner", "_log", "_proposals", "_quorums"},
     RequestHandler: {"_history", "_proposer"},
 }
 """State that is derived from, or an alias of, other state."""
@@ -142,15 +146,15 @@ def normalize(role: Role) -> None:
 
 def _normalize_leader(leader: PaxosLeader) -> None:
     empty_phase = PhaseOne(ZERO, 1, leader.quorums, "")
-    proposals = leader._proposals
+    proposals, phase_two = leader._proposals, leader._phase_two
     if leader.state is LeaderState.FOLLOWING:
         leader.number = ZERO
-        leader._next_instance = 1
-    if leader.state is not LeaderState.PRIMARY or leader._next_instance > 1:
-        leader._promises = empty_phase  # instance 1 is proposed, or needs new ones
-    elif leader._phase_one is None and not leader._promises.highest_reported:
-        leader._promises = _canonical_promises(leader._promises)
-    leader._recover_next, leader._recover_last = 1, 0
+        phase_two.next_instance = 1
+    if leader.state is not LeaderState.PRIMARY or phase_two.next_instance > 1:
+        phase_two.promises = empty_phase  # instance 1 is proposed, or needs new ones
+    elif leader._phase_one is None and not phase_two.promises.highest_reported:
+        phase_two.promises = _canonical_promises(phase_two.promises)
+    phase_two.recover_next, phase_two.recover_last = 1, 0
     for proposal in proposals.in_flight.values():
         if proposal.state is not ProposalState.PREPARING:
             proposal.promises.clear()
@@ -173,11 +177,11 @@ def _canonical_promises(phase: PhaseOne) -> PhaseOne:
 
 def without_empty_promises(role: Role) -> Hashable:
     """Freeze a normalised role, omitting the placeholders from `_canonical_promises`."""
-    state = frozen(role)
-    if isinstance(role, PaxosLeader) and not role._promises.highest_reported:
-        assert isinstance(state, tuple)
-        return tuple(field for field in state if field[0] != "_promises")
-    return state
+    if isinstance(role, PaxosLeader) and not role._phase_two.promises.highest_reported:
+        role = copy(role)
+        role._phase_two = copy(role._phase_two)
+        del role._phase_two.promises
+    return frozen(role)
 
 
 def awaits_promises(leader: PaxosLeader) -> bool:
@@ -193,4 +197,4 @@ def has_proposed(leader: PaxosLeader) -> bool:
 
 def needs_command(leader: PaxosLeader) -> bool:
     """Return whether `leader` would propose a client's command in instance 1."""
-    return leader.state is LeaderState.PRIMARY and leader._next_instance == 1
+    return leader.state is LeaderState.PRIMARY and leader._phase_two.next_instance == 1

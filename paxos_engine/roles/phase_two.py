@@ -1,0 +1,144 @@
+"""A primary's phase 2: which value it proposes in which instance."""
+
+from __future__ import annotations
+
+from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.events import GapFound, Prepared, Proposed
+from paxos_engine.roles.gaps import gap_filled_event
+from paxos_engine.roles.heartbeat import HeartbeatTracker
+from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol, PromiseReceived, ProposalState
+from paxos_engine.roles.learner import Learner
+from paxos_engine.roles.messages import AcceptedReport, Envelope, Promise
+from paxos_engine.roles.parameters import Parameters
+from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.proposer import Proposals, send_proposal
+from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import NOOP, ZERO, ProposalNumber
+
+
+class PhaseTwo:
+    """Proposes again in the instances that phase 1 left open, and then the queued commands."""
+
+    def __init__(
+        self,
+        quorums: Quorums,
+        config: Parameters,
+        learner: Learner,
+        proposals: Proposals,
+        heartbeats: HeartbeatTracker,
+    ) -> None:
+        self._quorums, self._pipeline = quorums, config.pipeline
+        self._classic, self._thrifty = config.mode == "classic", config.thrifty
+        self._learner, self._log = learner, learner.log
+        self._proposals, self._heartbeats = proposals, heartbeats
+        self.promises = PhaseOne(ZERO, 1, quorums, "")  # the last completed phase 1
+        self._round_mark = 0  # the mark of its `RoundRecord`
+        self.recover_next, self.recover_last = 1, 0  # the instances that it left open
+        self.next_instance = 1  # for a new command
+        # For events: the reason and the reported vote of each gap that is still open.
+        self._filling: dict[int, tuple[str, AcceptedReport | None]] = {}
+
+    def begin(self, promises: PhaseOne, round_mark: int, floor: int) -> None:
+        """Plan to re-propose the reported values, and no-ops for the holes, at least up to `floor`.
+
+        Any two quorums share an acceptor, so whatever may be chosen already is in these reports.
+        Beyond the last instance that they name, the leader is free to propose new commands (3).
+        """
+        self.promises, self._round_mark = promises, round_mark
+        self.recover_next = self._log.chosen_up_to + 1
+        wanted = max([floor, *self._proposals.own])
+        self.recover_last = max(promises.highest_reported, self._log.highest_chosen, wanted)
+        self.next_instance = self.recover_last + 1
+
+    def fill_pipeline(self, number: ProposalNumber, now: float, effects: Effects) -> None:
+        """Fill the pipeline: first the instances that phase 1 left open, then new commands."""
+        in_flight = self._proposals.in_flight
+        while len(in_flight) < self._pipeline:
+            if self.recover_next <= self.recover_last:
+                instance, self.recover_next = self.recover_next, self.recover_next + 1
+                if not self._log.knows(instance):
+                    self._filling[instance] = (self.promises.reason, None)
+                    effects.emit(GapFound(instance, self.promises.reason))
+                    self.propose(number, instance, False, now, effects)
+            elif self._log.knows(self.next_instance):
+                self.next_instance += 1
+            elif (value := self._proposals.next_value(self._log)) is not None:
+                instance, self.next_instance = self.next_instance, self.next_instance + 1
+                self._proposals.own[instance] = value
+                self.propose(number, instance, self._classic, now, effects)
+            else:
+                return
+
+    def propose(
+        self, number: ProposalNumber, instance: int, prepare: bool, now: float, effects: Effects
+    ) -> None:
+        """Propose for `instance`, with its own phase 1 if `prepare`, else on range promises."""
+        proposal = self._learner.record(instance).proposal(number)
+        assert proposal.value is None, f"{number} has proposed for {instance} already"
+        if prepare:
+            effects.emit(Prepared(number, instance, instance, "classic", self._round_mark))
+            everyone = self._quorums.acceptors
+            send_proposal(proposal, everyone, self._learner.peers, self._log.chosen_up_to, effects)
+        else:
+            assert self.promises.number == number, "only promises for this number count"
+            for promise in self.promises.promises_for(instance):
+                proposal.transition(promise)
+            self._send_accept(proposal, now, effects)
+        self._proposals.track(proposal, now)
+
+    def on_classic_promise(
+        self,
+        number: ProposalNumber,
+        envelope: Envelope,
+        promise: Promise,
+        now: float,
+        effects: Effects,
+    ) -> None:
+        """Count a promise of classic mode, and propose when it completes the quorum.
+
+        It is asked for only after `promises` is complete, so no disk that was replaced under a
+        lower number is left to give it (rule 5).
+        """
+        proposal = self._proposals.in_flight.get(promise.first)
+        if proposal is None or proposal.number != promise.number or not promise.is_complete_single:
+            return
+        was = proposal.state
+        report = promise.reported[0] if promise.reported else None
+        heard = PromiseReceived(envelope.sender, report, (envelope.id,))
+        if was is ProposalState.PREPARING and proposal.transition(heard) is ProposalState.PREPARED:
+            assert proposal.number == number, "a number that was given up proposes nothing more"
+            self._send_accept(proposal, now, effects)
+
+    def _send_accept(self, proposal: PaxosLeaderProtocol, now: float, effects: Effects) -> None:
+        instance = proposal.instance
+        own = self._proposals.own.get(instance, NOOP)
+        value = proposal.propose(own)
+        if instance in self._filling:
+            self._filling[instance] = (self._filling[instance][0], proposal.highest_report)
+        if value is not own and value != own:
+            self._proposals.requeue_displaced(instance, value)
+        effects.emit(Proposed(instance, proposal.number, value, proposal.promise_messages))
+        alive = self._heartbeats.active_acceptors(now) if self._thrifty else ()
+        everyone = self._quorums.acceptors
+        recipients = self._quorums.pick_phase2(instance, alive) if self._thrifty else everyone
+        send_proposal(proposal, recipients, self._learner.peers, self._log.chosen_up_to, effects)
+
+    def on_decided(self, instances: list[int], effects: Effects) -> None:
+        """Finish the proposals and the gaps of instances that the log has just learned."""
+        for instance in instances:
+            chosen = self._log.chosen(instance)
+            assert chosen is not None, "decided means chosen"
+            wanted = self._proposals.own.get(instance)
+            self._proposals.on_decided(instance, chosen.value)
+            if (gap := self._filling.pop(instance, None)) is not None:
+                effects.emit(gap_filled_event(instance, gap, chosen.value, wanted))
+
+    def on_snapshot_installed(self, up_to: int) -> None:
+        """Forget the proposals and the gaps that a snapshot covers."""
+        self._proposals.on_snapshot_installed(up_to)
+        self._filling = {i: gap for i, gap in self._filling.items() if i > up_to}
+
+    def abandon(self) -> None:
+        """Drop all proposals and gaps, because the leader steps down."""
+        self._proposals.abandon()
+        self._filling.clear()
