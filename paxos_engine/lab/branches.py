@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from string import ascii_uppercase
 from typing import NamedTuple
 
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.lab.playthrough import Playthrough
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP, ProposalNumber, Value
+from paxos_engine.simulation.cut import LabError
 from paxos_engine.trace.value_text import value_text
 
 
@@ -58,21 +61,100 @@ def branch_name(index: int) -> str:
     return f"{ascii_uppercase[letter]}{lap + 1 if lap else ''}"
 
 
-def compare(ends: Sequence[BranchEnd], current: int) -> list[Branch]:
-    """Return the branches, each with the instances on which they do not all agree."""
-    instances = sorted({instance for end in ends for instance in end.chosen})
-    differing = [i for i in instances if len({end.chosen.get(i) for end in ends}) > 1]
-    return [
-        Branch(
-            branch_name(index),
-            end.moves,
-            index == current,
-            end.last_rule,
-            end.violation,
-            tuple(end.chosen.get(i, Difference(i, "", "nothing chosen")) for i in differing),
-        )
-        for index, end in enumerate(ends)
-    ]
+class Branches:
+    """The branches that a playthrough has taken; it moves between them only through this class."""
+
+    def __init__(self, play: Playthrough) -> None:
+        self._play = play
+        self._ends = [self._end()]
+        self.current = 0
+        self._is_end_stale = False  # whether the present is beyond `_ends[current]`
+
+    def fork(self, play: Playthrough) -> Branches:
+        """Return a copy for a fork of the playthrough."""
+        other: Branches = copy.copy(self)
+        other._play, other._ends = play, self._ends.copy()
+        return other
+
+    @property
+    def undone(self) -> tuple[str, ...]:
+        """The moves of the current branch that lie after the present."""
+        return self._ends[self.current].moves[len(self._play.moves) :]
+
+    def follow(self) -> None:
+        """Select the branch that the current moves lie on or extend, or start a new one."""
+        if self._is_end_stale:
+            return
+        moves = self._play.moves
+        for index in (self.current, *range(len(self._ends))):
+            end = self._ends[index]
+            shared = min(len(end.moves), len(moves))
+            if end.first_rule == self._play.first_rule and end.moves[:shared] == moves[:shared]:
+                self.current, self._is_end_stale = index, len(moves) > shared
+                return
+        if self._ends[self.current].moves:  # a branch without moves is not worth keeping
+            self.current = len(self._ends)
+        self._ends[self.current : self.current + 1] = [self._end()]
+
+    def rewind(self, count: int) -> None:
+        """Go back to the moment after `count` moves."""
+        self._store_end()
+        if count < len(self._play.moves):
+            self._play.restore(count)
+
+    def seek(self, moves: tuple[str, ...]) -> None:
+        """Go to the moment after `moves`, by taking back as few as possible."""
+        made, shared = self._play.moves, 0
+        while shared < min(len(moves), len(made)) and moves[shared] == made[shared]:
+            shared += 1
+        self.rewind(shared)
+        for move in moves[shared:]:
+            self._play.advance(move)
+
+    def switch(self, name: str) -> None:
+        """Go to the end of the branch called `name`."""
+        names = [branch_name(index) for index in range(len(self._ends))]
+        if name not in names:
+            raise LabError(f"there is no branch {name!r}: choose from {', '.join(names)}")
+        self._store_end()
+        self.current = names.index(name)
+        end = self._ends[self.current]
+        if end.first_rule != self._play.first_rule:
+            self._play.restart_under(end.first_rule)
+        self.seek(end.moves)
+
+    def start_under(self, rule: str) -> None:
+        """Go to the start of a branch with this first rule."""
+        self._store_end()
+        self._play.restart_under(rule)
+        self.follow()
+
+    def compare(self) -> list[Branch]:
+        """Return the branches, each with the instances on which they do not all agree."""
+        self._store_end()
+        instances = sorted({instance for end in self._ends for instance in end.chosen})
+        differing = [i for i in instances if len({end.chosen.get(i) for end in self._ends}) > 1]
+        return [
+            Branch(
+                branch_name(index),
+                end.moves,
+                index == self.current,
+                end.last_rule,
+                end.violation,
+                tuple(end.chosen.get(i, Difference(i, "", "nothing chosen")) for i in differing),
+            )
+            for index, end in enumerate(self._ends)
+        ]
+
+    def _store_end(self) -> None:
+        if self._is_end_stale:
+            self._ends[self.current], self._is_end_stale = self._end(), False
+
+    def _end(self) -> BranchEnd:
+        play = self._play
+        violation = play.main_violation() if play.moves else ""
+        chosen = decisions(play.entries, play.world.checker)
+        return BranchEnd(play.first_rule, play.moves, play.world.rules.name, violation, chosen)
 
 
 def decisions(entries: Sequence[ev.Entry], checker: SafetyChecker) -> dict[int, Difference]:

@@ -2,35 +2,33 @@
 
 from __future__ import annotations
 
-import contextlib
 import copy
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from paxos_engine.checks.agreement import ONE_VALUE
-from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
-from paxos_engine.lab.branches import Branch, BranchEnd, branch_name, compare, decisions
-from paxos_engine.lab.choices import Choice, list_choices
-from paxos_engine.lab.moves import actions_of, match_by_content, parse_line, submit_move
+from paxos_engine.lab.branches import Branch, Branches, branch_name
+from paxos_engine.lab.choices import Choice
+from paxos_engine.lab.moves import actions_of, parse_line, submit_move
+from paxos_engine.lab.playthrough import Playthrough
 from paxos_engine.lab.save import SavedBranch, portable_branch, save_branch
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.election import LeaderState
-from paxos_engine.roles.events import Duplicated, Entry, Proposed, Sent, ValueChosen, Violation
+from paxos_engine.roles.events import Entry, Proposed, Sent, ValueChosen, Violation
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.rule_set import RuleSet
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
-from paxos_engine.scenarios.actions import Action, NodeAction, PassTime, SwitchRules
+from paxos_engine.scenarios.actions import SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, NEEDS_CODE, LabWorld
+from paxos_engine.scenarios.lab_world import NEEDS_CODE
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
 from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, read_scenario
@@ -41,15 +39,9 @@ from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import Progress
 from paxos_engine.trace.value_text import value_text
-from paxos_engine.trace.wording import counted
 
 if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
-
-SNAPSHOT_SPACING: Final = 2_000
-"""Events between two snapshots of the `LabWorld`; an undo replays at most this many."""
-
-MAX_SNAPSHOTS: Final = 8
 
 
 class AcceptorState(NamedTuple):
@@ -74,12 +66,6 @@ class Lab:
         wrong_rule: the name of a wrong rule to play under. The grader passes the user's code.
         acceptors: the number of acceptors.
         leaders: the number of leaders.
-
-    Attributes:
-        entries: the events since the lab began, on the current branch.
-        moves: the moves that led to the present.
-        offsets: `offsets[n]` is the number of entries after `n` moves.
-        outcome: one line about the last move, if it did less than one may expect.
     """
 
     def __init__(
@@ -172,25 +158,35 @@ class Lab:
         if isinstance(wrong_rule, RuleSet):
             origin, wrong_rule = replace(origin, code=wrong_rule), wrong_rule.name
         self._origin = origin
-        self.entries: list[Entry] = []
-        self.moves: tuple[str, ...] = ()
-        self.offsets = [0]
-        self.outcome = ""
-        self._snapshots: dict[int, LabWorld] = {}  # by the number of moves; never advanced
-        self._choices: list[Choice] | None = None
-        self._first_rule = wrong_rule  # the argument of a `rules` action before the first move
-        self._restore(0)
-        self._ends = [self._end()]
-        self._current = 0
-        self._is_end_stale = False  # whether the present is beyond `_ends[_current]`
+        self._play = Playthrough(origin, wrong_rule)
+        self._branches = Branches(self._play)
 
     def fork(self) -> Lab:
         """Return an independent lab at the same moment, with the same moves and branches."""
         other: Lab = copy.copy(self)
-        other.entries, other.offsets = self.entries.copy(), self.offsets.copy()
-        other._snapshots, other._ends = self._snapshots.copy(), self._ends.copy()
-        other._world = self._world.copy([other.entries.append])
+        other._play = self._play.fork()
+        other._branches = self._branches.fork(other._play)
         return other
+
+    @property
+    def entries(self) -> list[Entry]:
+        """The events since the lab began, on the current branch."""
+        return self._play.entries
+
+    @property
+    def moves(self) -> tuple[str, ...]:
+        """The moves that led to the present."""
+        return self._play.moves
+
+    @property
+    def offsets(self) -> list[int]:
+        """`offsets[n]` is the number of entries after `n` moves."""
+        return self._play.offsets
+
+    @property
+    def outcome(self) -> str:
+        """One line about the last move, if it did less than one may expect."""
+        return self._play.outcome
 
     # --- events and checks ---------------------------------------------------------------
 
@@ -222,7 +218,7 @@ class Lab:
     @property
     def checker(self) -> SafetyChecker:
         """The checker of the whole run up to the present. An undo replaces it."""
-        return self._world.checker
+        return self._play.world.checker
 
     @property
     def violations(self) -> list[Violation]:
@@ -237,26 +233,20 @@ class Lab:
         """Check the current state against a scenario's `[expect]` table."""
         entries = [*self.history(), *self.entries]
         sent = {e.event.message: e.event.body for e in entries if isinstance(e.event, Sent)}
-        agreement, violations = self.checker.agreement, self._all_violations()
+        agreement, violations = self.checker.agreement, self._play.all_violations()
         return [*check_expectations(expected, entries, self.entries, sent, agreement, violations)]
-
-    def _all_violations(self) -> list[Violation]:
-        found = self.violations
-        with contextlib.suppress(NotDecided):
-            found += filter(None, [self.linearizability()])
-        return found
 
     # --- state ---------------------------------------------------------------------------
 
     @property
     def config(self) -> ProtocolConfig:
         """The names of the nodes, the quorums and the other protocol parameters."""
-        return self._world.cluster.shape
+        return self._play.world.cluster.shape
 
     @property
     def is_single(self) -> bool:
         """Whether this is the textbook case with one instance."""
-        return self._world.is_single
+        return self._play.world.is_single
 
     @property
     def wrong_rule(self) -> str:
@@ -266,7 +256,7 @@ class Lab:
     @property
     def rules(self) -> RuleSet:
         """The rules in force."""
-        return self._world.rules
+        return self._play.world.rules
 
     @property
     def rule_sets(self) -> dict[str, RuleSet]:
@@ -276,27 +266,27 @@ class Lab:
     @property
     def now(self) -> float:
         """The virtual time in seconds."""
-        return self._world.now
+        return self._play.world.now
 
     @property
     def faults(self) -> FaultPlan:
         """A copy of the fault plan."""
-        return FaultPlan.from_dict(self._world.faults.to_dict())
+        return FaultPlan.from_dict(self._play.world.faults.to_dict())
 
     @property
     def written_off(self) -> tuple[str, ...]:
         """The leaders declared permanently lost, which compaction does not wait for."""
-        return self._world.cluster.written_off
+        return self._play.world.cluster.written_off
 
     @property
     def unanswered(self) -> int:
         """How many commands wait for an answer."""
-        return self._world.unanswered
+        return self._play.world.unanswered
 
     @property
     def primary(self) -> str:
         """The running primary with the highest number; empty if there is none."""
-        leading = [each for each in self._world.leaders if each.state is LeaderState.PRIMARY]
+        leading = [each for each in self._play.world.leaders if each.state is LeaderState.PRIMARY]
         return max(leading, key=lambda leader: leader.number).name if leading else ""
 
     @property
@@ -313,18 +303,18 @@ class Lab:
 
     def status(self, node: str) -> str:
         """Return up, failed, paused, crashed or broken."""
-        return self._world.node(self._known(node)).status
+        return self._play.world.node(self._known(node)).status
 
     def needs_disk(self, node: str) -> bool:
         """Return whether a node's disk was wiped or has failed, so that it needs `new-disk`."""
-        return self._world.node(self._known(node)).needs_disk
+        return self._play.world.node(self._known(node)).needs_disk
 
     def role(self, node: str) -> Role:
         """Return a node's role, which the caller must not change."""
-        return self._world.node(self._known(node)).role
+        return self._play.world.node(self._known(node)).role
 
     def _known(self, node: str) -> str:
-        if node not in self._world.cluster.nodes:
+        if node not in self._play.world.cluster.nodes:
             raise LabError(f"there is no node {node!r}")
         return node
 
@@ -344,7 +334,7 @@ class Lab:
         instance = instance or self.focus
         states = []
         for name in self.config.acceptor_names:
-            role = self._world.cluster.remembered_role(name)
+            role = self._play.world.cluster.remembered_role(name)
             assert isinstance(role, PaxosAcceptor)
             slot = role.instance_state(instance)
             promised = None if slot.promised == ZERO else slot.promised
@@ -369,21 +359,17 @@ class Lab:
             if entry.node in names and (states := lab.acceptors(instance)) != latest:
                 changes[entry.seq] = states
 
-        lab._world = lab._world.copy([lab.entries.append, sample])
-        lab._advance(self.moves[move - 1])
+        lab._play.world = lab._play.world.copy([lab.entries.append, sample])
+        lab._play.advance(self.moves[move - 1])
         return changes
 
     def pending(self) -> list[Envelope]:
         """Return the messages that can be delivered, oldest first."""
-        return self._world.pending()
+        return self._play.world.pending()
 
     def choices(self) -> list[Choice]:
         """Return the possible moves: rounds of messages, newest first, then the next timer."""
-        if self._choices is None:
-            events = (e.event for e in self.entries[self.offsets[-2] if self.moves else 0 :])
-            new_ids = {event.message for event in events if isinstance(event, Sent | Duplicated)}
-            self._choices = list_choices(self._world, new_ids)
-        return self._choices.copy()
+        return self._play.choices().copy()
 
     # --- moves ---------------------------------------------------------------------------
 
@@ -397,7 +383,7 @@ class Lab:
 
     def submit(self, *values: str) -> list[Entry]:
         """Submit values, in one move, to the newest primary, or else to the likeliest next one."""
-        running = sorted(self._world.leaders, key=lambda leader: leader.number)
+        running = sorted(self._play.world.leaders, key=lambda leader: leader.number)
         fallback = running[-1].name if running else self.config.leader_names[-1]
         return self.do(*(submit_move(value, self.primary or fallback) for value in values))
 
@@ -405,7 +391,7 @@ class Lab:
         """Make a leader begin phase 1; by default the follower whose last attempt is oldest."""
         candidates = [
             each
-            for each in self._world.leaders
+            for each in self._play.world.leaders
             if (
                 not each.log.knows(INSTANCE)
                 if self.is_single
@@ -434,70 +420,9 @@ class Lab:
     def _move(
         self, move: str, *, by_content: bool = False, progress: Progress | None = None
     ) -> list[Entry]:
-        self._advance(move, by_content=by_content, progress=progress)
-        self._find_branch()
+        self._play.advance(move, by_content=by_content, progress=progress)
+        self._branches.follow()
         return self.entries[self.offsets[-2] :]
-
-    def _advance(
-        self, move: str, *, by_content: bool = False, progress: Progress | None = None
-    ) -> None:
-        lines = actions_of(move)
-        if not lines:
-            raise LabError("the move is empty")
-        actions = [parse_line(line) for line in lines]
-        for position, line in enumerate(lines):
-            if by_content:
-                lines[position] = match_by_content(line, self._world)
-            if error := self._execute(parse_line(lines[position]), progress):
-                if (
-                    position
-                    or len(self.entries) > self.offsets[-1]
-                    or (isinstance(actions[0], NodeAction) and len(actions[0].nodes) > 1)
-                ):
-                    self._restore(len(self.moves))
-                raise LabError(error)
-        self.moves += ("\n".join(lines),)
-        self.offsets.append(len(self.entries))
-        self._choices = None
-        self.outcome = self._outcome(actions[-1]) if isinstance(actions[-1], PassTime) else ""
-        if len(self.entries) - self.offsets[max(self._snapshots, default=0)] >= SNAPSHOT_SPACING:
-            self._snapshots[len(self.moves)] = self._world.copy()
-            if len(self._snapshots) > MAX_SNAPSHOTS:
-                del self._snapshots[min(self._snapshots)]
-
-    def _execute(self, action: Action, progress: Progress | None) -> str:
-        world, start = self._world, self.now
-        if progress is None or not isinstance(action, PassTime):
-            return world.execute(action)
-        limit = action.seconds or (MAX_RUN_ON if action.delivers else MAX_WAIT)
-
-        def report() -> bool:
-            progress(round(1000 * (world.now - start)), round(1000 * limit))
-            return False
-
-        interrupt, world.interrupt = world.interrupt, report
-        try:
-            return world.execute(action)
-        except BaseException:
-            self._restore(len(self.moves))
-            raise
-        finally:
-            world.interrupt = interrupt
-
-    def _outcome(self, action: PassTime) -> str:
-        world = self._world
-        if action.seconds is not None or self.checker.violations:
-            return ""
-        is_idle = self.offsets[-1] == self.offsets[-2] if action.delivers else world.news is None
-        is_stuck = action.delivers and world.unanswered > 0
-        if not (is_idle or is_stuck):
-            return ""
-        if not world.has_timers:
-            subject = "the textbook case" if world.is_single else "this scenario"
-            return f"Nothing more happens by itself: {subject} has no timers."
-        if is_stuck:
-            return f"There is still no answer to {counted(world.unanswered, 'command')}."
-        return "Nothing is left to do." if action.delivers else "Nothing new happened."
 
     # --- undo and branches ---------------------------------------------------------------
 
@@ -510,8 +435,7 @@ class Lab:
 
     def redo(self) -> bool:
         """Make the next move of this branch again; return False at its end."""
-        undone = self._ends[self._current].moves[len(self.moves) :]
-        if undone:
+        if undone := self._branches.undone:
             self.do(undone[0])
         return bool(undone)
 
@@ -519,41 +443,30 @@ class Lab:
         """Go back to the moment after `count` moves. Another move from there starts a branch."""
         if not 0 <= count <= len(self.moves):
             raise LabError(f"there is no move {count}: the last is {len(self.moves)}")
-        self._store_end()
-        if count < len(self.moves):
-            self._restore(count)
+        self._branches.rewind(count)
 
     def go_to(self, moves: Iterable[str]) -> None:
         """Go to the moment that `moves` reach from the lab's start."""
         before = self.moves
         try:
-            self._seek(tuple(moves))
+            self._branches.seek(tuple(moves))
         except LabError:
-            self._seek(before)
+            self._branches.seek(before)
             raise
-        self._find_branch()
+        self._branches.follow()
 
     @property
     def branch(self) -> str:
         """The name of the current branch."""
-        return branch_name(self._current)
+        return branch_name(self._branches.current)
 
     def branches(self) -> list[Branch]:
         """Return all branches, each with the instances in which they differ."""
-        self._store_end()
-        return compare(self._ends, self._current)
+        return self._branches.compare()
 
     def switch(self, name: str) -> None:
         """Go to the end of the branch called `name`."""
-        names = [branch_name(index) for index in range(len(self._ends))]
-        if name not in names:
-            raise LabError(f"there is no branch {name!r}: choose from {', '.join(names)}")
-        self._store_end()
-        self._current = names.index(name)
-        end = self._ends[self._current]
-        if end.first_rule != self._first_rule:
-            self._restart_under(end.first_rule)
-        self._seek(end.moves)
+        self._branches.switch(name)
 
     def switch_rules(self, wrong_rule: str) -> list[str]:
         """Make the same moves under other rules, as a branch; return those that were impossible."""
@@ -566,67 +479,9 @@ class Lab:
         moves = ["\n".join(lines) for lines in kept if lines]
         if (rules := self.rule_sets.get(switch.name)) is None:
             raise LabError(NEEDS_CODE)
-        self._store_end()
-        is_original = self._world.classes_of(rules) == self._origin.cut.config.rules
-        self._restart_under("" if is_original else switch.name or "right")
-        self._find_branch()
+        is_original = self._play.world.classes_of(rules) == self._origin.cut.config.rules
+        self._branches.start_under("" if is_original else switch.name or "right")
         return [moves[position] for position in self.replay(moves)]
-
-    def _restart_under(self, rule: str) -> None:
-        self._first_rule, self._snapshots = rule, {}
-        self._restore(0)
-
-    def _seek(self, moves: tuple[str, ...]) -> None:
-        shared = 0
-        while shared < min(len(moves), len(self.moves)) and moves[shared] == self.moves[shared]:
-            shared += 1
-        self.rewind(shared)
-        for move in moves[shared:]:
-            self._advance(move)
-
-    def _restore(self, count: int) -> None:
-        """Rebuild the world after `count` moves, from the last snapshot before them."""
-        self._snapshots = {n: world for n, world in self._snapshots.items() if n <= count}
-        base = max(self._snapshots, default=0)
-        again, self.moves = self.moves[base:count], self.moves[:base]
-        self.entries, self.offsets = self.entries[: self.offsets[base]], self.offsets[: base + 1]
-        if base:
-            self._world: LabWorld = self._snapshots[base].copy([self.entries.append])
-        else:
-            self._world = LabWorld(self._origin.cut, [self.entries.append], self._origin.code)
-            switch = f"rules {self._first_rule}"
-            if self._first_rule and (error := self._world.execute(parse_line(switch))):
-                raise LabError(error)
-        for move in again:
-            self._advance(move)
-        self._choices, self.outcome = None, ""
-
-    def _find_branch(self) -> None:
-        """Select the branch that the current moves lie on or extend, or start a new one."""
-        if self._is_end_stale:
-            return
-        for index in (self._current, *range(len(self._ends))):
-            end = self._ends[index]
-            shared = min(len(end.moves), len(self.moves))
-            if end.first_rule == self._first_rule and end.moves[:shared] == self.moves[:shared]:
-                self._current, self._is_end_stale = index, len(self.moves) > shared
-                return
-        if self._ends[self._current].moves:  # a branch without moves is not worth keeping
-            self._current = len(self._ends)
-        self._ends[self._current : self._current + 1] = [self._end()]
-
-    def _store_end(self) -> None:
-        if self._is_end_stale:
-            self._ends[self._current], self._is_end_stale = self._end(), False
-
-    def _end(self) -> BranchEnd:
-        violation = self._main_violation() if self.moves else ""
-        chosen = decisions(self.entries, self.checker)
-        return BranchEnd(self._first_rule, self.moves, self.wrong_rule, violation, chosen)
-
-    def _main_violation(self) -> str:
-        rules = [violation.rule for violation in self.violations or self._all_violations()]
-        return ONE_VALUE if ONE_VALUE in rules else next(iter(rules), "")
 
     # --- files ---------------------------------------------------------------------------
 
@@ -652,8 +507,9 @@ class Lab:
         return portable_branch(self._origin, self._saved_branch(), name)
 
     def _saved_branch(self) -> SavedBranch:
-        moves = (f"rules {self._first_rule}", *self.moves) if self._first_rule else self.moves
-        return SavedBranch(moves, self.entries, self.chosen(), self._main_violation())
+        rule = self._play.first_rule
+        moves = (f"rules {rule}", *self.moves) if rule else self.moves
+        return SavedBranch(moves, self.entries, self.chosen(), self._play.main_violation())
 
 
 def _built_in(source: str, acceptors: int, leaders: int) -> Origin:

@@ -128,7 +128,7 @@ def test_only_another_move_after_an_undo_starts_a_branch():
 
 
 def test_undo_through_snapshots_restores_the_same_events(monkeypatch):
-    monkeypatch.setattr("paxos_engine.lab.lab.SNAPSHOT_SPACING", 10)
+    monkeypatch.setattr("paxos_engine.lab.playthrough.SNAPSHOT_SPACING", 10)
     lab = press(Lab(), ". L p T > > > > space")
     moves, entries = lab.moves, lab.entries.copy()
     for count in reversed(range(len(moves))):
