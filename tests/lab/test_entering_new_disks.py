@@ -113,7 +113,7 @@ def test_runs_on_a_data_directory_with_a_replaced_disk_can_be_continued(
         with cluster:
             if stage == "failed":
                 incr(cluster)
-                cluster._running[node].disk._device = FullDevice(0)
+                cluster._parts.running[node].disk._device = FullDevice(0)
                 incr(cluster)
                 until(lambda cluster=cluster: cluster.status(node) == "broken")
                 cluster.new_disk(node).result(WAIT_TIMEOUT)
@@ -121,7 +121,7 @@ def test_runs_on_a_data_directory_with_a_replaced_disk_can_be_continued(
                 incr(cluster)
                 cluster.faults.partition([{node}])
                 cluster.new_disk(node)
-                until(lambda cluster=cluster: cluster._running[node].node.is_joining)
+                until(lambda cluster=cluster: cluster._parts.running[node].node.is_joining)
             else:
                 until(lambda cluster=cluster: cluster.status(node) == "up")
                 incr(cluster)

@@ -68,7 +68,7 @@ def until(holds: Callable[[], object]) -> None:
 
 def primaries(cluster: Cluster) -> list[str]:
     """Return the leaders that are up and believe that they lead."""
-    roles = [cluster._running[name].role for name in cluster.leaders]
+    roles = [cluster._parts.running[name].role for name in cluster.leaders]
     return [
         role.name
         for role in roles

@@ -34,7 +34,7 @@ def command(instance: int) -> Command:
 
 def put_on_disk(cluster: Cluster, node: str, records: list[Record]) -> None:
     """Write records to a node's disk, as if from an earlier run."""
-    disk = cluster._running[node].disk
+    disk = cluster._parts.running[node].disk
     disk.append(records)
     disk.sync()
 

@@ -51,7 +51,7 @@ def fail(cluster: Cluster, *names: str) -> None:
     """Fail nodes, and wait until they have carried it out."""
     for name in names:
         cluster.fail(name)
-    until(lambda: all(cluster._running[name].node.status == "failed" for name in names))
+    until(lambda: all(cluster._parts.running[name].node.status == "failed" for name in names))
 
 
 @pytest.fixture

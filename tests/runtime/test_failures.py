@@ -111,7 +111,12 @@ def test_failed_restore_of_a_peers_snapshot_is_logged_once(
     cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
     cluster.fail("L1")
     with cluster:
-        until(lambda: ask(cluster, "1") and all(cluster._log(n).compacted for n in ("L2", "L3")))
+        until(
+            lambda: (
+                ask(cluster, "1")
+                and all(cluster._parts.histories.log(n).compacted for n in ("L2", "L3"))
+            )
+        )
         cluster.recover("L1")
         until(lambda: cluster.failures)
         assert ask(cluster, "1")
@@ -123,8 +128,13 @@ def test_failed_restore_fails_commands_once_no_other_leader_is_left() -> None:
     cluster = small(machine=sum_with(restore=bug), leaders=3, snapshot_every=2)
     cluster.fail("L1")
     with cluster:
-        until(lambda: ask(cluster, "1") and all(cluster._log(n).compacted for n in ("L2", "L3")))
-        until(lambda: cluster._running["A1"].role.dropped_up_to)
+        until(
+            lambda: (
+                ask(cluster, "1")
+                and all(cluster._parts.histories.log(n).compacted for n in ("L2", "L3"))
+            )
+        )
+        until(lambda: cluster._parts.running["A1"].role.dropped_up_to)
         cluster.recover("L1")
         until(lambda: cluster.failures)
         for leader in ("L2", "L3"):
@@ -153,12 +163,12 @@ def test_disk_failures_fail_commands_only_when_no_quorum_is_left(
         raise DiskFailure("no space")
 
     with small(acceptors=3) as cluster:
-        monkeypatch.setattr(cluster._disks["A1"], "sync", full)
+        monkeypatch.setattr(cluster._parts.disks["A1"], "sync", full)
         assert ask(cluster, "x") == "ok"
         until(lambda: "A1 is broken" in caplog.text)
         assert "in full" in caplog.text
         assert cluster.failures == ()
-        monkeypatch.setattr(cluster._disks["A2"], "sync", full)
+        monkeypatch.setattr(cluster._parts.disks["A2"], "sync", full)
         with pytest.raises(ClusterFailed, match=r"too many acceptors .*A2: disk: no space"):
             ask(cluster, "y")
 

@@ -108,7 +108,7 @@ def test_failed_start_releases_threads_and_the_data_directory(
         raise RuntimeError("can't start new thread")
 
     cluster = Cluster(small(threads="each"))
-    monkeypatch.setattr(cluster._loops[-1], "start", fail)
+    monkeypatch.setattr(cluster._parts.loops[-1], "start", fail)
     with pytest.raises(RuntimeError, match="new thread"):
         cluster.start()
     assert not threads_of_clusters()

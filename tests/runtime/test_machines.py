@@ -21,7 +21,9 @@ def test_custom_state_machine_survives_snapshots_and_a_restart(tmp_path: Path) -
     with new_cluster(config) as cluster:
         pushed = [cluster.submit(f"push {n}").result(WAIT_TIMEOUT).result for n in range(25)]
         assert pushed == [str(n) for n in range(1, 26)]
-        until(lambda: all(cluster._log(name).compacted >= 20 for name in ("L1", "L2")))
+        until(
+            lambda: all(cluster._parts.histories.log(name).compacted >= 20 for name in ("L1", "L2"))
+        )
         state = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(state, StateReached)
         assert json.loads(state.state)[:10] == [str(n) for n in range(10)]

@@ -112,7 +112,7 @@ def test_a_loss_that_prevents_the_admission_ends_the_wait(lost, reason) -> None:
 def compact(cluster: Cluster) -> None:
     """Replace an acceptor's disk, which makes the acceptors drop the history."""
     replace(cluster, "A1")
-    until(lambda: all(cluster._running[name].role.compacted for name in cluster.acceptors))
+    until(lambda: all(cluster._parts.running[name].role.compacted for name in cluster.acceptors))
 
 
 def test_the_next_leaders_disk_may_go_as_soon_as_the_last_is_up() -> None:
@@ -132,10 +132,10 @@ def test_a_history_that_is_lost_before_a_new_leader_has_it_fails_the_cluster() -
     with small() as cluster:
         incr(cluster)
         compact(cluster)
-        cluster._running["L1"].role.learner.receive = lambda *_: []  # L1 serves no history
+        cluster._parts.running["L1"].role.learner.receive = lambda *_: []  # L1 serves no history
         cluster.crash("L2", "wipe")
         admitted = cluster.new_disk("L2")
-        until(lambda: cluster._running["L1"].role._admissions._by_node.get("L2"))
+        until(lambda: cluster._parts.running["L1"].role._admissions._by_node.get("L2"))
         assert incr(cluster) == 2
         assert cluster.status("L2") == "joining"
         with pytest.raises(ValueError, match="L1 has the only copy of the history up to #2"):
@@ -160,7 +160,7 @@ def test_a_broken_leader_keeps_the_last_copy_when_one_that_was_written_off_is_ba
         incr(cluster)
         compact(cluster)
         cluster.faults.cut("L2", "L1")
-        cluster._running["L2"].disk._device = FullDevice(0)
+        cluster._parts.running["L2"].disk._device = FullDevice(0)
         cluster.submit("incr n")
         until(lambda: cluster.status("L2") == "broken")
         cluster.recover("L1")
@@ -202,7 +202,7 @@ LARGE_PHASE_ONE = {"acceptors": 5, "phase1": 4, "phase2": 2}
 
 
 def primary_of(cluster: Cluster):
-    roles = (cluster._running[name].role for name in cluster.leaders)
+    roles = (cluster._parts.running[name].role for name in cluster.leaders)
     return max(roles, key=lambda role: role.number)
 
 
@@ -211,7 +211,7 @@ def test_commands_go_on_if_an_acceptor_is_lost_as_an_admission_begins() -> None:
         incr(cluster)
         cluster.crash("A1", "wipe")
         cluster.fail("A2")
-        until(lambda: cluster._running["A2"].node.status == "failed")
+        until(lambda: cluster._parts.running["A2"].node.status == "failed")
         incr(cluster)  # the last answers of A2 have arrived by now
         cluster.new_disk("A1")
         cluster.crash("A2", "wipe")
@@ -307,7 +307,7 @@ def test_a_new_disk_ends_a_write_off_from_the_start(tmp_path: Path) -> None:
 def test_a_replaced_disk_no_longer_counts_as_lost(tmp_path: Path) -> None:
     with small(data_dir=tmp_path) as cluster:
         for count, node in enumerate(cluster.acceptors):
-            cluster._running[node].disk._device = FullDevice(0)
+            cluster._parts.running[node].disk._device = FullDevice(0)
             assert incr(cluster) == count + 1
             until(lambda node=node: cluster.status(node) == "broken")
             cluster.new_disk(node).result(WAIT_TIMEOUT)
@@ -379,10 +379,10 @@ def test_a_disk_number_is_not_repeated_while_the_nodes_that_know_it_are_crashed(
     with small(data_dir=data) as cluster:
         for node in ("A2", "A3"):
             cluster.crash(node)
-        until(lambda: not any(cluster._running[node].role.disks for node in ("A2", "A3")))
+        until(lambda: not any(cluster._parts.running[node].role.disks for node in ("A2", "A3")))
         cluster.new_disk("A1")
-        until(lambda: cluster._running["A1"].node.disk_number > 1)
-        assert cluster._running["A1"].node.disk_number == 3
+        until(lambda: cluster._parts.running["A1"].node.disk_number > 1)
+        assert cluster._parts.running["A1"].node.disk_number == 3
 
 
 def test_a_leader_that_is_down_from_the_start_has_its_copy_of_the_history(tmp_path: Path) -> None:

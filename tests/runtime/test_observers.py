@@ -52,7 +52,7 @@ def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     with new_cluster(ClusterConfig(record=path, **QUICK)) as cluster:
         screen = cluster.trace.reader()
         try:
-            recorder = cluster._observers.recorder
+            recorder = cluster._parts.observers.recorder
             until(lambda: recorder is not None and recorder.backlog >= 500)
             futures = [cluster.submit(f"v{n}") for n in range(300)]
             names = events_until_heartbeats(screen, 60)

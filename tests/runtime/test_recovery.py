@@ -88,8 +88,8 @@ def test_slow_disk_delays_replies_and_a_power_cut_drops_unsynced_votes(durable: 
     assert "not yet on disk" in durable.forgets("A1", "power cut")
     assert not future.done()
     durable.crash("A1", "power cut")
-    until(lambda: durable._running["A1"].node.status == "crashed")
-    assert not durable._running["A1"].disk.pending
+    until(lambda: durable._parts.running["A1"].node.status == "crashed")
+    assert not durable._parts.running["A1"].disk.pending
     durable.faults.set_disk_delay(0.0)
     durable.recover("A1")
     for node in durable.nodes[1:]:
@@ -102,7 +102,7 @@ def test_slow_disk_delays_replies_and_a_power_cut_drops_unsynced_votes(durable: 
 def test_wiped_acceptor_stays_down_and_the_cluster_continues(durable: Cluster) -> None:
     submit_all(durable, ["a"])
     durable.crash("A1", "wipe")
-    until(lambda: durable._running["A1"].node.status == "crashed")
+    until(lambda: durable._parts.running["A1"].node.status == "crashed")
     with pytest.raises(ValueError, match="A1 was wiped"):
         durable.recover("A1")
     submit_all(durable, ["b"])
@@ -151,8 +151,8 @@ def test_allow_empty_disk_lets_a_wiped_acceptor_rejoin_marked_unsafe(
 def test_the_preview_of_a_wipe_matches_the_current_disk() -> None:
     with new_cluster(ClusterConfig(snapshot_every=20, **FAST)) as cluster:  # type: ignore[arg-type]
         submit_all(cluster, [f"set k {n}" for n in range(200)])
-        until(lambda: cluster._running["A1"].role.compacted >= 180)  # type: ignore[attr-defined]
-        disk = cluster._running["A1"].disk
+        until(lambda: cluster._parts.running["A1"].role.compacted >= 180)  # type: ignore[attr-defined]
+        disk = cluster._parts.running["A1"].disk
         until(lambda: disk.held < disk.mark / 2)
         assert f"its disk: {disk.held} records on it" in cluster.forgets("A1", "wipe")
 
@@ -207,7 +207,7 @@ def test_view_shows_the_latest_history_of_the_previous_run(tmp_path: Path) -> No
 
 def test_paused_leader_catches_up_after_it_resumes(durable: Cluster) -> None:
     durable.pause("L2")
-    until(lambda: durable._running["L2"].node.status == "paused")
+    until(lambda: durable._parts.running["L2"].node.status == "paused")
     submit_all(durable, ["meanwhile"])
     durable.recover("L2")
     submit_all(durable, ["after"])
@@ -219,7 +219,7 @@ def test_sync_error_stops_only_that_node_and_reports_why(durable: Cluster) -> No
     def fail(descriptor: int) -> None:
         raise OSError(5, "Input/output error")
 
-    durable._running["A1"].disk._device.sync = fail  # type: ignore[attr-defined]
+    durable._parts.running["A1"].disk._device.sync = fail  # type: ignore[attr-defined]
     reader = durable.trace.reader()
     submit_all(durable, ["x", "y"])
     until(lambda: durable.status("A1") == "broken")
@@ -232,7 +232,7 @@ def test_sync_error_stops_only_that_node_and_reports_why(durable: Cluster) -> No
 
 @pytest.mark.parametrize("node", ["A1", "L1"])
 def test_full_disk_stops_only_that_node_and_reports_why(durable: Cluster, node: str) -> None:
-    durable._running[node].disk._device = FullDevice(2_000)  # type: ignore[attr-defined]
+    durable._parts.running[node].disk._device = FullDevice(2_000)  # type: ignore[attr-defined]
     reader = durable.trace.reader()
     submit_all(durable, [f"v{n}" for n in range(100)])
     until(lambda: durable.status(node) == "broken")
@@ -274,7 +274,7 @@ def test_run_command_exits_without_a_traceback_when_disks_fill_up(tmp_path: Path
 def test_a_command_of_an_expired_session_ends_as_outcome_unknown(durable: Cluster) -> None:
     submit_all(durable, ["a"])
     for leader in durable.leaders:  # as if 100,000 instances had gone by
-        durable._log(leader)._sessions._open.clear()
+        durable._parts.histories.log(leader)._sessions._open.clear()
     with pytest.raises(OutcomeUnknown, match=EXPIRED):
         durable.submit("b").result(WAIT_TIMEOUT)
     assert durable.submit("c").result(WAIT_TIMEOUT).result == "ok"
@@ -298,18 +298,24 @@ def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
         submit_all(cluster, ["set early 1"])
         cluster.fail("L1")
         submit_all(cluster, [f"set k{n} {n}" for n in range(400)])
-        until(lambda: all(cluster._log(name).compacted >= 300 for name in ("L2", "L3")))
-        until(lambda: all(cluster._running[a].role.compacted >= 300 for a in cluster.acceptors))  # type: ignore[attr-defined]
+        until(
+            lambda: all(
+                cluster._parts.histories.log(name).compacted >= 300 for name in ("L2", "L3")
+            )
+        )
+        until(
+            lambda: all(cluster._parts.running[a].role.compacted >= 300 for a in cluster.acceptors)
+        )  # type: ignore[attr-defined]
         first = cluster.subscribe().get(WAIT_TIMEOUT)
         assert isinstance(first, StateReached)
         assert b"early" in first.state
         cluster.recover("L1")
         until(lambda: cluster.applied("L1") == cluster.applied("L3"))
-        assert cluster._log("L1").compacted >= 300
+        assert cluster._parts.histories.log("L1").compacted >= 300
         assert cluster.submit("get early").result(WAIT_TIMEOUT).result == "1"
         assert cluster.violation is None
     for node in cluster.nodes:  # the disks shrank too, and hold what counts for the next start
-        disk = cluster._running[node].disk
+        disk = cluster._parts.running[node].disk
         assert disk.held < 200, node
         assert disk.mark > 400 or node == "L1", node  # which was away and got the snapshot
         (file,) = (tmp_path / "data" / node).glob("log-*")

@@ -114,15 +114,15 @@ def test_wiped_leader_rejoins_from_a_snapshot_and_is_no_longer_written_off(
         assert primaries(cluster) == ["L2"], "an empty disk is safe only if L1 has never prepared"
         submit_all(cluster, [f"set k{n} {n}" for n in range(150)])
         cluster.crash("L1", "wipe")
-        until(lambda: cluster._running["L1"].node.status == "crashed")
+        until(lambda: cluster._parts.running["L1"].node.status == "crashed")
         assert cluster.written_off == ("L1",)
         submit_all(cluster, [f"set k{n} {n}" for n in range(300)])
         until(lambda: cluster.kept("L2") < 100)
         cluster.recover("L1")
         until(lambda: cluster.applied("L1") == cluster.applied("L2"))
-        dropped = cluster._log("L2").compacted
+        dropped = cluster._parts.histories.log("L2").compacted
         submit_all(cluster, [f"set k{n} {n}" for n in range(300)])
-        until(lambda: cluster._log("L2").compacted > dropped + 200)
+        until(lambda: cluster._parts.histories.log("L2").compacted > dropped + 200)
         assert cluster.written_off == ()
         assert cluster.violation is None
 
@@ -152,7 +152,7 @@ def test_wiped_leader_can_be_written_off_by_call_or_by_config(tmp_path: Path) ->
         until(lambda: primaries(cluster))
         submit_all(cluster, ["a"])
         cluster.crash("L1", "wipe")
-        until(lambda: cluster._running["L1"].node.status == "crashed")
+        until(lambda: cluster._parts.running["L1"].node.status == "crashed")
     with new_cluster(config(data_dir=tmp_path / "data")) as again:
         assert again.status("L1") == "broken"
         assert "L1" in again.why_down("L1")

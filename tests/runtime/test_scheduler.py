@@ -20,8 +20,8 @@ class StoppedCluster:
     def __init__(self, thrifty: bool = False) -> None:
         with new_cluster(ClusterConfig(threads="one")) as cluster:
             cluster.submit("a").result(WAIT_TIMEOUT)
-        self.nodes = cluster._running
-        self.pumps = cluster._pumps
+        self.nodes = cluster._parts.running
+        self.pumps = cluster._parts.pumps
         protocol = replace(cluster.config.shape, room=BUFFER_BYTES, thrifty=thrifty)
         self.order = TurnScheduler([*self.nodes.values()], protocol)
 

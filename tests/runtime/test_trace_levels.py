@@ -47,7 +47,7 @@ def demo(level: TraceLevel, record: Path | None = None) -> tuple[Cluster, list[E
         for number in range(COMMANDS):
             assert cluster.submit(f"v{number}").result(WAIT_TIMEOUT).result
         cluster.recover("A1")
-        until(lambda: cluster._running["A1"].node.status == "up")
+        until(lambda: cluster._parts.running["A1"].node.status == "up")
         until(lambda: cluster.applied("L1") == cluster.applied("L2"))
         histories = [cluster.history(leader) for leader in cluster.leaders]
         entries = reader.drain()

@@ -1,0 +1,258 @@
+"""Builds the parts of a cluster, and starts and stops them in order."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import secrets
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.journal.past import Past
+from paxos_engine.node.cycle import Publish
+from paxos_engine.node.inputs import GIVE_UP, Call
+from paxos_engine.roles.client import PaxosClient
+from paxos_engine.roles.effects import Effects, Role
+from paxos_engine.roles.events import Answered, Event, FaultsChanged
+from paxos_engine.runner import Runner
+from paxos_engine.runtime.config import ClusterConfig
+from paxos_engine.runtime.disks import Disks
+from paxos_engine.runtime.failures import Failures, OutcomeUnknown
+from paxos_engine.runtime.journal_writer import JournalWriter, make_journal_writer
+from paxos_engine.runtime.leader_logs import LeaderLogs
+from paxos_engine.runtime.lifecycle import Lifecycle
+from paxos_engine.runtime.loop import loops_for
+from paxos_engine.runtime.network import UdpNetwork
+from paxos_engine.runtime.new_disks import NewDisks
+from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.observers import Observers
+from paxos_engine.runtime.openfiles import allow_open_files, files_needed
+from paxos_engine.runtime.scheduler import TurnScheduler
+from paxos_engine.runtime.submissions import CLIENT, Submissions
+from paxos_engine.runtime.ui_priority import UiPriority
+from paxos_engine.runtime.writeoffs import WriteOffs
+from paxos_engine.trace.decisions import DecisionDetector
+
+
+class Assembly:
+    """The network, disks, nodes, threads and observers behind a `Cluster`, connected."""
+
+    def __init__(self, config: ClusterConfig, clock: Callable[[], float], runner: Runner) -> None:
+        self._config, self._runner = config, runner
+        began = clock()
+        self.clock: Callable[[], float] = lambda: clock() - began
+        # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
+        run = secrets.token_hex(3) if config.data_dir is not None else ""
+        protocol = config.shape
+        self.leaders = list(protocol.leader_names)
+        self.acceptors = list(protocol.acceptor_names)
+        self.quorums = protocol.quorums
+        self.failures = Failures(protocol, self._fail_waiters)
+        trace_clock = self.failures.guard_clock(clock, began)
+        self.faults = FaultPlan(config.seed)
+        self.faults.set_profile(config.profile)
+        allow_open_files(files_needed(config))
+        everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
+        with contextlib.ExitStack() as undo:  # cleans up if construction fails
+            network = UdpNetwork(everyone, config.base_port)
+            undo.callback(network.close)
+            self._protocol = replace(protocol, run=run, room=network.capacity)
+            self.ports = network.ports
+            self.disks = Disks(config, protocol)
+            undo.callback(self.disks.close)
+            # Last, so that an existing recording is overwritten only if the cluster can start.
+            self.observers = Observers(config, self.ports, self.faults.to_dict(), trace_clock)
+            undo.callback(self.observers.stop)
+            self.trace = self.observers.trace
+            self._votes = DecisionDetector(self.quorums.phase2, self.trace.publish)
+            self.faults.on_change = self._faults_changed
+            self.write_offs = WriteOffs(
+                self.leaders,
+                config.written_off,
+                lambda event: self.trace.publish("cluster", event),
+                self._broadcast_write_offs,
+            )
+            publish_client = partial(self.trace.publish, CLIENT)
+            self.submissions = Submissions(
+                lambda: self.running[CLIENT].post(self._flush_submissions), publish_client
+            )
+            self.histories = LeaderLogs(self.leaders, lambda name: self.running[name].role)
+            publish_messages = self.trace.publish if self.observers.traces_messages else None
+            self.pumps = network.pumps(config.coalesce_bytes, publish_messages, self.faults)
+            self.running: dict[str, RunningNode] = {}
+            self.new_disks = NewDisks(self.running, self.disks, self.failures, self.write_offs)
+            self.running.update((name, self._new_node(name)) for name in everyone)
+            self._journal_writer = self._new_journal_writer()
+            scheduler = TurnScheduler([*self.running.values()], self._protocol)
+            self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
+            self.observers.watch.yield_cpu = self.ui_priority.wait
+            if self.past is not None:
+                self.past.set_yield_cpu(self.ui_priority.wait, self.ui_priority.is_user_active)
+            self.loops = loops_for(
+                scheduler,
+                self.clock,
+                self.ui_priority,
+                shared=not config.has_thread_each,
+                on_disk=config.data_dir is not None,
+            )
+            self.lifecycle = Lifecycle(self._start_all, self._stop_all, self.loops, self.histories)
+            undo.pop_all()
+
+    def __del__(self) -> None:
+        # A cluster that was never started still holds its sockets and its data directory.
+        if hasattr(self, "lifecycle"):
+            self.lifecycle.stop()
+
+    @property
+    def past(self) -> Past | None:
+        """The journal, if one is kept."""
+        return self._journal_writer.past if self._journal_writer is not None else None
+
+    @property
+    def journal_error(self) -> str:
+        """Why the journal has stopped; empty if it has not, or there is none."""
+        return self._journal_writer.error if self._journal_writer is not None else ""
+
+    @property
+    def errors(self) -> tuple[str, ...]:
+        """The exceptions that stopped a part, one line each."""
+        threads = (self.observers.watch.error, self.journal_error)
+        return (*self.failures.messages, *filter(None, threads))
+
+    def _start_all(self) -> None:
+        self.write_offs.begin()
+        self.observers.start(self._runner)
+        if self._journal_writer is not None:
+            self._journal_writer.start(self._runner)
+        try:
+            for running in self.running.values():
+                running.begin()
+            self.histories.on_restored()
+            self.new_disks.begin()
+            for loop in self.loops:
+                loop.start(self._runner)
+        except Exception as error:
+            self.failures.report("the cluster could not start", error)
+            raise
+
+    def _stop_all(self) -> None:
+        steps: list[Callable[[], None]] = [loop.stop for loop in self.loops]
+        steps += [*(loop.join for loop in self.loops), self.new_disks.close, self.disks.close]
+        if self._journal_writer is None:
+            steps += [self.observers.stop]
+        else:  # the recording needs the last inputs, and the past needs the last events
+            steps += [self._journal_writer.stop, self.observers.stop, self._journal_writer.flush]
+        # Subscribers come last: they may be slow, or wait for the answer to a command.
+        for step in (*steps, self._end_submissions, self.histories.close):
+            try:
+                step()
+            except Exception as error:
+                self.failures.report("the cluster did not stop cleanly", error)
+
+    def _end_submissions(self) -> None:
+        make_error: Callable[[], OutcomeUnknown] | None = self.failures.fatal
+        if make_error is None and self.errors:
+            make_error = partial(OutcomeUnknown, f"the cluster has stopped ({self.errors[0]})")
+        self.submissions.close(make_error)
+
+    def _fail_waiters(self) -> None:
+        """End all commands and subscriptions, because too few nodes are left to answer."""
+        assert self.failures.fatal is not None
+        self.histories.fail(self.failures.fatal)
+        self.new_disks.close()
+        client = self.running[CLIENT]
+        if client.status == "broken":
+            self._end_submissions()
+        else:
+            client.post(self._abandon_commands)
+
+    def _abandon_commands(self, now: float) -> Effects:
+        self._end_submissions()
+        return self.give_up(now)
+
+    def _after_leader_turn(self, name: str) -> None:
+        self.new_disks.after_turn(name)
+        self.histories.notify(name)
+        self.failures.check_leader(self.histories.leader(name))
+
+    @property
+    def _client(self) -> PaxosClient:
+        role = self.running[CLIENT].role
+        assert isinstance(role, PaxosClient)
+        return role
+
+    def _flush_submissions(self, now: float) -> Effects:
+        return self.submissions.flush(
+            self._client.last_sequence, self.running[CLIENT].node.call, now
+        )
+
+    def give_up(self, now: float) -> Effects:
+        """Give up every unanswered command; only the client's loop may call this."""
+        self.submissions.give_up()
+        return self.running[CLIENT].node.call(GIVE_UP, now)
+
+    def _broadcast_write_offs(self, leaders: tuple[str, ...]) -> None:
+        self.call_leaders(Call("write off", leaders))
+
+    def call_leaders(self, call: Call) -> None:
+        """Post `call` to every leader, to run in that leader's next turn."""
+        for name in self.leaders:
+            running = self.running[name]
+            running.post(partial(running.node.call, call))
+
+    def _new_journal_writer(self) -> JournalWriter | None:
+        writer = make_journal_writer(
+            self._config, self._protocol, self.trace, self.write_offs.names
+        )
+        if writer is not None:
+            writer.follow(self.observers)
+            for name, running in self.running.items():
+                writer.attach(running, self.pumps[name])
+        return writer
+
+    def _new_node(self, name: str) -> RunningNode:
+        after_turn = self._after_leader_turn if name in self.leaders else self.new_disks.after_turn
+        running = RunningNode(
+            self._factory(name),
+            self.disks[name],
+            self.pumps[name],
+            self._publisher(name),
+            self.clock,
+            admits=self._admits if name == CLIENT else lambda: True,
+            after_turn=partial(after_turn, name),
+            sync_after=lambda: self.faults.disk_delay_of(name),
+            note=self.disks.note(name),
+            allow_empty=self._config.allow_empty_disk,
+            traces_messages=self.observers.traces_messages,
+        )
+        running.on_break = self.new_disks.on_break
+        return running
+
+    def _factory(self, name: str) -> Callable[[], Role]:
+        """Return the factory for a node's role, called at the start and after each crash."""
+        incarnations = itertools.count(1)
+        return lambda: self._protocol.make(name, next(incarnations), self.write_offs.names)
+
+    def _faults_changed(self, plan: dict[str, Any], reason: str) -> None:
+        self.trace.publish("network", FaultsChanged(plan, reason))
+
+    def _publisher(self, name: str) -> Publish:
+        """Return the function through which a node publishes its events."""
+        if name == CLIENT:
+            return self._publish_client
+        return self._votes.publish if name in self.acceptors else self.trace.publish
+
+    def _publish_client(self, node: str, *events: Event) -> None:
+        self.trace.publish(node, *events)
+        for event in events:
+            if type(event) is Answered:
+                self.submissions.on_answered(event)
+
+    def _admits(self) -> bool:
+        keeps_up = self.observers.keeping_up
+        if not keeps_up:
+            self.submissions.report_blocked("the recorder or the checker is far behind")
+        return keeps_up
