@@ -18,7 +18,7 @@ from paxos_engine.roles.clone import clone
 from paxos_engine.roles.effects import Record, Role
 from paxos_engine.roles.events import Event
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.storage.disk import Disk, DiskFailure, StorageError
+from paxos_engine.storage.disk import BufferedDisk, Disk, DiskFailure, StorageError
 from paxos_engine.trace.recording.released_text.reasons import disk_failure_in
 from paxos_engine.wire.codec import decode_payload
 
@@ -31,7 +31,7 @@ class SyncLog:
     is_complete: bool = False
 
 
-class ReplayDisk:
+class ReplayDisk(BufferedDisk):
     """A stub disk that returns the recorded results of the original disk.
 
     Args:
@@ -39,12 +39,9 @@ class ReplayDisk:
     """
 
     def __init__(self, kind: str) -> None:
+        super().__init__()
         self.kind = kind
-        self.mark = 0
         self.held = 0
-        self.wiped = False
-        self.refusal = ""
-        self._pending: list[Record] = []
         self._records: Sequence[Record] | None = None
         self._results: deque[int | float] = deque()
         self._failure = ""
@@ -72,18 +69,9 @@ class ReplayDisk:
         self.wiped, self.refusal = disk.wiped, disk.refusal
         self._pending = [*disk.pending]
 
-    @property
-    def pending(self) -> Sequence[Record]:
-        """The records appended since the last sync."""
-        return self._pending
-
     def delay(self) -> float:
         """Return the recorded delay of the next sync, in seconds."""
         return self._next_result()
-
-    def append(self, records: Sequence[Record]) -> None:
-        """Buffer records at the end of the log."""
-        self._pending.extend(records)
 
     def sync(self) -> int:
         """Replay a sync; return the recorded byte count. Raises DiskFailure."""
@@ -109,10 +97,6 @@ class ReplayDisk:
         self._hold(self._records)
         return [*self._records]
 
-    def power_cut(self) -> None:
-        """Discard the unsynced records."""
-        self._pending.clear()
-
     def wipe(self) -> None:
         """Replay a wipe. Raises DiskFailure."""
         self._next_result()
@@ -126,9 +110,6 @@ class ReplayDisk:
         self.mark += len(records)
         self._hold(records)
         self.wiped = False
-
-    def close(self) -> None:
-        """Do nothing."""
 
     def _hold(self, records: Sequence[Record]) -> None:
         self.held = len(records)

@@ -12,9 +12,10 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Protocol
 
 from paxos_engine.roles.coalesce import coalesce_outbox
-from paxos_engine.roles.effects import Effects, Outgoing, Record, Role
+from paxos_engine.roles.effects import Effects, Outgoing, Role
 from paxos_engine.roles.events import Delivered, Event, Synced, TimerRanOut
 from paxos_engine.roles.messages import Envelope
+from paxos_engine.storage.disk import Disk
 
 LAZY_SYNC_DELAY: Final = 0.1
 """Seconds for which lazy records (`Effects.record_lazily`) may stay unsynced."""
@@ -25,23 +26,6 @@ class Publish(Protocol):
 
     def __call__(self, node: str, /, *events: Event) -> None:
         """Append the `events` of `node` to the trace, in order."""
-
-
-class CycleDisk(Protocol):
-    """The part of the `Disk` interface that a turn uses."""
-
-    @property
-    def kind(self) -> str:
-        """The name of this kind of storage in the trace."""
-
-    def append(self, records: Sequence[Record]) -> None:
-        """Buffer records at the end of the WAL."""
-
-    def sync(self) -> int:
-        """Make the buffered records durable; return the bytes written."""
-
-    def replace(self, records: Sequence[Record]) -> None:
-        """Replace the contents of the WAL with the checkpoint `records`."""
 
 
 class Transport(Protocol):
@@ -68,7 +52,7 @@ class NodeCycle:
     def __init__(
         self,
         role: Role,
-        disk: CycleDisk,
+        disk: Disk,
         transport: Transport,
         publish: Publish,
         sync_after: Callable[[], float] = lambda: 0.0,

@@ -11,13 +11,13 @@ from copy import copy
 
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.recovery import RecoveryCheck
-from paxos_engine.storage.disk import DamagedLog, Disk, DiskFailure
+from paxos_engine.storage.disk import BufferedDisk, DamagedLog, Disk, DiskFailure
 from paxos_engine.storage.high_water import stale_log_message
 from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.storage.wal_format import FileHeader, pack_batch, read_log
 
 
-class SimulatedDisk:
+class SimulatedDisk(BufferedDisk):
     """The disk of one simulated node.
 
     Args:
@@ -28,15 +28,12 @@ class SimulatedDisk:
     kind = "simulated"
 
     def __init__(self, node: str, recovery: RecoveryCheck | None = None) -> None:
-        self.mark = 0
+        super().__init__()
         self._recovery = recovery or RecoveryCheck()
         self._high_water = 0  # highest mark ever synced; survives a rollback
-        self.wiped = False
-        self.refusal = ""
         self._node = node
         self._load_checkpoint: Callable[[], list[Record]] = list
         self._batches: list[list[Record]] = []
-        self._pending: list[Record] = []
         self._corrupt_image: bytes | None = None  # the log file as a restart will find it
         self._torn = False
 
@@ -62,11 +59,6 @@ class SimulatedDisk:
         return self._load_checkpoint()
 
     @property
-    def pending(self) -> Sequence[Record]:
-        """The records that are appended but not synced."""
-        return self._pending
-
-    @property
     def held(self) -> int:
         """The number of durable records on the disk."""
         return len(self._checkpoint) + sum(len(batch) for batch in self._batches)
@@ -81,10 +73,6 @@ class SimulatedDisk:
         """Whether the log is stale, or has corruption other than a torn tail."""
         is_corrupt = self._corrupt_image is not None and not self._torn
         return is_corrupt or not self._recovery.is_whole(self.mark, self._high_water)
-
-    def append(self, records: Sequence[Record]) -> None:
-        """Append records, which are not durable until `sync`."""
-        self._pending.extend(records)
 
     def sync(self) -> int:
         """Make all appended records durable; return their number in place of a byte count.
@@ -123,10 +111,6 @@ class SimulatedDisk:
         self._corrupt_image = None  # a torn tail is cut off when the log is opened
         return [unpack(body) for body in contents.bodies]
 
-    def power_cut(self) -> None:
-        """Discard the unsynced records."""
-        self._pending = []
-
     def wipe(self) -> None:
         """Erase the disk, and make it unusable until `renew`."""
         self._load_checkpoint, self._batches, self._pending = list, [], []
@@ -140,9 +124,6 @@ class SimulatedDisk:
         self._load_checkpoint = lambda: checkpoint
         self.mark = self._high_water = self.mark + len(records)
         self.wiped, self.refusal = False, ""
-
-    def close(self) -> None:
-        """Do nothing: there is no resource to release."""
 
     # --- fault injection -----------------------------------------------------------------
 
@@ -186,5 +167,4 @@ class SimulatedDisk:
 
     def _position(self) -> tuple[int, int]:
         """Return how many frames come before the next batch, and its number."""
-        frames = len(self._checkpoint) + sum(len(batch) for batch in self._batches)
-        return frames, len(self._batches) + bool(self._checkpoint) + 1
+        return self.held, len(self._batches) + bool(self._checkpoint) + 1

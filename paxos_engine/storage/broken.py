@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from paxos_engine.roles.effects import Record
-from paxos_engine.storage.disk import DiskFailure, StorageError
+from paxos_engine.storage.disk import BufferedDisk, DiskFailure, StorageError
 
 
-class BrokenDisk:
+class BrokenDisk(BufferedDisk):
     """The disk of a node whose directory is damaged, missing, foreign or wiped; it stays down.
 
     Args:
@@ -16,17 +16,11 @@ class BrokenDisk:
     """
 
     kind = "disk"
-    mark = 0
     held = 0
-    wiped = False
 
     def __init__(self, reason: str) -> None:
+        super().__init__()
         self.refusal = reason
-
-    @property
-    def pending(self) -> Sequence[Record]:
-        """Always empty, because `append` fails."""
-        return ()
 
     def append(self, records: Sequence[Record]) -> None:
         """Raise DiskFailure."""
@@ -44,9 +38,6 @@ class BrokenDisk:
         """Raise StorageError: the contents are unknown."""
         raise StorageError(self.refusal)
 
-    def power_cut(self) -> None:
-        """Do nothing: nothing is pending."""
-
     def wipe(self) -> None:
         """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
@@ -54,6 +45,3 @@ class BrokenDisk:
     def renew(self, records: Sequence[Record] = ()) -> None:
         """Raise DiskFailure."""
         raise DiskFailure(self.refusal)
-
-    def close(self) -> None:
-        """Do nothing: nothing is open."""

@@ -87,3 +87,29 @@ class Disk(Protocol):
 
     def close(self) -> None:
         """Seal the log and release it for other processes."""
+
+
+class BufferedDisk:
+    """What all kinds of `Disk` share: appended records wait in memory until the next sync."""
+
+    def __init__(self) -> None:
+        self.mark = 0
+        self.wiped = False
+        self.refusal = ""
+        self._pending: list[Record] = []
+
+    @property
+    def pending(self) -> Sequence[Record]:
+        """The records appended since the last sync."""
+        return self._pending
+
+    def append(self, records: Sequence[Record]) -> None:
+        """Buffer records at the end of the log; they are not durable until `sync`."""
+        self._pending.extend(records)
+
+    def power_cut(self) -> None:
+        """Simulate a power cut: discard the unsynced records."""
+        self._pending.clear()
+
+    def close(self) -> None:
+        """Do nothing, unless the disk is a file."""

@@ -5,33 +5,22 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from paxos_engine.roles.effects import Record
+from paxos_engine.storage.disk import BufferedDisk
 
 
-class MemoryDisk:
+class MemoryDisk(BufferedDisk):
     """A disk in memory. The cluster owns it, so it survives the crash of a node."""
 
     kind = "memory"
 
     def __init__(self) -> None:
-        self.mark = 0
-        self.wiped = False
-        self.refusal = ""
+        super().__init__()
         self._durable: list[Record] = []
-        self._pending: list[Record] = []
-
-    @property
-    def pending(self) -> Sequence[Record]:
-        """The records appended since the last sync."""
-        return self._pending
 
     @property
     def held(self) -> int:
         """The number of durable records currently stored."""
         return len(self._durable)
-
-    def append(self, records: Sequence[Record]) -> None:
-        """Buffer records at the end of the log."""
-        self._pending.extend(records)
 
     def sync(self) -> int:
         """Mark the pending records as durable; return 0, as no bytes are written."""
@@ -49,10 +38,6 @@ class MemoryDisk:
         """Return the durable records, oldest first."""
         return list(self._durable)
 
-    def power_cut(self) -> None:
-        """Simulate a power cut: discard the unsynced records."""
-        self._pending.clear()
-
     def wipe(self) -> None:
         """Erase all records."""
         self._durable.clear()
@@ -66,6 +51,3 @@ class MemoryDisk:
         self.mark += len(records)
         self.wiped = False
         self.refusal = ""
-
-    def close(self) -> None:
-        """Do nothing: memory needs no seal."""

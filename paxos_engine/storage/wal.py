@@ -12,7 +12,7 @@ from typing import Final
 
 from paxos_engine.roles.effects import Record
 from paxos_engine.storage.device import Device, SystemDevice, lock_directory, unlock_directory
-from paxos_engine.storage.disk import DamagedLog, DiskFailure, StorageError
+from paxos_engine.storage.disk import BufferedDisk, DamagedLog, DiskFailure, StorageError
 from paxos_engine.storage.record_codec import pack_lazily, unpack
 from paxos_engine.storage.wal_format import (
     ADVICE,
@@ -55,7 +55,7 @@ def unpack_records(bodies: Iterable[bytes | memoryview], path: Path) -> list[Rec
         raise StorageError(f"{path}: {error}; use the program that wrote it") from error
 
 
-class DurableDisk:
+class DurableDisk(BufferedDisk):
     """The WAL of one node, in its own locked directory.
 
     Args:
@@ -87,11 +87,9 @@ class DurableDisk:
         device: Device | None = None,
         on_synced: Callable[[int], None] = lambda mark: None,
     ) -> None:
-        self.mark = 0
+        super().__init__()
         self.held = 0
         self.bytes = 0
-        self.wiped = False
-        self.refusal = ""
         self.notice = ""  # describes the tail that recovery dropped, if any
         self.accepts_loss = False  # whether the user has accepted the loss of records
         self.directory = directory
@@ -99,7 +97,6 @@ class DurableDisk:
         self._node = node
         self._device = device or SystemDevice()
         self._on_synced = on_synced
-        self._pending: list[Record] = []
         self._file = -1
         self._number = 0
         self._lock = lock_directory(directory, node)
@@ -122,15 +119,6 @@ class DurableDisk:
         except BaseException:
             self._release()
             raise
-
-    @property
-    def pending(self) -> Sequence[Record]:
-        """The records appended since the last sync."""
-        return self._pending
-
-    def append(self, records: Sequence[Record]) -> None:
-        """Buffer records at the end of the log; they are not durable until `sync`."""
-        self._pending.extend(records)
 
     def sync(self) -> int:
         """Write the pending records as one batch and fsync; return the bytes written.
@@ -177,10 +165,6 @@ class DurableDisk:
             raise StorageError(f"{path} cannot be read: {error.strerror or error}") from error
         self._check_unchanged(path, contents)
         return unpack_records(contents.bodies[: self._frames], path)
-
-    def power_cut(self) -> None:
-        """Simulate a power cut: discard the unsynced records."""
-        self._pending.clear()
 
     def wipe(self) -> None:
         """Delete the WAL, but keep the directory: an empty directory indicates the wipe.
