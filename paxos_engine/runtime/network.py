@@ -5,13 +5,9 @@ from __future__ import annotations
 import secrets
 from collections.abc import Sequence
 
+from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.wire.codec import Codec
-from paxos_engine.wire.pump import (
-    AdversarialMessagePump,
-    FaultPlanLike,
-    bind_ports,
-    receive_capacity,
-)
+from paxos_engine.wire.pump import MessagePump, bind_ports, receive_capacity
 from paxos_engine.wire.sender import PublishEvent
 
 
@@ -32,8 +28,8 @@ class UdpNetwork:
         self.capacity = receive_capacity(self._sockets.values())
 
     def pumps(
-        self, coalesce_bytes: int, publish: PublishEvent | None, plan: FaultPlanLike
-    ) -> dict[str, AdversarialMessagePump]:
+        self, coalesce_bytes: int, publish: PublishEvent | None, plan: FaultPlan
+    ) -> dict[str, MessagePump]:
         """Create a pump for each node, with a fresh shared cluster id and MAC key.
 
         Args:
@@ -41,10 +37,10 @@ class UdpNetwork:
             publish: see `MessagePump`.
             plan: the fault plan that the pumps obey.
         """
-        codec_args = (secrets.token_hex(4), secrets.token_bytes(32), coalesce_bytes)
+        cluster, key = secrets.token_hex(4), secrets.token_bytes(32)
         peers = {name: ("127.0.0.1", port) for name, port in self.ports.items()}
         return {
-            name: AdversarialMessagePump(name, sock, Codec(*codec_args), peers, publish, plan)
+            name: MessagePump(name, sock, Codec(cluster, key, coalesce_bytes), peers, publish, plan)
             for name, sock in self._sockets.items()
         }
 

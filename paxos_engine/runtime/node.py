@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import threading
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Final, Protocol
 
-from paxos_engine.node.cycle import Publish
+from paxos_engine.node.cycle import Publish, Transport
 from paxos_engine.node.node import Action, Node, Status
-from paxos_engine.roles.effects import Outgoing, Role, earliest
+from paxos_engine.roles.effects import Role, earliest
 from paxos_engine.roles.machine import error_text
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.storage.disk import Disk, StorageError
@@ -32,10 +32,8 @@ ADMISSION_POLL_INTERVAL: Final = 0.02
 """Seconds between two checks whether back-pressure on posted actions has ended."""
 
 
-class Pump(Protocol):
+class Pump(Transport, Protocol):
     """The interface of a message pump, as a running node uses it."""
-
-    next_id: int
 
     @property
     def deadline(self) -> float | None:
@@ -50,9 +48,6 @@ class Pump(Protocol):
 
     def receive_all(self, limit: int) -> list[Envelope]:
         """Drain the socket without blocking, up to about `limit` messages."""
-
-    def send(self, batches: Mapping[str, Sequence[Outgoing]], now: float) -> None:
-        """Send the messages for each peer."""
 
     def tick(self, now: float) -> None:
         """Send the delayed datagrams that are due."""

@@ -2,7 +2,7 @@
 
 A `MessagePump` owns a UDP socket and no thread: its loop waits on `fileno`, and
 `receive_all` empties the socket as fast as datagrams come, since the kernel drops what does not
-fit its buffer. `AdversarialMessagePump` asks the fault plan what becomes of each datagram.
+fit its buffer. With a fault plan, it asks that what becomes of each datagram.
 """
 
 from __future__ import annotations
@@ -10,8 +10,8 @@ from __future__ import annotations
 import heapq
 import socket
 import sys
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Final, Protocol
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.events import Delayed, Duplicated, Overflowed, Refused
 from paxos_engine.roles.messages import Envelope
@@ -19,6 +19,9 @@ from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Address, Reassembler, split_datagram
 from paxos_engine.wire.sender import PublishEvent, Sender
+
+if TYPE_CHECKING:
+    from paxos_engine.faults.plan import DatagramCopy, FaultPlan
 
 RECEIVE_BUFFER: Final = 4 * 1024 * 1024
 """The requested `SO_RCVBUF` in bytes; the default is too small (see `receive_capacity`)."""
@@ -37,41 +40,6 @@ _SO_MEMINFO: Final = 55
 
 _DROPS: Final = slice(32, 36)
 """The position of the drop counter (`SK_MEMINFO_DROPS`) in the `SO_MEMINFO` result."""
-
-
-class CopyLike(Protocol):
-    """One copy of a datagram, to be sent after `delay` seconds."""
-
-    @property
-    def delay(self) -> float:
-        """The delay in seconds."""
-
-    @property
-    def why(self) -> str:
-        """The name of the fault that causes the delay."""
-
-
-class FateLike(Protocol):
-    """The fault plan's decision for one datagram."""
-
-    @property
-    def untouched(self) -> bool:
-        """Whether the datagram is sent once and without delay."""
-
-    @property
-    def lost(self) -> str:
-        """The reason for dropping the datagram; empty if it is not dropped."""
-
-    @property
-    def copies(self) -> Sequence[CopyLike]:
-        """The copies that are sent."""
-
-
-class FaultPlanLike(Protocol):
-    """The part of `faults.FaultPlan` that an adversarial pump uses."""
-
-    def fate(self, sender: str, to: str) -> FateLike:
-        """Decide whether to drop, duplicate or delay one datagram."""
 
 
 class PortInUse(OSError):
@@ -154,7 +122,7 @@ class FaultInjectingSender(Sender):
 
     def __init__(self, name: str, codec: Codec, publish: PublishEvent | None) -> None:
         super().__init__(name, codec, publish)
-        self.plan: FaultPlanLike | None = None
+        self.plan: FaultPlan | None = None
         self._delayed: list[tuple[float, int, str, bytes, range]] = []
         self._tiebreaker = 0
 
@@ -187,7 +155,7 @@ class FaultInjectingSender(Sender):
             else:
                 self._transmit(to, data, ids)
 
-    def _count_copy(self, to: str, ids: range, copy: CopyLike, *, is_duplicate: bool) -> None:
+    def _count_copy(self, to: str, ids: range, copy: DatagramCopy, *, is_duplicate: bool) -> None:
         """Count and trace a duplicated or delayed copy."""
         self.counts["duplicated"] += len(ids) * is_duplicate
         self.counts["delayed"] += len(ids) * (copy.delay > 0)
@@ -213,6 +181,7 @@ class MessagePump(FaultInjectingSender):
         codec: the datagram codec.
         peers: the address of every node.
         publish: publishes message events to the trace; with None, messages are only counted.
+        plan: the faults to inject, which may change at any time.
     """
 
     def __init__(
@@ -222,8 +191,10 @@ class MessagePump(FaultInjectingSender):
         codec: Codec,
         peers: Mapping[str, Address],
         publish: PublishEvent | None,
+        plan: FaultPlan | None = None,
     ) -> None:
         super().__init__(name, codec, publish)
+        self.plan = plan
         self.bytes_sent = 0
         self._drops = 0  # the kernel's drop counter at the last poll
         self._next_drop_poll = 0.0
@@ -311,28 +282,3 @@ class MessagePump(FaultInjectingSender):
                 self._sock.sendto(fragment, address)
         except OSError as error:
             self._lose(to, ids, f"the system refused it: {error.strerror}")
-
-
-class AdversarialMessagePump(MessagePump):
-    """A pump that injects faults: it drops, duplicates, delays and reorders datagrams.
-
-    Args:
-        name: the node id.
-        sock: a bound, non-blocking UDP socket.
-        codec: the datagram codec.
-        peers: the address of every node.
-        publish: see `MessagePump`.
-        plan: the fault plan, which may change at any time.
-    """
-
-    def __init__(
-        self,
-        name: str,
-        sock: socket.socket,
-        codec: Codec,
-        peers: Mapping[str, Address],
-        publish: PublishEvent | None,
-        plan: FaultPlanLike,
-    ) -> None:
-        super().__init__(name, sock, codec, peers, publish)
-        self.plan = plan
