@@ -57,15 +57,11 @@ class Stamps(Struct, frozen=True, array_like=True):
 
     def hashes(self) -> Sequence[int]:
         """Return the hash of each event; empty if none were stored."""
-        hashes = array("q")
-        hashes.frombytes(self.event_hashes)
-        return hashes
+        return array("q", self.event_hashes)
 
     def seconds(self) -> Sequence[float]:
         """Return the time of each entry."""
-        times = array("d")
-        times.frombytes(self.times)
-        return times
+        return array("d", self.times)
 
 
 class _Block(Struct, array_like=True):

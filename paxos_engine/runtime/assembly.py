@@ -73,7 +73,7 @@ class Assembly:
                 self.leaders,
                 config.written_off,
                 lambda event: self.trace.publish("cluster", event),
-                self._broadcast_write_offs,
+                lambda leaders: self.call_leaders(Call("write off", leaders)),
             )
             publish_client = partial(self.trace.publish, CLIENT)
             self.submissions = Submissions(
@@ -178,24 +178,15 @@ class Assembly:
         self.histories.notify(name)
         self.failures.check_leader(self.histories.leader(name))
 
-    @property
-    def _client(self) -> PaxosClient:
-        role = self.running[CLIENT].role
-        assert isinstance(role, PaxosClient)
-        return role
-
     def _flush_submissions(self, now: float) -> Effects:
-        return self.submissions.flush(
-            self._client.last_sequence, self.running[CLIENT].node.call, now
-        )
+        node = self.running[CLIENT].node
+        assert isinstance(node.role, PaxosClient)
+        return self.submissions.flush(node.role.last_sequence, node.call, now)
 
     def give_up(self, now: float) -> Effects:
         """Give up every unanswered command; only the client's loop may call this."""
         self.submissions.give_up()
         return self.running[CLIENT].node.call(GIVE_UP, now)
-
-    def _broadcast_write_offs(self, leaders: tuple[str, ...]) -> None:
-        self.call_leaders(Call("write off", leaders))
 
     def call_leaders(self, call: Call) -> None:
         """Post `call` to every leader, to run in that leader's next turn."""

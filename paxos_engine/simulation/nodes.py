@@ -101,14 +101,9 @@ class SimulatedNodes:
         self._transports = {name: SimTransport(name, publish, carry) for name in self.disks}
         self._remembered: dict[str, tuple[int, Role]] = {}  # see `remembered_role`
         votes = DecisionDetector(config.quorums.phase2, publish)
-        for name, disk in self.disks.items():
-            self.nodes[name] = Node(
-                self._factory(name),
-                disk,
-                self._transports[name],
-                votes.publish if name in config.acceptor_names else publish,
-                partial(self._disk_delay_of, name),
-            )
+        for name in self.disks:
+            publisher = votes.publish if name in config.acceptor_names else publish
+            self.nodes[name] = self._new_node(name, self._factory(name), publisher)
             if write is not None:
                 self.nodes[name].on_input = partial(write, name)
 
@@ -134,13 +129,7 @@ class SimulatedNodes:
             roles = itertools.chain([role], iter(self._factory(name, node.incarnation + 1), None))
             self.disks[name], self.clocks[name] = disk.copy(rules.recall()), replace(clock)
             self._transports[name].next_id = next_id
-            self.nodes[name] = Node(
-                roles.__next__,
-                self.disks[name],
-                self._transports[name],
-                self._publish,
-                partial(self._disk_delay_of, name),
-            )
+            self.nodes[name] = self._new_node(name, roles.__next__, self._publish)
             self.nodes[name].resume(node)
 
     def remembered_role(self, name: str) -> Role:
@@ -150,9 +139,7 @@ class SimulatedNodes:
             return node.role
         if self._remembered.get(name, (0,))[0] != node.incarnation:
             role = self.shape.make(name, node.incarnation)
-            with contextlib.suppress(
-                AssertionError, RoleFailure
-            ):  # records that a wrong rule wrote
+            with contextlib.suppress(AssertionError, RoleFailure):  # from a wrong rule's records
                 role.restore([*disk.durable, *disk.pending], disk.mark)
             self._remembered[name] = (node.incarnation, role)
         return self._remembered[name][1]
@@ -273,6 +260,10 @@ class SimulatedNodes:
             case _:
                 return False
         return True
+
+    def _new_node(self, name: str, make_role: Callable[[], Role], publish: Publish) -> Node:
+        sync_after = partial(self._disk_delay_of, name)
+        return Node(make_role, self.disks[name], self._transports[name], publish, sync_after)
 
     def _disk_delay_of(self, name: str) -> float:
         return self.slow_disks.get(name, self.disk_delay)

@@ -15,14 +15,7 @@ from paxos_engine.faults.plan import Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.node.inputs import Input
 from paxos_engine.node.node import Node
-from paxos_engine.roles.events import (
-    Delayed,
-    Duplicated,
-    Entry,
-    Event,
-    FaultsChanged,
-    Lost,
-)
+from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, FaultsChanged, Lost
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan

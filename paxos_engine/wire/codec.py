@@ -25,13 +25,7 @@ import msgpack
 from msgspec import Struct
 
 from paxos_engine.roles.messages import Envelope, Message
-from paxos_engine.wire.fields import (
-    MAX_ITEMS,
-    WireError,
-    read_list,
-    read_name,
-    short_repr,
-)
+from paxos_engine.wire.fields import MAX_ITEMS, WireError, read_list, read_name, short_repr
 from paxos_engine.wire.schema import encode_value, from_plain, to_plain
 
 VERSION: Final = 7

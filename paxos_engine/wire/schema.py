@@ -12,15 +12,7 @@ from msgspec.structs import astuple
 
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.disks import FIRST_DISK, DiskTable
-from paxos_engine.roles.values import (
-    MAX_BATCH,
-    NOOP,
-    Batch,
-    Command,
-    NoOp,
-    ProposalNumber,
-    Value,
-)
+from paxos_engine.roles.values import MAX_BATCH, NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.wire.columns import (
     columns_of_commands,
     columns_of_replies,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from msgspec import structs
 
@@ -185,23 +185,18 @@ class _Shrinker:
 
     def _simpler_config(self) -> None:
         """Try to disable optional features, and to snapshot sooner so fewer steps are needed."""
-        config = self.best.plan.shape
-        if config.batch > 1:
-            self._try_candidate(self.best.steps, replace(config, batch=1))
-            config = self.best.plan.shape
-        if config.thrifty:
-            self._try_candidate(self.best.steps, replace(config, thrifty=False))
-            config = self.best.plan.shape
-        if config.distinguished:
-            self._try_candidate(self.best.steps, replace(config, distinguished=False))
-            config = self.best.plan.shape
+        self._try_options(batch=1)
+        self._try_options(thrifty=False)
+        self._try_options(distinguished=False)
         for interval in (1, 2):
-            if interval < config.snapshot_every and self._try_candidate(
-                self.best.steps, replace(config, snapshot_every=interval)
-            ):
+            is_sooner = interval < self.best.plan.shape.snapshot_every
+            if is_sooner and self._try_options(snapshot_every=interval):
                 break
-        if self.best.plan.shape.mode == "classic":
-            self._try_candidate(self.best.steps, replace(self.best.plan.shape, mode="multi"))
+        self._try_options(mode="multi")
+
+    def _try_options(self, **options: Any) -> bool:
+        config = replace(self.best.plan.shape, **options)
+        return config != self.best.plan.shape and self._try_candidate(self.best.steps, config)
 
     def _fewer_steps(self) -> None:
         """Remove contiguous chunks of steps, halving the chunk size on each pass."""
