@@ -55,7 +55,7 @@ class Checkpoints(Generic[T]):
         return len(self._positions)
 
     def __iter__(self) -> Iterator[tuple[int, T]]:
-        return iter([*zip(self._positions, self._checkpoints, strict=True)])
+        return iter(list(zip(self._positions, self._checkpoints, strict=True)))
 
     @property
     def last(self) -> int | None:
@@ -129,7 +129,7 @@ class PackedCheckpoints(Checkpoints[P]):
     def __init__(self, spacing: int, max_unpacked: int, time_ratio: int) -> None:
         super().__init__(spacing)
         self.yield_cpu: Callable[[], None] = lambda: None  # may block, so that a UI comes first
-        self.is_user_active: Callable[[], bool] = bool
+        self.is_user_active: Callable[[], bool] = lambda: False
         self._min_gap = PACKED_SPACING_RATIO * spacing
         self._max_unpacked = max_unpacked
         self._unpacked: list[int] = []  # positions, in the order in which they were added

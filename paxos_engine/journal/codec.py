@@ -13,6 +13,7 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import asdict
 
 from paxos_engine.node.inputs import Call, Input, Order, RoleCall, Turn
 from paxos_engine.roles.messages import Envelope
@@ -96,20 +97,14 @@ def decode(data: bytes) -> list[NodeInput]:
 
 def _pack_order(order: Order) -> _PackedOrder:
     records = None if order.records is None else [pack(record) for record in order.records]
-    return _PackedOrder(
-        *(order.what, order.text, order.is_first, order.mark, records),
-        *(tuple(order.written_off), [*order.answers], order.failure),
-    )
+    return _PackedOrder(**asdict(order) | {"records": records})
 
 
 def _unpack_input(item: Turn | RoleCall | _PackedOrder) -> Input:
     if not isinstance(item, _PackedOrder):
         return item
     records = None if item.records is None else [unpack(body) for body in item.records]
-    return Order(
-        *(item.what, item.text, item.is_first, item.mark, records),
-        *(item.written_off, item.answers, item.failure),
-    )
+    return Order(**asdict(item) | {"records": records})
 
 
 def _escaped(item: Any) -> Any:

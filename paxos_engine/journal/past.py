@@ -108,7 +108,7 @@ class Past:
         self._starts.add(0, _ReplayStart(self._latest))
 
     def set_yield_cpu(
-        self, yield_cpu: Callable[[], None], is_user_active: Callable[[], bool] = bool
+        self, yield_cpu: Callable[[], None], is_user_active: Callable[[], bool] = lambda: False
     ) -> None:
         """Let the packing of this journal's checkpoints give way to a user interface.
 
@@ -303,7 +303,7 @@ class Past:
     def node_starts(self, index: int, seq: int | None = None) -> Iterator[NodeStart]:
         """Yield the checkpoints of one node, newest first, but those after entry `seq` last."""
         with self._lock:
-            starts = [*self._starts][::-1]
+            starts = list(self._starts)[::-1]
         starts.sort(key=lambda start: seq is not None and start[0] > seq)
         return (start.load()[index] for _, start in starts)
 
@@ -338,7 +338,7 @@ class Past:
             if not newest or first < newest[0].seq:
                 return []
             at = bisect_left(newest, first, key=lambda entry: entry.seq)
-            return [*starting_at(islice(newest, max(0, at - 1), None), first)]
+            return list(starting_at(islice(newest, max(0, at - 1), None), first))
 
     def _older_entries(self, first: int) -> Iterator[Entry]:
         """Replay the entries from `first` on, up to the first one that is missing."""

@@ -116,7 +116,7 @@ def load_past(
             if entry.event.setting is None:
                 break
             played = entry.event.setting.get("wrong_rules")
-            rules = next((r for r in known if [*wrong_rules(r)] == played), known[0])
+            rules = next((r for r in known if list(wrong_rules(r)) == played), known[0])
             setting = RunConfig.from_plain(entry.event.setting, rules)
             past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
         past.append_turns(entry.event, entries)

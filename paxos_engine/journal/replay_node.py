@@ -67,7 +67,7 @@ class ReplayDisk(BufferedDisk):
         """Continue from the state of another disk, without its durable records."""
         self.mark, self.held = disk.mark, disk.held
         self.wiped, self.refusal = disk.wiped, disk.refusal
-        self._pending = [*disk.pending]
+        self._pending = list(disk.pending)
 
     def delay(self) -> float:
         """Return the recorded delay of the next sync, in seconds."""
@@ -95,7 +95,7 @@ class ReplayDisk(BufferedDisk):
         if self._records is None:
             raise StorageError(self._failure)
         self._hold(self._records)
-        return [*self._records]
+        return list(self._records)
 
     def wipe(self) -> None:
         """Replay a wipe. Raises DiskFailure."""
@@ -114,7 +114,7 @@ class ReplayDisk(BufferedDisk):
     def _hold(self, records: Sequence[Record]) -> None:
         self.held = len(records)
         if self._log is not None:
-            self._log.records, self._log.is_complete = [*records], True
+            self._log.records, self._log.is_complete = list(records), True
 
     def _next_result(self) -> int | float:
         if self._results:

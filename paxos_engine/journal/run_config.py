@@ -74,8 +74,14 @@ class RunConfig(Shared):
         if parsed.wrong_rules != wrong_rules(rules):
             used = ", ".join(parsed.wrong_rules) or "the right rules"
             raise JournalError(f"it was played under {used}: give the rules that were played")
-        others = (parsed.disks, parsed.coalesce_bytes, parsed.allow_empty, parsed.tells_messages)
-        return cls(protocol, *others, parsed.written_off)
+        return cls(
+            protocol,
+            parsed.disks,
+            parsed.coalesce_bytes,
+            parsed.allow_empty,
+            parsed.tells_messages,
+            parsed.written_off,
+        )
 
     @property
     def nodes(self) -> tuple[str, ...]:

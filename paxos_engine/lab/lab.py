@@ -234,7 +234,9 @@ class Lab:
         entries = [*self.history(), *self.entries]
         sent = {e.event.message: e.event.body for e in entries if isinstance(e.event, Sent)}
         agreement, violations = self.checker.agreement, self._play.all_violations()
-        return [*check_expectations(expected, entries, self.entries, sent, agreement, violations)]
+        return list(
+            check_expectations(expected, entries, self.entries, sent, agreement, violations)
+        )
 
     # --- state ---------------------------------------------------------------------------
 
@@ -338,11 +340,10 @@ class Lab:
             assert isinstance(role, PaxosAcceptor)
             slot = role.instance_state(instance)
             promised = None if slot.promised == ZERO else slot.promised
-            vote = (slot.accepted_number, slot.accepted_value)
-            is_compacted = instance <= role.compacted
-            states.append(
-                AcceptorState(name, self.status(name), instance, promised, *vote, is_compacted)
-            )
+            number, value = slot.accepted_number, slot.accepted_value
+            status, is_compacted = self.status(name), instance <= role.compacted
+            state = AcceptorState(name, status, instance, promised, number, value, is_compacted)
+            states.append(state)
         return states
 
     def acceptor_changes(self, move: int, instance: int) -> dict[int, list[AcceptorState]]:

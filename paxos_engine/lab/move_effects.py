@@ -16,8 +16,14 @@ from paxos_engine.trace.wording import counted
 MAX_EFFECTS: Final = 6
 
 _BY_IMPORTANCE: Final = (
-    *(ev.ValueChosen, ev.Proposed, ev.Learned, ev.Rejected),
-    *(ev.AcceptedValue, ev.Yielded, ev.Promised, ev.Prepared),
+    ev.ValueChosen,
+    ev.Proposed,
+    ev.Learned,
+    ev.Rejected,
+    ev.AcceptedValue,
+    ev.Yielded,
+    ev.Promised,
+    ev.Prepared,
 )
 
 
@@ -41,7 +47,7 @@ def describe_effects(entries: Sequence[ev.Entry], *, single: bool) -> list[str]:
     effects = [f"{counted(len(chosen), 'value')} are chosen"] if len(chosen) > 2 else chosen
     for (rank, verb, rest), names in sorted(nodes.items(), key=lambda item: item[0][0]):
         if rank:
-            effects.append(f"{format_nodes(names)} {verb}{'s' * (len(names) == 1)} {rest}")
+            effects.append(f"{format_nodes(names)} {verb}{'s' if len(names) == 1 else ''} {rest}")
     return effects[:MAX_EFFECTS]
 
 

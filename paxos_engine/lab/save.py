@@ -73,7 +73,7 @@ def save_branch(
                 Path(folder, target.name).replace(target)
     except (OSError, RecorderError, Hole, UnicodeError) as error:
         raise LabError(f"cannot save {path}: {getattr(error, 'strerror', '') or error}") from error
-    return [*files]
+    return list(files)
 
 
 def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str, str]:

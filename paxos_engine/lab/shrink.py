@@ -86,7 +86,7 @@ def _join_rounds(start: Lab, finding: Finding) -> Finding:
     rest = finding.moves
     while rest:
         _, neighbours = next(groupby(rest, _round_of))
-        deliveries = [*filter(None, map(_delivery, neighbours))]
+        deliveries = list(filter(None, map(_delivery, neighbours)))
         ids = {each for delivery in deliveries for each in delivery.pattern.ids}
         if len(deliveries) > 1:
             joined = move_for("deliver", [each for each in lab.pending() if each.id in ids])

@@ -186,7 +186,7 @@ def _find(entries: Iterable[ev.Entry], ids: set[str], progress: Progress) -> lis
             undecided.discard(event.message)
         if not undecided:
             break
-    messages = [*_sent(about)]
+    messages = list(_sent(about))
     if unknown := ids - {each.envelope.id for each in messages}:
         raise LabError(f"this run has no record of a message {min(unknown)!r:.40}")
     if not +copies:
@@ -247,7 +247,7 @@ def _outcome(lab: Lab) -> _Outcome:
 
 def _compare(lab: Lab, kept: _Outcome, notes: list[str]) -> WhatIf:
     lost = _outcome(lab)
-    instances, answers = [*_instance_changes(kept, lost)], [*_answer_changes(kept, lost)]
+    instances, answers = list(_instance_changes(kept, lost)), list(_answer_changes(kept, lost))
     lines = [*_limited(instances, "instance"), *_limited(answers, "answer")]
     if lost.primary != kept.primary:
         lines.append(f"{lost.primary or 'Nobody'} leads instead of {kept.primary or 'nobody'}.")

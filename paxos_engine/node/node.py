@@ -197,7 +197,9 @@ class Node:
 
     def forgets(self, kind: str) -> str:
         """Describe in one line the state that a crash of this kind would lose now."""
-        counts = Counter(_RECORD_NAMES.get(type(each), "record") for each in [*self.disk.pending])
+        counts = Counter(
+            _RECORD_NAMES.get(type(each), "record") for each in list(self.disk.pending)
+        )
         unsynced = ", ".join(f"{n} {word}{'s' if n > 1 else ''}" for word, n in counts.items())
         waiting = f"{unsynced} not yet on disk"
         match kind:

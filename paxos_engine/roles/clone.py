@@ -30,11 +30,9 @@ T = TypeVar("T")
 
 SAMPLE_SIZE: Final = 16
 
-_IMMUTABLE_BASES: Final = (
-    *(int, float, str, bytes, NoneType, frozenset, Enum, type, FunctionType, BuiltinFunctionType),
-    *(ProposalNumber, Chosen, BaseException),
-)
-
+_SCALARS: Final = (int, float, str, bytes, NoneType, Enum)
+_CODE: Final = (type, FunctionType, BuiltinFunctionType)
+_IMMUTABLE_BASES: Final = (*_SCALARS, *_CODE, frozenset, ProposalNumber, Chosen, BaseException)
 
 # The cached classification of each type seen so far.
 _immutable_types: Final[set[type[Any]]] = set()
@@ -79,12 +77,12 @@ class _Copier:
             return self._copy_object(obj)
         match obj:
             case tuple():
-                parts = [*map(self.copy, obj)]
+                parts = list(map(self.copy, obj))
                 if all(new is old for new, old in zip(parts, obj, strict=True)):
                     return obj
                 return tuple(parts) if type(obj) is tuple else type(obj)(*parts)
             case list():
-                return obj.copy() if _all_immutable(obj) else [*map(self.copy, obj)]
+                return obj.copy() if _all_immutable(obj) else list(map(self.copy, obj))
             case deque():
                 return deque(obj if _all_immutable(obj) else map(self.copy, obj), obj.maxlen)
             case set() | array() | bytearray():  # their items are hashable or numeric

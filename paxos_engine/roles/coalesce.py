@@ -73,7 +73,7 @@ def coalesce(batch: Sequence[Outgoing]) -> list[Outgoing]:
     """
     messages: list[Outgoing] = []
     for kind, run in groupby(batch, key=lambda outgoing: type(outgoing.message)):
-        group = [*run]
+        group = list(run)
         if len(group) == 1 or kind not in _MERGERS:
             messages += group
         else:
@@ -179,7 +179,7 @@ def _split_by_size(
     """Split `group` into parts that each fit one merged message."""
     sizes = [size_of(outgoing.message) for outgoing in group]
     if sum(sizes) <= MAX_COALESCED_BYTES and len(group) <= MAX_BATCH:
-        yield [*group]
+        yield list(group)
         return
     part: list[Outgoing] = []
     size = 0

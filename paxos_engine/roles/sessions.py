@@ -104,7 +104,7 @@ class Sessions:
                 *(instance for instance, _ in known.values()),
             ]
             texts = [client, *(result for _, result in known.values())]
-            if {*map(type, counts)} != {int} or {*map(type, texts)} != {str}:
+            if set(map(type, counts)) != {int} or set(map(type, texts)) != {str}:
                 raise ValueError("a session is made of whole numbers and texts")
             sessions._open[session_id] = Session(client, last_used, oldest, known)
         return sessions

@@ -59,7 +59,7 @@ class RequestWindow:
     def fill(self, missing: Iterable[range], now: float) -> list[range]:
         """Return the first of the `missing` ranges, as many as may be requested now."""
         unasked = (each for each in missing if each.start not in self._in_flight)
-        added = [*islice(unasked, max(0, math.floor(self._size) - len(self._in_flight)))]
+        added = list(islice(unasked, max(0, math.floor(self._size) - len(self._in_flight))))
         for each in added:
             self._in_flight[each.start] = _Request(each.stop, now, self._size)
         return added
@@ -73,7 +73,7 @@ class RequestWindow:
         rtt = max(0.0, now - answered.sent_at)
         if not answered.is_repeated:
             self._rtt.add_sample(rtt)
-        for earlier, request in [*self._in_flight.items()]:
+        for earlier, request in list(self._in_flight.items()):
             if earlier == start:
                 break
             if now - request.sent_at >= self._rtt.base_timeout:

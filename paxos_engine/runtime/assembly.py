@@ -86,7 +86,7 @@ class Assembly:
             self.new_disks = NewDisks(self.running, self.disks, self.failures, self.write_offs)
             self.running.update((name, self._new_node(name)) for name in everyone)
             self._journal_writer = self._new_journal_writer()
-            scheduler = TurnScheduler([*self.running.values()], self._protocol)
+            scheduler = TurnScheduler(list(self.running.values()), self._protocol)
             self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
             self.observers.watch.yield_cpu = self.ui_priority.wait
             if self.past is not None:

@@ -147,7 +147,7 @@ class Failures:
             lost = {*self._lost, without}
         if lost.issuperset(config.leader_names):
             return "no leader is left to admit it"
-        left, needed = len({*config.acceptor_names} - lost), config.quorums.admission
+        left, needed = len(set(config.acceptor_names) - lost), config.quorums.admission
         if left < needed:
             return f"too few acceptors are left ({left} of {config.acceptors}, {needed} needed)"
         return ""

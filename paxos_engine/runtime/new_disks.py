@@ -138,7 +138,7 @@ class NewDisks:
         with self._lock:
             self._joining.pop(name, None)
             self._copies.forget(name)
-            others = [*self._joining]
+            others = list(self._joining)
         self._end_wait(name, reason)
         for other in others:
             if obstacle := self._failures.why_no_admission(without):
@@ -151,7 +151,7 @@ class NewDisks:
         """Give no more disks, and end every wait: the cluster has failed or stopped."""
         with self._lock:
             self._is_running = False
-            waiting = [*self._awaited]
+            waiting = list(self._awaited)
         for name in waiting:
             self._end_wait(name, "the cluster has stopped")
 

@@ -109,7 +109,7 @@ class RunningNode:
         self.awaits_disk = False  # it is broken, and a new disk is on its way
         self._break_lock = threading.Lock()
         self._has_begun = False
-        self.yield_to_ui: Callable[[], object] = bool  # called between messages
+        self.yield_to_ui: Callable[[], object] | None = None  # called between messages
 
     @property
     def role(self) -> Role:
@@ -181,7 +181,7 @@ class RunningNode:
     @property
     def transport_state(self) -> tuple[int, list[Envelope]]:
         """The state that a checkpoint needs besides `node`: the next message id and the inbox."""
-        return self.pump.next_id, [*self._inbox]
+        return self.pump.next_id, list(self._inbox)
 
     # --- called by the loop --------------------------------------------------------------
 
@@ -271,7 +271,8 @@ class RunningNode:
     def _due_messages(self, end: float) -> Iterator[Envelope]:
         while self._inbox:
             yield self._inbox.popleft()
-            self.yield_to_ui()
+            if self.yield_to_ui is not None:
+                self.yield_to_ui()
             if self._inbox and self._clock() >= end:
                 return
 

@@ -24,7 +24,7 @@ class WriteOffs:
         publish: Callable[[WrittenOff], None],
         notify_leaders: Callable[[tuple[str, ...]], None],
     ) -> None:
-        self.names = tuple(sorted({*initial}))
+        self.names = tuple(sorted(set(initial)))
         self._leaders = tuple(leaders)
         self._publish = publish
         self._notify_leaders = notify_leaders
@@ -54,7 +54,7 @@ class WriteOffs:
     def remove(self, leader: str, reason: str) -> None:
         """Cancel the write-off of `leader`, if there is one."""
         if leader in self.names:
-            self._change({*self.names} - {leader}, reason)
+            self._change(set(self.names) - {leader}, reason)
 
     def _change(self, names: set[str], reason: str, by_wipe: bool = False) -> None:
         self.names = tuple(sorted(names))

@@ -42,7 +42,7 @@ class SimulatedDisk(BufferedDisk):
         """Return a disk in the state of `disk`; `load` gives its durable records when needed."""
         new = cls(node)
         new.mark = new._high_water = disk.mark
-        new._load_checkpoint, new._pending = load, [*disk.pending]
+        new._load_checkpoint, new._pending = load, list(disk.pending)
         if disk.wiped:
             new.wipe()
         return new

@@ -317,7 +317,7 @@ class SimulatedNodes:
         joining = [name for name in able if self._is_joining(name)]
         if not joining:
             return []
-        counted = {*self.shape.leader_names} - {*self.written_off}
+        counted = set(self.shape.leader_names) - set(self.written_off)
         has_snapshots = len(counted.intersection(able)) > len(counted) // 2
         return [name for name in joining if has_snapshots or name in self.shape.leader_names]
 
@@ -341,7 +341,7 @@ class SimulatedNodes:
         for name in self.shape.leader_names:
             held = self._snapshot_of(name)
             self._snapshots[name] = max(held, self._snapshots.get(name, 0))
-        counted = {*self.shape.leader_names} - {*self.written_off}
+        counted = set(self.shape.leader_names) - set(self.written_off)
         self._dropped = max(self._dropped, self._covered_by(counted))
         return max(self._dropped, self._covered_by(counted - {lost}))
 

@@ -17,10 +17,10 @@ from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.new_disks import NewDiskPlanner
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
-MIXED_FAULTS: Final = (
-    *("fail", "pause", "crash", "power cut", "torn write", "bit flip", "wipe", "disk failure"),
-    *("partition", "cut", "slow link", "slow disks", "clock", "suspect", "fill gaps"),
-)
+_STOPS: Final = ("fail", "pause", "crash", "power cut")
+_DISK_FAULTS: Final = ("torn write", "bit flip", "wipe", "disk failure")
+_DISTURBANCES: Final = ("partition", "cut", "slow link", "slow disks", "clock")
+MIXED_FAULTS: Final = (*_STOPS, *_DISK_FAULTS, *_DISTURBANCES, "suspect", "fill gaps")
 """The fault kinds from which each run draws its subset."""
 
 KINDS: Final = (*MIXED_FAULTS, "clock jump", "deafen", "old copy", "new disk")

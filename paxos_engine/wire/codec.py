@@ -124,7 +124,7 @@ class Codec:
         Raises:
             TypeError: msgpack cannot encode a field, which is a bug.
         """
-        return [*self.iter_encode(sender, first, receivers, messages)]
+        return list(self.iter_encode(sender, first, receivers, messages))
 
     def iter_encode(
         self, sender: str, first: int, receivers: Sequence[str], messages: Sequence[Message]

@@ -64,8 +64,8 @@ def columns_of_replies(replies: Iterable[Reply]) -> list[Any]:
 def _columns(items: Iterable[Any], shared: tuple[str, str], names: tuple[str, ...]) -> list[Any]:
     columns = []
     for key, group in groupby(items, attrgetter(*shared)):
-        run = [*group]
-        columns.append([*key, *([*map(attrgetter(name), run)] for name in names)])
+        run = list(group)
+        columns.append([*key, *(list(map(attrgetter(name), run)) for name in names)])
     return columns
 
 
@@ -104,7 +104,7 @@ def _column(raw: Any, count: int, common_type: type, check: FieldReader) -> list
     The fast path skips `check` if all items are of `common_type` and numbers are within bounds.
     """
     column = read_list(raw, count)
-    if {*map(type, column)} == {common_type} and (
+    if set(map(type, column)) == {common_type} and (
         common_type is str or (min(column) > 0 and max(column) < MAX_INSTANCE)
     ):
         return column

@@ -157,8 +157,8 @@ class FaultInjectingSender(Sender):
 
     def _count_copy(self, to: str, ids: range, copy: DatagramCopy, *, is_duplicate: bool) -> None:
         """Count and trace a duplicated or delayed copy."""
-        self.counts["duplicated"] += len(ids) * is_duplicate
-        self.counts["delayed"] += len(ids) * (copy.delay > 0)
+        self.counts["duplicated"] += len(ids) if is_duplicate else 0
+        self.counts["delayed"] += len(ids) if copy.delay > 0 else 0
         if self._publish is None:
             return
         for number in ids:

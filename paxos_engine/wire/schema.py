@@ -193,7 +193,7 @@ def to_plain(message: msg.Message) -> tuple[Any, ...]:
         return kind, columns_of_commands(message.commands)
     if type(message) is msg.Replies:
         return kind, columns_of_replies(message.replies)
-    if type(message) is msg.Accepts and {*map(type, message.values)} == {Command}:
+    if type(message) is msg.Accepts and set(map(type, message.values)) == {Command}:
         columns = columns_of_commands(message.values)  # type: ignore[arg-type]
         return kind, message.number, message.first, columns, message.chosen_up_to
     if (type(message) is msg.Prepare or type(message) is msg.Promise) and not message.disks:
@@ -239,7 +239,7 @@ class _MessageReader:
         """Validate `items` and build the message, or raise WireError."""
         if not self.min_items <= len(items) <= self.items:
             raise WireError(f"a list of {len(items)} items where {self.items} belong")
-        read = [*map(call, self.checks, items[1:])]
+        read = list(map(call, self.checks, items[1:]))
         for low, name, high in self.ordered:
             if read[high] is not None and read[high] < read[low]:
                 raise WireError(f"{name} {read[high]} lies before first {read[low]}")

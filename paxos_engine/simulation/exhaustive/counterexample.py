@@ -308,7 +308,7 @@ def play_path(path: Counterexample, command: str = "") -> ReplayedPath:
     plan = SimulationPlan(seed=0, shape=path.bounds.shape)
     input_log = InputLog()
     replayer = ScheduleReplayer(plan, (entries.append,), command, input_log.write)
-    replayer.run([*_steps(path)], lambda: False)
+    replayer.run(list(_steps(path)), lambda: False)
     entries.append(input_log.entry(entries[-1].seq + 1, entries[-1].t, plan.shape))
     header = entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
@@ -316,7 +316,7 @@ def play_path(path: Counterexample, command: str = "") -> ReplayedPath:
     for entry in entries[1:]:
         checker.observe(entry)
     return ReplayedPath(
-        entries, [*dict.fromkeys(violation.rule for violation in checker.violations)]
+        entries, list(dict.fromkeys(violation.rule for violation in checker.violations))
     )
 
 

@@ -199,7 +199,7 @@ class Moves:
         proposal = self.bounds.rules.leader_protocol(1, number, self._quorums)
         proposal.transition(AcceptSeen(value))
         received: list[str] = []
-        for voter in [*voters] * self._quorums.phase2:  # votes may be duplicated
+        for voter in list(voters) * self._quorums.phase2:  # votes may be duplicated
             received.append(voter)
             if proposal.transition(VoteReceived(voter)) is ProposalState.CHOSEN:
                 return received
@@ -233,7 +233,7 @@ class Moves:
 
     def acceptor_outcomes(self, acceptor: int, leaders: int) -> dict[int, tuple[SearchInput, ...]]:
         """Map each state id that an acceptor can reach in one turn to that turn's inputs."""
-        inputs: list[SearchInput] = [*self.acceptor_inputs(leaders)]
+        inputs: list[SearchInput] = list(self.acceptor_inputs(leaders))
         if self.bounds.crashes:
             inputs.append(LocalEvent.CRASH)
         node = self._node_states[acceptor]
@@ -249,7 +249,7 @@ class Moves:
         key = (acceptor, leaders)
         cached = self._acceptor_turns.get(key)
         if cached is None:
-            cached = self._acceptor_turns[key] = [*self.acceptor_outcomes(acceptor, leaders)]
+            cached = self._acceptor_turns[key] = list(self.acceptor_outcomes(acceptor, leaders))
         return cached
 
     def acceptor_inputs(self, leaders: int) -> list[Deliver]:
@@ -322,7 +322,7 @@ class Moves:
         cached = self._leader_turns.get(key)
         if cached is None:
             outcomes = self.leader_outcomes(leader_index, leaders, answers)
-            cached = self._leader_turns[key] = [*outcomes]
+            cached = self._leader_turns[key] = list(outcomes)
         return cached
 
     def _inputs(self, leader_index: int, leaders: int, answers: Iterable[int]) -> list[SearchInput]:
@@ -351,7 +351,7 @@ class Moves:
                 for other in [o for o in remaining if o != one and o.sent == one.sent]:
                     if other.state in silent:
                         del remaining[other]
-        return [*remaining]
+        return list(remaining)
 
     # --- the turn of a node ----------------------------------------------------------------
 
@@ -359,7 +359,7 @@ class Moves:
         self, steps: RoleSteps, node: NodeState, inputs: Iterable[SearchInput]
     ) -> tuple[Outcomes, set[int]]:
         """Return the outcomes of one turn, and the states reachable by silent steps alone."""
-        inputs = [*inputs]
+        inputs = list(inputs)
         silent = {node.state}
         todo: list[tuple[int, tuple[SearchInput, ...]]] = [(node.state, ())]
         outcomes: Outcomes = {}
