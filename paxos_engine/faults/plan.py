@@ -13,7 +13,7 @@ import random
 import re
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
@@ -215,15 +215,7 @@ class FaultPlan:
 
     def clear(self) -> None:
         """End all faults, of disks too."""
-        self._replace(
-            "all faults ended",
-            everywhere=PERFECT,
-            links={},
-            groups=(),
-            cuts=frozenset(),
-            disk_delay=0.0,
-            disk_delays={},
-        )
+        self._replace("all faults ended", **{f.name: getattr(CALM, f.name) for f in fields(CALM)})
 
     # --- as data -------------------------------------------------------------------------
 
@@ -233,7 +225,9 @@ class FaultPlan:
         parts = [rules.profile]
         if rules.profile == "custom":
             parts = [f"custom: {rules.everywhere.describe()}"]
-            parts += [f"{a}->{b}: {faults.describe()}" for (a, b), faults in _sorted(rules.links)]
+            parts += [
+                f"{a}->{b}: {faults.describe()}" for (a, b), faults in sorted(rules.links.items())
+            ]
         if rules.groups:
             parts.append(" | ".join(",".join(sorted(group)) for group in rules.groups))
         parts += [f"cut {sender}->{to}" for sender, to in sorted(rules.cuts)]
@@ -249,7 +243,9 @@ class FaultPlan:
             "seed": self.seed,
             "profile": rules.profile,
             "everywhere": rules.everywhere.to_dict(),
-            "links": {f"{a}->{b}": faults.to_dict() for (a, b), faults in _sorted(rules.links)},
+            "links": {
+                f"{a}->{b}": faults.to_dict() for (a, b), faults in sorted(rules.links.items())
+            },
             "groups": [sorted(group) for group in rules.groups],
             "cuts": [list(link) for link in sorted(rules.cuts)],
             "disk_delay": rules.disk_delay,
@@ -304,10 +300,6 @@ def _draw_copy(faults: LinkFaults, rng: random.Random) -> DatagramCopy:
 
 def _interned(faults: LinkFaults) -> LinkFaults:
     return PERFECT if faults == PERFECT else faults
-
-
-def _sorted(links: Mapping[Link, LinkFaults]) -> list[tuple[Link, LinkFaults]]:
-    return sorted(links.items(), key=lambda item: item[0])
 
 
 def _pair(ends: Sequence[str]) -> Link:

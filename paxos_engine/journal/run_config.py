@@ -74,14 +74,9 @@ class RunConfig(Shared):
         if parsed.wrong_rules != wrong_rules(rules):
             used = ", ".join(parsed.wrong_rules) or "the right rules"
             raise JournalError(f"it was played under {used}: give the rules that were played")
-        return cls(
-            protocol,
-            parsed.disks,
-            parsed.coalesce_bytes,
-            parsed.allow_empty,
-            parsed.tells_messages,
-            parsed.written_off,
-        )
+        others = msgspec.structs.asdict(parsed)
+        del others["shape"], others["wrong_rules"]
+        return cls(protocol, **others)
 
     @property
     def nodes(self) -> tuple[str, ...]:

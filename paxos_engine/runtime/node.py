@@ -109,7 +109,7 @@ class RunningNode:
         self.awaits_disk = False  # it is broken, and a new disk is on its way
         self._break_lock = threading.Lock()
         self._has_begun = False
-        self.yield_to_ui: Callable[[], object] | None = None  # called between messages
+        self.yield_to_ui: Callable[[], object] = lambda: None  # called between messages
 
     @property
     def role(self) -> Role:
@@ -271,8 +271,7 @@ class RunningNode:
     def _due_messages(self, end: float) -> Iterator[Envelope]:
         while self._inbox:
             yield self._inbox.popleft()
-            if self.yield_to_ui is not None:
-                self.yield_to_ui()
+            self.yield_to_ui()
             if self._inbox and self._clock() >= end:
                 return
 

@@ -12,18 +12,9 @@ from itertools import combinations, permutations
 from typing import Final, NamedTuple
 
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.roles import messages as msg
 from paxos_engine.roles.events import Entry, Header
-from paxos_engine.roles.messages import (
-    Accept,
-    Accepted,
-    Envelope,
-    Heartbeat,
-    Message,
-    Nack,
-    Prepare,
-    Promise,
-    Request,
-)
+from paxos_engine.roles.messages import Envelope, Message
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
 from paxos_engine.simulation.exhaustive.steps import (
@@ -134,22 +125,22 @@ class _PathBuilder:
 
     def _learning_turn(self, leader: str, number: ProposalNumber, value: Value) -> PathTurn:
         """Return a turn in which `leader` learns `value`; it has no inputs if impossible."""
-        accept = Accept(number, 1, value, 0)
+        accept = msg.Accept(number, 1, value, 0)
         inputs: list[SearchInput] = []
         if leader != number.leader:
             inputs.append(Deliver(number.leader, accept))
         elif not self._remembers(leader, accept):
             return PathTurn(leader, ())
         voters = self._moves.votes_by_number(self._state)[number]
-        vote = Accepted(number, ((1, 1),))
+        vote = msg.Accepted(number, ((1, 1),))
         received = self._moves.votes_to_learn(number, value, voters)
         return PathTurn(leader, (*inputs, *(Deliver(voter, vote) for voter in received)))
 
-    def _remembers(self, leader: str, accept: Accept) -> bool:
+    def _remembers(self, leader: str, accept: msg.Accept) -> bool:
         """Return whether `leader` still holds `accept` as its proposal for that number."""
         for turn in reversed(self._turns):
             if turn.node == leader:
-                proposed = [m for _, m in turn.sent if isinstance(m, Accept)]
+                proposed = [m for _, m in turn.sent if isinstance(m, msg.Accept)]
                 if any(m.number == accept.number for m in proposed):
                     return accept in proposed
                 if LocalEvent.CRASH in turn.inputs:
@@ -228,15 +219,15 @@ def _format_input(item: SearchInput, node: str) -> str:
             return "crashes and comes back"
         case LocalEvent.SUSPECT:
             return ""
-        case Deliver(sender=sender, message=Promise(number=number) as promise):
+        case Deliver(sender=sender, message=msg.Promise(number=number) as promise):
             return f"hears {sender} promise {number}{_format_report(promise)}"
-        case Deliver(sender=sender, message=Nack(number=number)):
+        case Deliver(sender=sender, message=msg.Nack(number=number)):
             return f"hears {sender} refuse {number}"
-        case Deliver(sender=sender, message=Heartbeat(number=number)):
+        case Deliver(sender=sender, message=msg.Heartbeat(number=number)):
             return f"hears {sender} lead under {number}"
-        case Deliver(sender=sender, message=Accept(number=number)) if node.startswith("L"):
+        case Deliver(sender=sender, message=msg.Accept(number=number)) if node.startswith("L"):
             return f"hears {sender} propose under {number}"
-        case Deliver(sender=sender, message=Request()):
+        case Deliver(sender=sender, message=msg.Request()):
             return f"is asked by {sender}"
         case _:
             return ""
@@ -244,45 +235,41 @@ def _format_input(item: SearchInput, node: str) -> str:
 
 def _format_output(message: Message, turn: PathTurn) -> str:
     match message:
-        case Prepare(number=number, last=None):
+        case msg.Prepare(number=number, last=None):
             return f"prepares {number}"
-        case Prepare(number=number, first=first):
+        case msg.Prepare(number=number, first=first):
             return f"prepares {number} once more, for instance {first} alone"
-        case Promise(number=number) as promise:
+        case msg.Promise(number=number) as promise:
             return f"promises {number} to {number.leader}{_format_report(promise)}"
-        case Nack(number=number, promised=promised):
+        case msg.Nack(number=number, promised=promised):
             return f"answers {number} of {number.leader} with a nack, having promised {promised}"
-        case Heartbeat(number=number):
+        case msg.Heartbeat(number=number):
             return f"leads under {number}"
-        case Accept(number=number, value=value):
+        case msg.Accept(number=number, value=value):
             return f"proposes {_format_value(value)} under {number}"
-        case Accepted(number=number):
+        case msg.Accepted(number=number):
             values = [x.message for x in turn.inputs if isinstance(x, Deliver)]
             return "".join(
                 f"accepts {_format_value(accept.value)} under {number}"
                 for accept in values
-                if isinstance(accept, Accept) and accept.number == number
+                if isinstance(accept, msg.Accept) and accept.number == number
             )
         case _:
             return ""
 
 
-def _format_report(promise: Promise) -> str:
+def _format_report(promise: msg.Promise) -> str:
     for report in promise.reported:
         return f" with {_format_value(report.value)} accepted under {report.number}"
     return " with nothing accepted"
 
 
 def _format_learning(turn: PathTurn) -> str:
-    messages = [x.message for x in turn.inputs if isinstance(x, Deliver)]
-    votes = [x.sender for x in turn.inputs if isinstance(x, Deliver) and _is_vote(x)]
-    number = next(m.number for m in messages if isinstance(m, Accepted))
+    delivered = [x for x in turn.inputs if isinstance(x, Deliver)]
+    votes = [x.sender for x in delivered if isinstance(x.message, msg.Accepted)]
+    number = next(x.message.number for x in delivered if isinstance(x.message, msg.Accepted))
     noun = "a vote" if len(votes) == 1 else "the votes"
     return f"{turn.node} hears {noun} of {' and '.join(votes)} for {number}, and learns its value"
-
-
-def _is_vote(item: Deliver) -> bool:
-    return isinstance(item.message, Accepted)
 
 
 class ReplayedPath(NamedTuple):
@@ -315,9 +302,8 @@ def play_path(path: Counterexample, command: str = "") -> ReplayedPath:
     checker = SafetyChecker.of(header)
     for entry in entries[1:]:
         checker.observe(entry)
-    return ReplayedPath(
-        entries, list(dict.fromkeys(violation.rule for violation in checker.violations))
-    )
+    broken = dict.fromkeys(violation.rule for violation in checker.violations)
+    return ReplayedPath(entries, list(broken))
 
 
 def _steps(path: Counterexample) -> Iterator[ScheduleStep]:
@@ -328,10 +314,9 @@ def _steps(path: Counterexample) -> Iterator[ScheduleStep]:
         # until it has sent its request to its own leader.
         yield ScheduleStep("ask", 0.0, 0.0, client, (f"of {client}",))
         for turns in range(1, position % len(config.leader_names) + 1):
-            start = max(start, turns * CLIENT_FAILOVER_SECONDS)
-            yield ScheduleStep(
-                "turn", turns * CLIENT_FAILOVER_SECONDS, turns * CLIENT_FAILOVER_SECONDS, client
-            )
+            t = turns * CLIENT_FAILOVER_SECONDS
+            start = max(start, t)
+            yield ScheduleStep("turn", t, t, client)
     clock = (start + STEP_SECONDS * count for count in range(1, 1_000_000))
     for node in (*config.leader_names, *config.acceptor_names):
         t = next(clock)

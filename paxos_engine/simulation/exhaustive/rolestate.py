@@ -51,6 +51,7 @@ CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
     Election: {"timing", "_rng"},
     Learner: {"_max_held", "_quorums", "_timing", "_window"},
     InstanceRecord: {"_quorums"},
+    PhaseTwo: {"_quorums"},
     PhaseOne: {"admits", "disks", "needed", "_quorums"},
 }
 """Constants (the search replaces no disk), and random generators that only affect timing."""
@@ -74,7 +75,7 @@ HINT_FIELDS: Final[dict[type, set[str]]] = {
 
 DERIVED_FIELDS: Final[dict[type, set[str]]] = {
     PhaseOne: {"_default_promises"},
-    PhaseTwo: {"_heartbeats", "_learner", "_log", "_proposals", "_quorums"},
+    PhaseTwo: {"_heartbeats", "_learner", "_log", "_proposals"},
     RequestHandler: {"_history", "_proposer"},
 }
 """State that is derived from, or an alias of, other state."""

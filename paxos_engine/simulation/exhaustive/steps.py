@@ -10,21 +10,12 @@ from collections.abc import Hashable
 from enum import Enum
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
+from paxos_engine.roles import messages as msg
 from paxos_engine.roles.clone import clone
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
-from paxos_engine.roles.messages import (
-    Accept,
-    Accepted,
-    Envelope,
-    Heartbeat,
-    Message,
-    Nack,
-    Prepare,
-    Promise,
-    Request,
-)
+from paxos_engine.roles.messages import Envelope, Message
 from paxos_engine.roles.values import Command
 from paxos_engine.simulation.exhaustive.rolestate import (
     frozen,
@@ -75,11 +66,11 @@ def command_of(leader: str) -> Command:
 def instance_about(message: Message) -> int | None:
     """Return the first instance of a phase 1 or phase 2 message, or None for others."""
     match message:
-        case Prepare(first=first) | Promise(first=first):
+        case msg.Prepare(first=first) | msg.Promise(first=first):
             return first
-        case Accept(instance=instance) | Nack(instance=instance):
+        case msg.Accept(instance=instance) | msg.Nack(instance=instance):
             return instance
-        case Accepted(intervals=((first, _), *_)):
+        case msg.Accepted(intervals=((first, _), *_)):
             return first
         case _:
             return None
@@ -227,10 +218,10 @@ class RoleSteps:
         """Convert an outgoing message to a `Packet`, or None if the search ignores it."""
         to_acceptor = to in self._config.acceptor_names
         match message:
-            case Heartbeat():
+            case msg.Heartbeat():
                 # An acceptor's reply would tell the leader no more than its nack does.
                 return None if to_acceptor else Packet(to, message)
-            case Accepted() if instance_about(message) == 1:
+            case msg.Accepted() if instance_about(message) == 1:
                 return Packet(LEADERS, message)
             case _ if instance_about(message) == 1:
                 return Packet(ACCEPTORS if to_acceptor else to, message)
@@ -264,4 +255,4 @@ def _copied(role: Role) -> Role:
 def request_of(leader: str) -> Deliver:
     """Return the input that delivers the request of a leader's client."""
     command = command_of(leader)
-    return Deliver(command.client, Request(command))
+    return Deliver(command.client, msg.Request(command))

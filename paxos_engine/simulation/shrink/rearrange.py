@@ -58,17 +58,10 @@ def _by_another_client(
     config: ProtocolConfig, steps: Sequence[ScheduleStep]
 ) -> Iterator[tuple[ProtocolConfig, list[ScheduleStep]]]:
     """Move a follow-up request to a new client, which need not wait for an earlier reply."""
-    larger = replace(config, clients=config.clients + 1)
-    other = larger.client_names[-1]
-    opening = Request(Command(other, 0, "open session"))
     for index, step in enumerate(steps):
         for item_index, item in enumerate(step.what):
             if _is_later_request(item):
-                payload = list(step.what)
-                payload[item_index] = Envelope(item.id, other, item.to, opening)
-                ask = ScheduleStep("ask", step.t, step.t, other, ("value",))
-                asked = [ask, structs.replace(step, what=tuple(payload))]
-                yield larger, [*steps[:index], *asked, *steps[index + 1 :]]
+                yield _with_new_client(config, steps, index, item_index, item.id)
 
 
 def _with_extra_request(
@@ -79,27 +72,22 @@ def _with_extra_request(
     if not claims:
         return
     leader = steps[claims[-1]].node
-    later = range(claims[-1], len(steps))
-    index = next(
-        (index for index in later if steps[index].node == leader and _has_messages(steps[index])),
-        None,
-    )
-    if index is None:
-        return
-    larger = replace(config, clients=config.clients + 1)
+    for index in range(claims[-1], len(steps)):
+        if steps[index].node == leader and _has_messages(steps[index]):
+            yield _with_new_client(config, steps, index, len(steps[index].what), "")
+            return
+
+
+def _with_new_client(
+    config: ProtocolConfig, steps: Sequence[ScheduleStep], index: int, position: int, message: str
+) -> tuple[ProtocolConfig, list[ScheduleStep]]:
+    """Put a new client's first request at `position` among the messages of step `index`."""
+    larger, step = replace(config, clients=config.clients + 1), steps[index]
     other = larger.client_names[-1]
-    opening = Envelope("", other, leader, Request(Command(other, 0, "open session")))
-    step = steps[index]
+    opening = Envelope(message, other, step.node, Request(Command(other, 0, "open session")))
+    payload = (*step.what[:position], opening, *step.what[position + 1 :])
     ask = ScheduleStep("ask", step.t, step.t, other, ("value",))
-    yield (
-        larger,
-        [
-            *steps[:index],
-            ask,
-            structs.replace(step, what=(*step.what, opening)),
-            *steps[index + 1 :],
-        ],
-    )
+    return larger, [*steps[:index], ask, structs.replace(step, what=payload), *steps[index + 1 :]]
 
 
 def _has_messages(step: ScheduleStep) -> bool:
