@@ -49,7 +49,7 @@ MEMBERS: Final = {
     "Lab": """single from_cluster from_past from_recording from_scenario note do choices pending
         submit take_over history primary status unanswered now chosen focus acceptors
         acceptor_changes violations linearizability undo redo rewind go_to branch branches switch
-        replay switch_rules fork save""",
+        replay switch_rules fork save entries moves offsets outcome""",
     "Past": "oldest entries view roles remember",
     "Subscription": "get close",
 }
