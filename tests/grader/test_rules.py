@@ -118,6 +118,18 @@ def test_a_harmless_breach_hides_no_other(tmp_path: Path) -> None:
     )
 
 
+def test_a_shared_number_is_staged_with_acceptors_that_crash(tmp_path: Path) -> None:
+    edits = {
+        "self.round, self.node.rank": "self.round, 0",
+        "self.node = node": "self.node, self.last = node, None",
+        "if number < self.promised": "if number < self.promised or number == self.last",
+        "self.promised = number": "self.promised = self.last = number",
+    }
+    with loaded(tmp_path, edits) as program:
+        result = grade(program, stages=[ACCEPTOR])
+    assert (result.verdict, list(result.doubts)) == ("unsafe", [Rule.OWN_NUMBERS])
+
+
 def test_walks_find_a_bug_of_a_node_with_endless_states(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     edits = UNSAFE["message_log", "keeps its value for the next attempt"]

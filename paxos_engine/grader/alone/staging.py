@@ -13,7 +13,7 @@ from collections import deque
 from collections.abc import Sequence
 
 from paxos_engine.grader.alone.peers import SPARE_TIMEOUTS, Peers
-from paxos_engine.grader.steps import RANKS, TIMEOUT, Number
+from paxos_engine.grader.steps import CRASH, RANKS, TIMEOUT, Number
 from paxos_engine.grader.story import Move, Run, play_alone, rank_of
 
 
@@ -49,7 +49,11 @@ class Staging:
                 self._scripts[owner] += [timeout] * (needed - self._scripts[owner].count(timeout))
             votes = run.majority if (number, owner) == chosen else self._rng.randrange(run.majority)
             self._cast(number, owner, votes, is_last=(number, owner) == attempts[-1])
+        # An acceptor that makes up for a broken rule may forget to do so after a crash.
+        crash_rate = self._rng.choice((0, 0, 0, 0.5))
         for *_, cue in sorted(self._agenda, key=lambda each: (order(each[0]), each[1])):
+            if cue.node not in self._subjects and self._rng.random() < crash_rate:
+                self._scripts[cue.node].append(Move(cue.node, "", CRASH))
             self._scripts[cue.node].append(cue)
         for node in (*self._subjects, *run.states):
             self._perform(node)
