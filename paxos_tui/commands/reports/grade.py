@@ -24,7 +24,7 @@ from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.source import Place, Sources
 from paxos_engine.grader.stages import STAGES, Grade, Report, Searched, Stage, grade
 from paxos_engine.grader.steps import TIMEOUT
-from paxos_engine.grader.story import MAX_TIMEOUTS, Fault, play_alone
+from paxos_engine.grader.story import MAX_TIMEOUTS, Fault, play_alone, replay
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.text import visible
 
@@ -99,8 +99,9 @@ class GradeReport:
             return "no fault was found"
         story, focus = self.narration.story, self.narration.focus
         if story.fault is Fault.ERROR:
-            place = self.program.sources.label(focus.line)
-            return f"{place}: {focus.detail}" if place else focus.detail
+            # The line of the cause may be another one, which raises nothing.
+            step = replay(self.program, story).played[-1].step
+            return (step._replace(error=focus.detail) if focus.kind == "error" else step).error_text
         if story.fault is Fault.STUCK:
             return (
                 f"{story.alone[0]} learns nothing in {MAX_TIMEOUTS} timeouts,"

@@ -133,6 +133,14 @@ def test_a_story_marks_the_breach_beside_its_cause(tmp_path: Path) -> None:
     assert data["story"]["breach"] == {"step": 10, "rule": "a promise hides no vote"}
 
 
+def test_the_headline_has_the_line_that_raises_and_not_that_of_the_cause(tmp_path: Path) -> None:
+    with loaded(tmp_path, {"self.node.save(self.round)": "pass"}) as program:
+        story = play(program, f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1")
+        data = GradeReport(program, Grade(story=story), narrate(program, story)).as_data()
+    assert data["summary"].startswith(f"line {line_with(program.path, 'learn(')}: None is not")
+    assert data["line"] == line_with(program.path, "node.prepare")
+
+
 def test_a_long_row_of_timeouts_is_folded(tmp_path: Path) -> None:
     with loaded(tmp_path, {TIMEOUT_BODY: "self.round += 1 // (self.round < 9)"}) as program:
         story = play(program, ",".join(["L1"] * 10))
