@@ -311,7 +311,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             await super().on_event(event)
         elif self.screen is self.main:
             hint = "Pasted text does nothing here. Press s first."
-            self.dialogs.warn(refusal(self.timeline, "submit.one") or hint)
+            reason = refusal(self.timeline, "submit.one")
+            self.dialogs.warn(f"{reason}." if reason else hint)
 
     async def _press(self, event: events.Key) -> None:
         """Pass a key to Textual; for one that the user has added, the built-in key."""
@@ -341,7 +342,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         elif group in CHANGING_GROUPS and not self.viewer.is_home:
             self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
-            self.dialogs.warn(reason)
+            self.dialogs.warn(f"{reason}.")
         else:
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()

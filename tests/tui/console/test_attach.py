@@ -74,7 +74,7 @@ async def try_every_change(console: ConsoleDriver) -> None:
     for action in changes:
         app.dialogs.show_status("")
         app.action_do(action.name, *action.args)
-        assert console.last_message() == READ_ONLY
+        assert console.last_message() == f"{READ_ONLY}."
     by_mouse = Do("nodes.recover_all")
     for attempt in (
         lambda: console.press_at_once("r"),
@@ -83,7 +83,7 @@ async def try_every_change(console: ConsoleDriver) -> None:
     ):
         app.dialogs.show_status("")
         attempt()
-        await console.until(lambda: console.last_message() == READ_ONLY)
+        await console.until(lambda: console.last_message() == f"{READ_ONLY}.")
     with pytest.raises(PermissionError):
         app.cluster.crash("A1")
 
