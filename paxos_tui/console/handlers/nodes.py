@@ -18,14 +18,24 @@ class NodeHandler(ClusterHandler):
     def toggle(self, node: str) -> None:
         """Fail a node, or let it recover."""
         cluster = self.cluster
-        if node not in cluster.nodes:
-            self.dialogs.warn(f"There is no {node} in this cluster.")
-        elif cluster.is_failed(node):
+        if self._refuses(node):
+            return
+        if cluster.is_failed(node):
             if self._recover(node):
                 self.dialogs.show_status(f"{node} recovers. {availability_text(cluster, node)}")
         else:
             cluster.fail(node)
             self.dialogs.show_status(f"{node} failed. {availability_text(cluster, node)}")
+
+    def _refuses(self, node: str) -> bool:
+        """Warn and return True unless `node` can fail. A click may have selected a client."""
+        if node in self.cluster.nodes:
+            return False
+        if node in self.view.nodes:
+            self.dialogs.warn(f"{node} is a client. Select a leader or an acceptor.")
+        else:
+            self.dialogs.warn(f"There is no {node} in this cluster.")
+        return True
 
     def _recover(self, node: str) -> bool:
         """Recover `node` and return True, or show the error and return False."""
@@ -93,6 +103,8 @@ class NodeHandler(ClusterHandler):
     def crash(self, kind: str) -> None:
         """Crash the selected node, after a confirmation that lists the state it will lose."""
         cluster, node = self.local_cluster, self.selected_node
+        if self._refuses(node):
+            return
         is_down = cluster.status(node) in ("crashed", "broken")
         if is_down and kind == "wipe":
             self.new_disk()
@@ -112,7 +124,8 @@ class NodeHandler(ClusterHandler):
 
     def new_disk(self) -> None:
         """Give the selected node a new disk. That destroys nothing, so it does not ask."""
-        node = self.selected_node
+        if self._refuses(node := self.selected_node):
+            return
         try:
             self.local_cluster.new_disk(node)
         except (ValueError, RuntimeError, StorageError) as error:
@@ -162,6 +175,8 @@ class NodeHandler(ClusterHandler):
     def write_off(self) -> None:
         """Stop compaction from waiting for the selected leader, after a confirmation."""
         cluster, node = self.local_cluster, self.selected_node
+        if self._refuses(node):
+            return
         if node in cluster.written_off:
             self.dialogs.warn(f"{node} is already written off, and {self._why_down(node)}.")
             return
@@ -192,6 +207,8 @@ class NodeHandler(ClusterHandler):
     def pause(self) -> None:
         """Pause or resume the selected node."""
         cluster, node = self.cluster, self.selected_node
+        if self._refuses(node):
+            return
         match cluster.status(node):
             case "paused":
                 cluster.recover(node)

@@ -73,3 +73,12 @@ async def test_capital_f_writes_off_a_leader_for_which_the_logs_wait_and_f_bring
         await console.press("f")
         await console.until(lambda: console.view.nodes["L1"].applied_up_to >= 500)
         assert console.view.written_off == ()
+
+
+async def test_no_key_for_the_selected_node_fails_on_a_client() -> None:
+    async with open_console() as console:
+        await console.submit("x")
+        console.app.main.select_node("C1")  # as a click on its column does
+        for key in "fCKDFv":
+            await console.press("r", key)
+            await console.wait_for_status("C1 is a client. Select a leader or an acceptor.")
