@@ -39,17 +39,23 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         if not (lost := set(error.names) - set(spec.clients)):
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
-        with StatusPoller(spec, key, spec.nodes) as poller:
+        asked = [name for name in spec.nodes if name not in lost or _may_run(spec, name)]
+        with StatusPoller(spec, key, asked) as poller:
             answers = poller.poll(PEER_TIMEOUT)
         # One of them may still run without its disk. With a disk, it runs from another directory.
-        nodes = [
-            NodeStatus(node.name, "unreachable")
-            if node.name in lost and not node.disk_lost
-            else node
-            for node in answers
-        ]
+        known = {node.name: node for node in answers if node.name not in lost or node.disk_lost}
+        nodes = [known.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
         steps = advice_steps(spec, find_advice(spec, nodes, lost))
         raise StorageError(f"{error}: {one_line(steps)}") from error
+
+
+def _may_run(spec: ClusterSpec, name: str) -> bool:
+    """Return False if a node's port here is free, so that waiting for its answer is in vain."""
+    try:
+        spec.nodes[name].for_port("control").try_bind()
+    except OSError:
+        return True
+    return False
 
 
 def retirement(spec: ClusterSpec) -> str:
