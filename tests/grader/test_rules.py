@@ -154,6 +154,8 @@ def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits)
 
 def test_a_guard_with_is_lets_a_second_value_through(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
+    # Shortening all the timeouts that make the numbers large takes most of the time.
+    monkeypatch.setattr("paxos_engine.grader.stages.shortest", lambda _, stories: stories[0])
     edits = INTEGERS | {
         "self.proposal = None": "self.proposal = self.used = None",
         "or self.proposal:": "or number is self.used:",
