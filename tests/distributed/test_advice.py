@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import socket
 from itertools import combinations_with_replacement, islice, product
 from pathlib import Path
 
@@ -376,7 +377,8 @@ def test_init_and_up_do_not_give_up_a_history_in_memory(tmp_path, monkeypatch) -
     cluster = StagedCluster(tmp_path, monkeypatch, "diskless", "up up up", 4)
     directory = cluster.spec.directory
     assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
-    with NodeStore(cluster.spec, "L1"):  # as its supervisor does
+    port = socket.create_server(cluster.spec.nodes["L1"].for_port("control"))
+    with NodeStore(cluster.spec, "L1"), port:  # as its supervisor does
         assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
         assert "FILE --without-quorum" in mistake("up", directory, "L1")
 
