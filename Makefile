@@ -8,8 +8,8 @@ PROGRAM := $(VENV)/.program
 EXTRA := $(VENV)/.extra
 DEV := $(EXTRA)-dev
 ARGS ?=
-# One more worker than cores, because tests of real clusters spend time waiting.
-JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+# Two more workers than cores, because tests of real clusters spend time waiting.
+JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
 
 .PHONY: run quick test pytest lint format soak mutants bench model picture reference clean
 .DEFAULT_GOAL := run
