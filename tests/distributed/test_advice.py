@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 import shutil
-import socket
 from itertools import combinations_with_replacement, islice, product
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace as changed
 
+from paxos_engine.distributed.address import Address
 from paxos_engine.distributed.advice import advise
 from paxos_engine.distributed.advice_text import Step, advice_line, advice_steps
 from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
@@ -377,8 +378,8 @@ def test_init_and_up_do_not_give_up_a_history_in_memory(tmp_path, monkeypatch) -
     cluster = StagedCluster(tmp_path, monkeypatch, "diskless", "up up up", 4)
     directory = cluster.spec.directory
     assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
-    port = socket.create_server(cluster.spec.nodes["L1"].for_port("control"))
-    with NodeStore(cluster.spec, "L1"), port:  # as its supervisor does
+    monkeypatch.setattr(Address, "try_bind", Mock(side_effect=OSError))  # its ports are in use
+    with NodeStore(cluster.spec, "L1"):  # as its supervisor does
         assert "before you stop anything" in mistake("init", tmp_path / "new", "--from", directory)
         assert "FILE --without-quorum" in mistake("up", directory, "L1")
 
