@@ -28,16 +28,25 @@ def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget)
     """Stage a random walk among rivals, and test progress on its way. Raises `Found`."""
     if seed == 0 and (story := _lone_fault(program)):
         raise Found(story)
-    rng = random.Random(seed)
-    limits = NodeBounds("L1", 4, rivals=4) if rng.random() < 0.75 else NodeBounds("A1", 4)
-    run = Staging(*nodes.walk(limits, rng, budget, rng.choice((2, 4, 8, 12))), rng).play()
+    # These walks begin like those that have checked the rules, so their steps are memoised.
+    limits = NodeBounds("L2", 4, rivals=4) if seed % 4 else NodeBounds("A1", 10)
+    rng, length = random.Random(seed), (2, 4, 8, 12, 12)[seed % 5]
+    run = Staging(*nodes.walk(limits, rng, budget, length), rng).play()
     if story := run.story():
         raise Found(story)
-    for end in rng.choices(range(len(run.played) + 1), k=3):
+    # A majority that disagrees is the hardest, so the first such moment is always tried.
+    votes: dict[str, str] = {}
+    splits: dict[int, list[str]] = {}  # voters with different values, after so many moves
+    for end, (move, _, step, _) in enumerate(run.played, 1):
+        votes.update((move.node, sent[2]) for sent, _ in step.sent if sent[0] == "accepted")
+        if len(witnesses := {value: name for name, value in votes.items()}) > 1:
+            splits[end] = list(witnesses.values())
+    for end in rng.choices(range(len(run.played) + 1), k=2) + list(splits)[:1]:
         moves = run.moves[:end]
         active = [move.node for move in moves if move.node in run.proposers]
         proposer = active[-1] if active and rng.random() < 0.6 else rng.choice(run.proposers)
-        alone = (proposer, *sorted(rng.sample(run.acceptors, run.majority)))
+        names = dict.fromkeys([*splits.get(end, ()), *rng.sample(run.acceptors, run.majority)])
+        alone = (proposer, *sorted(list(names)[: run.majority]))
         if story := confirm(program, Story(Fault.STUCK, len(run.acceptors), 3, moves, alone)):
             raise Found(story)
         budget.charge(MOVE_COST * (2 * end + len(run.played)))

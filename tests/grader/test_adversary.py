@@ -102,6 +102,8 @@ def _alone(event: str) -> list[Stage]:
 def test_in_every_stage(tmp_path: Path, event: str) -> None:
     # The searches of every state take the second proposer, and any acceptors for alike.
     stages = [FIRST, *CLUSTER, PROGRESS_RUNS, *_alone(event)["first" in event :]]
+    if "lost" in event:  # of two acceptors, both have to promise before there is an accept
+        stages.remove(CLUSTER[0])
     with loaded(tmp_path, IN_EVERY_STAGE[event]) as program:
         assert [stage for stage in stages if not _is_reached(program, stage)] == []
 
