@@ -82,11 +82,7 @@ class Focus:
 
 @dataclass(frozen=True, slots=True)
 class Narration:
-    """A story with its moves, their words, and its focus.
-
-    If it is unsafe, `breach` is the step that first breaks a rule, with that rule.
-    `has_report` says whether a promise in it reports a vote.
-    """
+    """A story with its moves, their words, its focus, and the step that first breaks a rule."""
 
     story: Story
     moves: Sequence[Move]
