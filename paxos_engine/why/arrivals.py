@@ -18,7 +18,7 @@ class Fate(NamedTuple):
     entry: ev.Entry | None = None
 
 
-_MESSAGE_EVENTS: Final = frozenset({ev.Sent, ev.Delivered, ev.Duplicated, ev.Lost})
+_OBSERVED: Final = frozenset({ev.Sent, ev.Delivered, ev.Duplicated, ev.Lost, ev.PromiseDropped})
 
 
 class Arrivals:
@@ -37,7 +37,7 @@ class Arrivals:
         """Take note of the next entry."""
         if self._first_seq is None:
             self._first_seq = entry.seq
-        if type(entry.event) not in _MESSAGE_EVENTS:  # much quicker than the patterns below
+        if type(entry.event) not in _OBSERVED:  # much quicker than the patterns below
             return
         match entry.event:
             case ev.Sent(message, _, body):

@@ -136,7 +136,7 @@ def test_what_is_said_of_nodes_commands_and_events_is_true_whatever_happens(seed
         assert partly == [], f"{seed}, without messages"
 
 
-@seeds(2, many=60)
+@seeds(4, many=60)  # in the fourth run, a leader drops the promise of a replaced disk
 def test_what_is_said_of_new_disks_is_true(seeds: range) -> None:
     def admissions(evidence: Evidence, entries: Sequence[Entry]) -> Iterator[Explanation]:
         view = evidence.view
