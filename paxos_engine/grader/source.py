@@ -109,8 +109,13 @@ def decode(data: bytes) -> str:
         return data.decode("cp1252", "replace")  # the code itself is ASCII in any such encoding
 
 
-def write_skeleton(path: Path) -> None:
-    """Write both classes with empty methods. Raises OSError, also if the file exists."""
-    skeleton = resources.files("paxos_engine.grader") / "skeleton.py.txt"
+def skeleton(*, is_log: bool = False) -> str:
+    """Return both classes of an exercise, with empty methods."""
+    name = "skeleton_log.py.txt" if is_log else "skeleton.py.txt"
+    return (resources.files("paxos_engine.grader") / name).read_text(encoding="utf-8")
+
+
+def write_skeleton(path: Path, *, is_log: bool = False) -> None:
+    """Write the skeleton of an exercise. Raises OSError, also if the file exists."""
     with path.open("x", encoding="utf-8") as file:
-        file.write(skeleton.read_text(encoding="utf-8"))
+        file.write(skeleton(is_log=is_log))
