@@ -15,14 +15,13 @@ import os
 import signal
 import sys
 import time
-import traceback
 from collections.abc import Callable
 from multiprocessing.connection import Connection
 from typing import Any
 
 from paxos_engine.grader.interface import Misuse
-from paxos_engine.grader.runner import Runner
-from paxos_engine.grader.steps import CALL, EXIT_CODE, LINE, STATUS, CodeError, GraderError
+from paxos_engine.grader.responder import Responder
+from paxos_engine.grader.steps import EXIT_CODE, STATUS
 
 
 def main(channel: int) -> None:
@@ -89,39 +88,25 @@ def _refuse_forks(is_loaded: Callable[[], bool]) -> None:
 
 def serve(connection: Connection[Any, Any], status: memoryview) -> None:
     """Answer requests. Each reply is a kind, followed by its content."""
-    worker, is_loaded = os.getpid(), False
+    worker, responder = os.getpid(), Responder(status)
 
     def reply(*parts: Any) -> None:
         if os.getpid() != worker:  # a copy that the file has forked while loading
             os._exit(0)
         connection.send_bytes(marshal.dumps(parts))
 
-    source, path = marshal.loads(connection.recv_bytes())
     gc.set_threshold(50_000)
     _keep_open(connection.fileno())
-    _refuse_forks(lambda: is_loaded)
-    try:
-        runner = Runner(source, path, status, lambda *file: reply("file", *file))
-        is_loaded = True
-        answer: Any = runner.has_on_nack
-        while True:
-            status[LINE] = status[CALL] = 0
-            reply("answer", answer)
-            name, *arguments = marshal.loads(connection.recv_bytes())
-            if name == "steps":
-                answer = []
-                for status[CALL], call in enumerate(arguments):
-                    answer.append(tuple(runner.step(*call)))
-            else:
-                answer = getattr(runner, name)(*arguments)
-    except CodeError as error:
-        reply("invalid", str(error), error.line)
-    except GraderError as error:
-        reply("failure", str(error))
-    except Exception as error:
-        where = traceback.extract_tb(error.__traceback__)[-1]
-        text = " ".join(traceback.format_exception_only(error)[-1].split())
-        reply("failure", f"{text:.300} ({os.path.basename(where.filename)}:{where.lineno})")
+    _refuse_forks(lambda: responder.is_loaded)
+    kind = "answer"
+    while kind == "answer":
+        request = marshal.loads(connection.recv_bytes())
+        kind, *content = responder.respond(request, lambda *file: reply("file", *file))
+        try:
+            reply(kind, *content)
+        except ValueError as error:
+            kind = "failure"
+            reply(kind, f"its answer cannot be sent: {error}")
 
 
 if __name__ == "__main__":

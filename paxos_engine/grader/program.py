@@ -14,7 +14,7 @@ import threading
 from collections.abc import Sequence
 from multiprocessing import Pipe
 from pathlib import Path
-from typing import Any, Final, NamedTuple, Self
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self
 
 from paxos_engine.grader.source import Sources, read_source
 from paxos_engine.grader.steps import (
@@ -32,6 +32,9 @@ from paxos_engine.grader.steps import (
     Moment,
     Step,
 )
+
+if TYPE_CHECKING:
+    from paxos_engine.grader.responder import Responder
 
 POLL_SECONDS: Final = 0.1
 MAX_OWN_SECONDS: Final = 60
@@ -59,13 +62,18 @@ class Program:
     If a call hangs or ends the child, `fatal` is that step. Only memoised steps remain then, and
     any other has no effect.
 
+    With a `responder`, there is no child, and the code runs in this process. That process is good
+    for one file only, and its owner has to end it if a call hangs.
+
     Raises:
         CodeError: the file cannot be loaded, or lacks a class or method.
         GraderError: the child cannot start, or fails outside the user's code. Any method that
             asks the child may raise it.
     """
 
-    def __init__(self, path: Path, max_seconds: float = MAX_SECONDS) -> None:
+    def __init__(
+        self, path: Path, max_seconds: float = MAX_SECONDS, *, responder: Responder | None = None
+    ) -> None:
         source = read_source(path)
         self.path = path
         self.source = source.split("\n")
@@ -73,6 +81,7 @@ class Program:
         self.fatal: Step | None = None
         self.step_count = 0
         self._max_seconds = max_seconds
+        self._responder = responder
         self._steps: list[dict[Input, Step]] = []  # by state
         self._origins: dict[int, tuple[int, Input]] = {}
         self._blanks: dict[tuple[int, int], int] = {}
@@ -81,7 +90,8 @@ class Program:
         self._failure: GraderError | None = None
         self._lock = threading.Lock()  # the lab moves on one thread, and paints on another
         try:
-            self._start_child()
+            if responder is None:
+                self._start_child()
         except OSError as error:
             raise GraderError(f"cannot start a process: {error.strerror or error}") from None
         try:
@@ -114,6 +124,8 @@ class Program:
 
     def close(self) -> None:
         """End the child."""
+        if self._responder is not None:
+            return
         with self._child:  # closes its pipes, and waits
             pass
         self._connection.close()
@@ -222,15 +234,20 @@ class Program:
                 self._failure = error
                 raise
 
+    def _answer_in(self, kind: str, *content: Any) -> Any:
+        if kind != "answer":
+            raise (self._code_error if kind == "invalid" else GraderError)(*content)
+        return content[0]
+
     def _exchange(self, request: tuple[Any, ...]) -> Any:
+        if self._responder is not None:
+            return self._answer_in(*self._responder.respond(request, self.sources.add))
         try:
             self._connection.send_bytes(marshal.dumps(request))
             while self._wait():
                 kind, *content = marshal.loads(self._connection.recv_bytes())
-                if kind == "answer":
-                    return content[0]
                 if kind != "file":
-                    raise (self._code_error if kind == "invalid" else GraderError)(*content)
+                    return self._answer_in(kind, *content)
                 self.sources.add(*content)
             status, reason = self._status(), f"no return after {self._max_seconds:g} seconds"
             failure = "its process does not answer"

@@ -31,6 +31,7 @@ from paxos_engine.grader.steps import (
     Input,
     Message,
     Moment,
+    Status,
     Step,
     as_written,
     method_name,
@@ -98,7 +99,7 @@ class Runner:
     """
 
     def __init__(
-        self, source: str, path: str, status: memoryview, on_file: Callable[[str, str], None]
+        self, source: str, path: str, status: Status, on_file: Callable[[str, str], None]
     ) -> None:
         self._status, self._on_file = status, on_file
         self._sources = Sources(Path(path), source)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import struct
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
 Message: TypeAlias = tuple[Any, ...]
 """A kind, followed by the arguments of the `node` method of that name. A vote adds its value."""
@@ -39,6 +39,14 @@ STATUS: Final = struct.Struct("4i")
 LINE, CALL, IN_USER_CODE, EXIT_CODE = range(4)
 """What the child says of its worker: the line and the call of the request that it is running,
 whether that is the user's code or ours, and how it has ended."""
+
+
+class Status(Protocol):
+    """The integers of `STATUS`, by their index."""
+
+    def __getitem__(self, index: int, /) -> int: ...
+
+    def __setitem__(self, index: int, value: int, /) -> None: ...
 
 
 class Step(NamedTuple):

@@ -8,10 +8,10 @@ import re
 import shlex
 import shutil
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from itertools import groupby, pairwise
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 from rich.cells import cell_len
 from rich.console import Console
@@ -22,7 +22,7 @@ from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.narration import Focus, Narration, StepText, narrate, step_texts
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.source import Place, Sources
-from paxos_engine.grader.stages import STAGES, Grade, Report, Searched, Stage, grade
+from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
 from paxos_engine.grader.steps import TIMEOUT
 from paxos_engine.grader.story import MAX_TIMEOUTS, Fault, play_alone, replay
 from paxos_engine.trace.wording import counted, listed
@@ -48,33 +48,40 @@ MAX_STEPS_OF_ATTEMPT: Final = 20
 _ENUM: Final = re.compile(r"<\w+\.\w+: [^<>]*>")
 """The `repr` of an enum's member, which is no Python expression."""
 
+OnProgress: TypeAlias = Callable[[float, str], None]
+"""Called with the share of the work that is done, from 0 to 1, and with what is being searched."""
 
-def grade_with_progress(program: Program) -> GradeReport:
-    """Grade a program, with a progress bar on a terminal."""
-    with _progress() as report:
+
+def grade_with_progress(program: Program, on_progress: OnProgress | None = None) -> GradeReport:
+    """Grade a program. Without `on_progress`, a terminal gets a progress bar."""
+    share = 0.0
+
+    def report(stage: Stage, done: int, known: float) -> None:
+        nonlocal share
+        if show is None:
+            return
+        # A search finds more states as it goes, so its share is an estimate.
+        completed = STAGES.index(stage) + (done / known) ** (1 if stage.runs else 2)
+        share = max(share, completed / len(STAGES))
+        show(share, f"{stage.title} ({done:,})")
+
+    with contextlib.nullcontext(on_progress) if on_progress else _progress_bar() as show:
         result = grade(program, report)
     return GradeReport(program, result, narrate(program, result.story) if result.story else None)
 
 
 @contextlib.contextmanager
-def _progress() -> Iterator[Report]:
+def _progress_bar() -> Iterator[OnProgress | None]:
     if sys.stderr is None or not sys.stderr.isatty():
-        yield lambda *_: None
+        yield None
         return
     from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
 
     columns = (BarColumn(12), TimeElapsedColumn(), TextColumn("{task.description}"))
     console = Console(stderr=True)
     with Progress(*columns, console=console, transient=True, refresh_per_second=4) as progress:
-        task = progress.add_task("starting", total=len(STAGES))
-
-        def report(stage: Stage, done: int, known: float) -> None:
-            # A search finds more states as it goes, so its share is an estimate.
-            completed = STAGES.index(stage) + (done / known) ** (1 if stage.runs else 2)
-            completed = max(completed, progress.tasks[0].completed)
-            progress.update(task, completed=completed, description=f"{stage.title} ({done:,})")
-
-        yield report
+        task = progress.add_task("starting", total=1)
+        yield lambda share, text: progress.update(task, completed=share, description=text)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,54 @@
+"""Answers the requests of `Program`, in the process that runs the user's code."""
+
+from __future__ import annotations
+
+import os
+import traceback
+from collections.abc import Callable
+from typing import Any
+
+from paxos_engine.grader.runner import Runner
+from paxos_engine.grader.steps import CALL, LINE, CodeError, GraderError, Status
+
+
+class Responder:
+    """Loads the file at the first request, which changes the standard library for the process."""
+
+    def __init__(self, status: Status) -> None:
+        self._status = status
+        self._runner: Runner | None = None
+
+    @property
+    def is_loaded(self) -> bool:
+        """Whether the file has been loaded."""
+        return self._runner is not None
+
+    def respond(
+        self, request: tuple[Any, ...], on_file: Callable[[str, str], None]
+    ) -> tuple[Any, ...]:
+        """Return "answer", "invalid" or "failure", followed by its content."""
+        try:
+            answer = self._answer(request, on_file)
+        except CodeError as error:
+            return "invalid", str(error), error.line
+        except GraderError as error:
+            return "failure", str(error)
+        except Exception as error:
+            where = traceback.extract_tb(error.__traceback__)[-1]
+            text = " ".join(traceback.format_exception_only(error)[-1].split())
+            return "failure", f"{text:.300} ({os.path.basename(where.filename)}:{where.lineno})"
+        self._status[LINE] = self._status[CALL] = 0
+        return "answer", answer
+
+    def _answer(self, request: tuple[Any, ...], on_file: Callable[[str, str], None]) -> Any:
+        if self._runner is None:
+            source, path = request
+            self._runner = Runner(source, path, self._status, on_file)
+            return self._runner.has_on_nack
+        name, *arguments = request
+        if name != "steps":
+            return getattr(self._runner, name)(*arguments)
+        steps = []
+        for self._status[CALL], call in enumerate(arguments):
+            steps.append(tuple(self._runner.step(*call)))
+        return steps
