@@ -1,14 +1,25 @@
 """The clocks and the threads of a cluster and its console, in one replaceable object.
 
-The tests pass in a subclass that has a virtual clock and runs everything on their own thread.
+The tests pass in a subclass that has a virtual clock and runs everything on their own thread. The
+site passes in one for a browser, which has no threads or sockets.
 """
 
 from __future__ import annotations
 
+import selectors
+import socket
+import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Final, Protocol
+
+HAS_THREADS: Final = sys.platform != "emscripten"
+
+
+def thread_time() -> float:
+    """Return the CPU seconds of the calling thread. A browser tells only the real time."""
+    return time.thread_time() if HAS_THREADS else time.monotonic()
 
 
 class Worker(Protocol):
@@ -29,11 +40,19 @@ class Runner:
     Attributes:
         clock: a monotonic clock in seconds.
         cpu_clock: the CPU seconds of the calling thread.
+        heap_size: the number of allocated blocks of memory.
+        new_socket, socket_pair, new_selector: like those of the standard library.
     """
+
+    has_real_sockets = True
+    heap_size: Callable[[], int] = sys.getallocatedblocks
+    new_socket: Callable[..., socket.socket] = socket.socket
+    socket_pair: Callable[[], tuple[socket.socket, socket.socket]] = staticmethod(socket.socketpair)
+    new_selector: Callable[[], selectors.BaseSelector] = selectors.DefaultSelector
 
     def __init__(self) -> None:
         self.clock: Callable[[], float] = time.monotonic
-        self.cpu_clock: Callable[[], float] = time.thread_time
+        self.cpu_clock: Callable[[], float] = thread_time
 
     def start(self, worker: Worker) -> Callable[[], None]:
         """Start `worker`; return a function that waits for its end, once it has been stopped."""
@@ -46,6 +65,25 @@ class Runner:
         thread = threading.Thread(target=function, name=name, daemon=True)
         thread.start()
         thread.join(timeout)
+
+    def call_in_steps(self, name: str, steps: Iterator[None], timeout: float) -> None:
+        """Like `call`, for work that yields wherever it can be interrupted."""
+
+        def run() -> None:
+            for _ in steps:
+                pass
+
+        self.call(name, run, timeout)
+
+    def give_way(self) -> None:
+        """Let others run during a background call. Threads need no help with that."""
+
+    def wait_for(
+        self, grown: threading.Condition, holds: Callable[[], bool], timeout: float
+    ) -> bool:
+        """Wait for a worker that notifies `grown`, until `holds()`; return whether it does."""
+        with grown:
+            return grown.wait_for(holds, timeout)
 
     def wait(self, event: threading.Event, timeout: float) -> None:
         """Wait until another thread sets `event`, for at most `timeout` seconds."""

@@ -26,7 +26,7 @@ MAY_IMPORT = {
     "checks": {"trace", "roles", "runner"},
     "why": {"trace", "roles", "ladder", "checks"},
     "node": {"roles", "storage"},
-    "journal": {"roles", "node", "storage", "wire", "trace"},
+    "journal": {"roles", "node", "storage", "wire", "trace", "runner"},
     "runtime": {*DRIVER_PARTS, "journal", "runner"},
     "simulation": {*DRIVER_PARTS, "journal"},
     "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},

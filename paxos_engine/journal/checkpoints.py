@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, Final, Generic, TypeVar
 
 from paxos_engine.journal.throttle import Throttle
+from paxos_engine.runner import HAS_THREADS
 from paxos_engine.trace.store.packed import Packable
 
 T = TypeVar("T")
@@ -161,6 +162,9 @@ class PackedCheckpoints(Checkpoints[P]):
         if is_needed or (is_idle and positions[index] - positions[index - 1] >= self._min_gap):
             self._packed_at = time.monotonic()
             arguments = (self._checkpoints[index], self._packer)
+            if not HAS_THREADS:
+                self._pack(*arguments)
+                return
             self._packer = threading.Thread(
                 target=self._pack, args=arguments, name="paxos-pack", daemon=True
             )

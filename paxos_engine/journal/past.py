@@ -22,6 +22,7 @@ from paxos_engine.journal.throttle import Throttle
 from paxos_engine.node.inputs import Input
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
+from paxos_engine.runner import THREADS
 from paxos_engine.trace.hub import seq_after
 from paxos_engine.trace.store.block_store import BlockStore
 from paxos_engine.trace.store.packed import Packable
@@ -103,6 +104,7 @@ class Past:
         self._states = PackedCheckpoints[Packable["RunState"]](
             CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
+        self.runner = THREADS  # which runs the writer
         self._lock = threading.Lock()
         self._grown = threading.Condition(self._lock)
         self._starts.add(0, _ReplayStart(self._latest))
@@ -289,10 +291,9 @@ class Past:
 
     def wait_for(self, seq: int) -> bool:
         """Wait briefly for the writer to reach entry `seq`; return whether it has."""
-        with self._grown:
-            return self._grown.wait_for(
-                lambda: self.header is not None and self.newest >= seq, MAX_WRITER_LAG
-            )
+        return self.runner.wait_for(
+            self._grown, lambda: self.header is not None and self.newest >= seq, MAX_WRITER_LAG
+        )
 
     def state_before(self, seq: int) -> tuple[int, RunState] | None:
         """Return the last state from `add_state` up to entry `seq`, with its entry's number."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import time
 
+from paxos_engine.runner import thread_time
+
 
 class Throttle:
     """Limits a repeated operation to a small fraction of a thread's time.
@@ -25,11 +27,11 @@ class Throttle:
 
     def begin(self) -> None:
         """Start timing the operation."""
-        self._began = time.thread_time()
+        self._began = thread_time()
 
     def end(self) -> None:
         """Stop timing, and block the operation for a period proportional to its cost."""
-        cost = time.thread_time() - self._began
+        cost = thread_time() - self._began
         # Use the lower of the last two costs: a run that included a GC pause is an outlier.
         self._next_allowed = time.perf_counter() + self._ratio * min(cost, self._last_cost)
         self._last_cost = cost

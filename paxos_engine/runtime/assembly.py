@@ -29,7 +29,6 @@ from paxos_engine.runtime.network import UdpNetwork
 from paxos_engine.runtime.new_disks import NewDisks
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
-from paxos_engine.runtime.openfiles import allow_open_files, files_needed
 from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.ui_priority import UiPriority
@@ -54,10 +53,14 @@ class Assembly:
         trace_clock = self.failures.guard_clock(clock, began)
         self.faults = FaultPlan(config.seed)
         self.faults.set_profile(config.profile)
-        allow_open_files(files_needed(config))
+        if runner.has_real_sockets:
+            # A browser cannot even import this module.
+            from paxos_engine.runtime.openfiles import allow_open_files, files_needed  # noqa: PLC0415
+
+            allow_open_files(files_needed(config))
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
         with contextlib.ExitStack() as undo:  # cleans up if construction fails
-            network = UdpNetwork(everyone, config.base_port)
+            network = UdpNetwork(everyone, config.base_port, runner)
             undo.callback(network.close)
             self._protocol = replace(protocol, run=run, room=network.capacity)
             self.ports = network.ports
@@ -97,6 +100,7 @@ class Assembly:
                 self.ui_priority,
                 shared=not config.has_thread_each,
                 on_disk=config.data_dir is not None,
+                runner=runner,
             )
             self.lifecycle = Lifecycle(self._start_all, self._stop_all, self.loops, self.histories)
             undo.pop_all()

@@ -100,6 +100,8 @@ class JournalWriter:
 
     def start(self, runner: Runner = THREADS) -> None:
         """Start the writer thread."""
+        if self.past is not None:
+            self.past.runner = runner
         self._poller.start(runner)
 
     def stop(self) -> None:

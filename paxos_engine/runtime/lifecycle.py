@@ -10,6 +10,7 @@ import threading
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from paxos_engine.runner import HAS_THREADS
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.loop import NodeLoop
 
@@ -84,7 +85,7 @@ class Lifecycle:
         )
         if self._stopped.is_set() or (self._stopping and (in_callback or sys.is_finalizing())):
             return
-        if not self._started:
+        if not (self._started and HAS_THREADS):
             self._shut_down()
             return
         thread = threading.Thread(target=self._shut_down, name="paxos-stop", daemon=True)

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import selectors
-import socket
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -77,6 +76,7 @@ class NodeLoop:
         clock: the clock of the nodes, in seconds.
         ui_priority: pauses the loop while the UI is busy.
         turn_lock: shared by loops whose turns must not overlap.
+        runner: supplies the selector, and the sockets that wake it.
     """
 
     def __init__(
@@ -87,6 +87,7 @@ class NodeLoop:
         clock: Callable[[], float],
         ui_priority: UiPriority,
         turn_lock: TurnLock | None = None,
+        runner: Runner = THREADS,
     ) -> None:
         self.name = f"paxos-{name}"
         self._ui_priority = ui_priority
@@ -96,10 +97,10 @@ class NodeLoop:
         self._clock = clock
         self._stopping = False
         self._woken = False  # a wake-up byte was sent and not yet read
-        self._wake_in, self._wake_out = socket.socketpair()
+        self._wake_in, self._wake_out = runner.socket_pair()
         self._wake_in.setblocking(False)
         self._wake_out.setblocking(False)
-        self._selector = selectors.DefaultSelector()
+        self._selector = runner.new_selector()
         self._due: dict[RunningNode, float | None] = dict.fromkeys(self._nodes, 0.0)
         self._thread_id: int | None = None
         self._join: Callable[[], None] = lambda: None
@@ -217,6 +218,7 @@ def loops_for(
     *,
     shared: bool,
     on_disk: bool,
+    runner: Runner,
 ) -> list[NodeLoop]:
     """Create one loop for all nodes if `shared`, otherwise one loop per node.
 
@@ -224,10 +226,12 @@ def loops_for(
     serialized.
     """
     if shared:
-        return [NodeLoop("nodes", scheduler.nodes, scheduler.pick, clock, ui_priority)]
+        return [
+            NodeLoop("nodes", scheduler.nodes, scheduler.pick, clock, ui_priority, runner=runner)
+        ]
     turn_lock = None if on_disk else TurnLock()
     return [
-        NodeLoop(node.node.name, [node], pick_all, clock, ui_priority, turn_lock)
+        NodeLoop(node.node.name, [node], pick_all, clock, ui_priority, turn_lock, runner)
         for node in scheduler.nodes
     ]
 

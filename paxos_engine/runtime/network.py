@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Sequence
 
 from paxos_engine.faults.plan import FaultPlan
+from paxos_engine.runner import Runner
 from paxos_engine.wire.codec import Codec
 from paxos_engine.wire.pump import MessagePump, bind_ports, receive_capacity
 from paxos_engine.wire.sender import PublishEvent
@@ -17,13 +18,15 @@ class UdpNetwork:
     Args:
         nodes: their names; later ones get higher ports.
         base_port: the first port, the others follow; None takes free ones.
+        runner: supplies the sockets.
 
     Raises:
         PortInUse: one of the fixed ports is taken; the text names it.
     """
 
-    def __init__(self, nodes: Sequence[str], base_port: int | None) -> None:
-        self._sockets = dict(zip(nodes, bind_ports(len(nodes), base_port), strict=True))
+    def __init__(self, nodes: Sequence[str], base_port: int | None, runner: Runner) -> None:
+        sockets = bind_ports(len(nodes), base_port, runner.new_socket)
+        self._sockets = dict(zip(nodes, sockets, strict=True))
         self.ports: dict[str, int] = {n: s.getsockname()[1] for n, s in self._sockets.items()}
         self.capacity = receive_capacity(self._sockets.values())
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import heapq
 import socket
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.events import Delayed, Duplicated, Overflowed, Refused
@@ -46,12 +46,17 @@ class PortInUse(OSError):
     """A requested port cannot be bound; the message names the port and a remedy."""
 
 
-def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
+def bind_ports(
+    count: int,
+    base_port: int | None = None,
+    new_socket: Callable[..., socket.socket] = socket.socket,
+) -> list[socket.socket]:
     """Bind `count` UDP sockets on 127.0.0.1, in ascending order of their ports.
 
     Args:
         count: how many.
         base_port: the first port, the others follow; None takes free ones.
+        new_socket: makes a socket.
 
     Raises:
         PortInUse: one of the fixed ports is taken, or may not be used.
@@ -62,7 +67,7 @@ def bind_ports(count: int, base_port: int | None = None) -> list[socket.socket]:
     sockets: list[socket.socket] = []
     try:
         for offset in range(count):
-            sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+            sock = new_socket(socket.AF_INET, socket.SOCK_DGRAM)
             sockets.append(sock)
             sock.setblocking(False)
             _set_buffer_size(sock, socket.SO_RCVBUF, RECEIVE_BUFFER)

@@ -172,7 +172,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             has_queued_keys=lambda: self.keyboard.is_delivering,
         )
         self.viewer.key_waits = lambda: self._scheduler.key_waits
-        self._garbage = garbage.GarbageCollector(runner.clock)
+        self._garbage = garbage.GarbageCollector(runner.clock, runner.heap_size)
         self._clock = runner.clock
         self._last_frame = runner.clock()
         self._heartbeat_step: object = None

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Final
 
 from paxos_engine import ClusterView
+from paxos_engine.runner import thread_time
 from paxos_engine.runtime.ui_priority import UiPriority
 
 IDLE_INTERVAL: Final = 0.5
@@ -60,7 +61,7 @@ class FrameRateLimiter:
         cpu_clock: the CPU seconds of the thread that paints.
     """
 
-    def __init__(self, clock: Clock = time.monotonic, cpu_clock: Clock = time.thread_time) -> None:
+    def __init__(self, clock: Clock = time.monotonic, cpu_clock: Clock = thread_time) -> None:
         self._clock, self._cpu_clock = clock, cpu_clock
         self._cpu_at_start = 0.0
         self._paid_at = float("-inf")  # when the budget has made up for all repaints so far

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import CancelledError, Future
 from typing import Any, ClassVar, Final, Generic, TypeVar
 
@@ -32,7 +32,8 @@ class Job(Generic[T]):
 
     Args:
         text: what is being done; the function may update it.
-        work: the function, which gets this job to report its progress to.
+        work: the function, which gets this job to report its progress to. It may be a
+            generator, which lets a browser paint between its steps.
         can_cancel: whether escape cancels it. Otherwise keys wait until it has finished.
         hold_keys: seconds for which keys wait anyway, because users type ahead.
     """
@@ -40,7 +41,7 @@ class Job(Generic[T]):
     def __init__(
         self,
         text: str,
-        work: Callable[[Job[T]], T],
+        work: Callable[[Job[T]], T | Generator[None, None, T]],
         *,
         can_cancel: bool = True,
         hold_keys: float = 0.0,
@@ -53,23 +54,27 @@ class Job(Generic[T]):
         self.future: Future[T] = Future()
         self.elapsed: Callable[[], float] = lambda: 0.0  # seconds since the start
         self._work = work
+        self._give_way: Callable[[], None] = lambda: None
 
     def start(self, runner: Runner) -> bool:
         """Start the thread; return whether the work finished within `QUICK_SECONDS`."""
         started = runner.clock()
         self.elapsed = lambda: runner.clock() - started
-        runner.call("paxos-job", self._run, QUICK_SECONDS)
+        self._give_way = runner.give_way
+        runner.call_in_steps("paxos-job", self._run(), QUICK_SECONDS)
         return self.future.done()
 
     def report(self, done: int, total: int) -> None:
         """Record the progress, or raise `CancelledError` if the user has cancelled."""
         self.progress = done, total
+        self._give_way()
         if self.is_cancelled:
             raise CancelledError
 
-    def _run(self) -> None:
+    def _run(self) -> Iterator[None]:
         try:
-            self.future.set_result(self._work(self))
+            result = self._work(self)
+            self.future.set_result((yield from result) if isinstance(result, Generator) else result)
         except Exception as error:
             self.future.set_exception(error)
 

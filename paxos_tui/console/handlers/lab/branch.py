@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import os
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -75,12 +75,13 @@ class BranchHandler(LabHandler):
     def _search(self, rule: str) -> None:
         lab, number = self.timeline.lab.fork(), self.timeline.move_number
 
-        def search(job: Job[SearchProgress]) -> SearchProgress:
+        def search(job: Job[SearchProgress]) -> Generator[None, None, SearchProgress]:
             lab.rewind(number)
             for progress in break_it(lab, rule):
                 job.text, job.progress = progress.text, (progress.tried, progress.max_tries)
                 if progress.best is not None:
                     job.hint = "escape: play what was found"
+                yield
                 if job.is_cancelled or job.elapsed() >= self.max_search_seconds:
                     break
             return progress
