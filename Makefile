@@ -8,10 +8,11 @@ PROGRAM := $(VENV)/.program
 EXTRA := $(VENV)/.extra
 DEV := $(EXTRA)-dev
 ARGS ?=
+PORT ?= 8000
 # Two more workers than cores, because tests of real clusters spend time waiting.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
 
-.PHONY: run quick test pytest lint format soak mutants bench model picture reference clean
+.PHONY: run quick test pytest lint format soak mutants bench site model picture reference clean
 .DEFAULT_GOAL := run
 
 # Installs the program and the extras $(1). Every installation is enough for `make run`.
@@ -58,6 +59,10 @@ mutants: $(DEV) $(EXTRA)-mutants
 
 bench: $(EXTRA)-bench $(EXTRA)-web
 	$(BIN)/paxos-tui bench $(ARGS)
+
+site: $(PROGRAM)
+	$(BIN)/paxos-tui site build/site $(ARGS)
+	$(BIN)/python -m http.server --bind 127.0.0.1 --directory build/site $(PORT)
 
 # Model checking needs SPIN and a C compiler, but no .venv.
 model:

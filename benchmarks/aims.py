@@ -16,6 +16,7 @@ from benchmarks import (
     keys,
     large_state,
     serve,
+    site,
 )
 from benchmarks.harness import Spread
 from benchmarks.headline import Metric
@@ -82,6 +83,10 @@ def _serve(unit: str) -> Metric:
     return Metric(f"`serve`, {serve.CLASS}", "serve", serve.TITLE, serve.CLASS, unit)
 
 
+def _site(row: str, unit: str, title: str = site.TITLE) -> Metric:
+    return Metric(f"`site`, {row}", "site", title, row, unit)
+
+
 def _grade(row: str, unit: str) -> Metric:
     return Metric(f"`grade`, {row}", "grade", grade.TITLE, row, unit)
 
@@ -125,6 +130,10 @@ AIMS: Final = (
     *(Aim(_grade(row, "MB"), "at most", 500) for row in (grade.CORRECT, grade.STYLE)),
     Aim(_serve(serve.MEMORY), "at most", 4000),
     Aim(_serve(serve.P95), "at most", 200),
+    Aim(_site(site.LIVE, site.DOWNLOAD), "at most", 15),
+    Aim(_site(site.LIVE, site.START), "at most", 7),
+    *(Aim(_site(row, site.MEDIAN), "at most", 60) for row in (site.LIVE, site.LOADED, site.LAB)),
+    Aim(_site(console_memory.WORKLOAD, console_memory.GROWTH, site.MEMORY_TITLE), "at most", 10),
 )
 
 

@@ -39,6 +39,7 @@ LAZY_COMMANDS: Final = {
     "lab": "Watch and learn",
     "grade": "Watch and learn",
     "serve": "Watch and learn",
+    "site": "Watch and learn",
     "run": "Watch and learn",
     "replay": "Recordings",
     "explain": "Recordings",

@@ -16,7 +16,7 @@ from paxos_engine.lab.branches import Branch, Branches, branch_name
 from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
 from paxos_engine.lab.playthrough import Playthrough
-from paxos_engine.lab.save import SavedBranch, portable_branch, save_branch
+from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.config import ProtocolConfig
 from paxos_engine.roles.effects import Role
@@ -31,8 +31,8 @@ from paxos_engine.scenarios.expectations import Check, check_expectations
 from paxos_engine.scenarios.lab_world import NEEDS_CODE
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
-from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, read_scenario
-from paxos_engine.scenarios.runner import scenario_origin
+from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.runner import MAX_ENTRIES, scenario_origin, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.scenarios.wrong_rules import rule_sets
@@ -147,6 +147,32 @@ class Lab:
             return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
         except ScenarioError as error:
             raise LabError(str(error)) from error
+
+    @classmethod
+    def from_export(cls, text: str, name: str, progress: Progress | None = None) -> Lab:
+        """Make the moves of a branch from `export` again, so that they can be undone.
+
+        It reads no file, and has the limits of a scenario. Errors call the text `name`.
+        `progress` gets the moves done and their total, and may raise to cancel.
+        """
+        try:
+            scenario = parse_scenario(text, name)
+            if (moves := moves_of(scenario, text, len(scenario.steps))) is None:
+                raise LabError(f"{name} has no branch of the lab from a built-in start")
+            lab: Lab = cls._at(source_origin(scenario), "")
+        except ScenarioError as error:
+            raise LabError(str(error)) from error
+
+        def check(*_: int) -> None:
+            if len(lab.entries) > MAX_ENTRIES:
+                raise LabError(f"{name} makes more than {MAX_ENTRIES:,} events")
+            if progress is not None:
+                progress(len(lab.moves), len(moves))
+
+        for move in moves:
+            lab.do(move, progress=check)
+            check()
+        return lab
 
     @classmethod
     def _at(cls, origin: Origin, wrong_rule: str | RuleSet) -> Lab:

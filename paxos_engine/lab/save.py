@@ -97,14 +97,21 @@ def _opening(start: Setup) -> tuple[Setup, list[str]] | None:
         scenario = parse_scenario(text, start.source)
     except (OSError, ScenarioError):
         return None
-    steps = scenario.steps[: start.after or 0]
-    only_moves = start.at is None and not start.wrong and all(step.when is None for step in steps)
-    if not only_moves or scenario.start.hold or not _is_built_in(scenario.start.source):
+    if start.at is not None or start.wrong:
         return None
-    tables = parse_toml(text, start.source).get("step", [])
+    moves = moves_of(scenario, text, start.after or 0)
+    return None if moves is None else (scenario.start, moves)
+
+
+def moves_of(scenario: Scenario, text: str, count: int) -> list[str] | None:
+    """Return the first `count` steps as moves; None unless they are such, from a built-in start."""
+    steps, start = scenario.steps[:count], scenario.start
+    if any(step.when is not None for step in steps) or start.hold or not _is_built_in(start.source):
+        return None
+    tables = parse_toml(text, scenario.file).get("step", [])
     played = zip(steps, tables, strict=False)
     moves = [table["do"] for step, table in played if step.do and step.under != "wrong"]
-    return scenario.start, [move if isinstance(move, str) else "\n".join(move) for move in moves]
+    return [move if isinstance(move, str) else "\n".join(move) for move in moves]
 
 
 def _is_built_in(source: str) -> bool:

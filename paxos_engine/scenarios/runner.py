@@ -184,7 +184,7 @@ def scenario_origin(
     return _ScenarioRunner(scenario, wrong, (), depth).cut(at, after)
 
 
-def _source_origin(scenario: Scenario, depth: int) -> Origin:
+def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
     """Load the origin that `from` names in `[start]`; a path is relative to the scenario."""
     start = scenario.start
     path = Path(scenario.file).resolve().parent / start.source
@@ -244,7 +244,7 @@ class _ScenarioRunner:
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
-        self._origin = _source_origin(scenario, depth) if scenario.start.source else None
+        self._origin = source_origin(scenario, depth) if scenario.start.source else None
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
             plan, write = plan_of(scenario.start, self._rules.classes), self._input_log.write

@@ -11,7 +11,7 @@ _METHODS: Final = {
     " type_move undo",
     "branch": "break_it rules save",
     "enter": "lab leave resume what_if",
-    # A visitor has no cluster, so the next three are only ever moves in the lab.
+    # A visitor of `serve` has no cluster, so there the next three are only moves in the lab.
     "submit": "burst give_up one rate workload",
     "nodes": "crash new_disk pause recover_all slow_disks toggle toggle_focus toggle_primary"
     " write_off",

@@ -14,6 +14,7 @@ from paxos_engine.runner import THREADS, Runner
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.screens.work import WorkScreen
 from paxos_tui.course.detect import as_lesson
+from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline, as_lab, welcome
 from paxos_tui.timeline.timeline import Timeline
@@ -26,9 +27,10 @@ FRAME_SECONDS: Final = 0.1
 
 
 class VisitorApp(PaxosApp):
-    """A console without a cluster or files, which performs only the allowed actions.
+    """A console without files, which performs only the allowed actions.
 
-    `on_reading` is called with the words on the screen whenever they change.
+    It opens with a `timeline` or a `cluster`, or else as `start` says. `on_reading` is called with
+    the words on the screen whenever they change.
     """
 
     HANDLERS = VisitorHandlers
@@ -40,8 +42,15 @@ class VisitorApp(PaxosApp):
         progress: RemoteProgress,
         runner: Runner = THREADS,
         on_reading: Callable[[Reading], None] | None = None,
+        *,
+        timeline: Timeline | None = None,
+        cluster: LiveCluster | None = None,
     ) -> None:
-        super().__init__(timeline=_first_timeline(start, progress), fps=0, runner=runner)
+        if cluster is None:
+            timeline = timeline or _first_timeline(start, progress)
+            super().__init__(timeline=timeline, fps=0, runner=runner)
+        else:
+            super().__init__(cluster, runner=runner)
         self.handlers.connect(progress)
         self._progress, self._on_reading = progress, on_reading
         self._reading = Reading()

@@ -99,7 +99,7 @@ class VisitorDisplay(DisplayHandler):
 class VisitorBranches(BranchHandler):
     """Downloads a branch without asking for a path, and limits the time of a search."""
 
-    max_search_seconds = MAX_SEARCH_SECONDS
+    max_search_seconds: float = MAX_SEARCH_SECONDS
     send: Callable[[ConsoleEvent], None]
 
     def save(self) -> None:

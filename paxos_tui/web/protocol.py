@@ -52,11 +52,12 @@ class Answered(msgspec.Struct, tag="answered"):
     is_right: bool
 
 
-class Download(msgspec.Struct, tag="download"):
+class Download(msgspec.Struct, tag="download", omit_defaults=True):
     """A file for the browser to save."""
 
     name: str
     text: str
+    is_base64: bool = False
 
 
 class Reading(msgspec.Struct, tag="reading"):

@@ -9,14 +9,18 @@ from paxos_tui.web.protocol import Reading
 
 
 def reading_of(timeline: Timeline, status: str) -> Reading:
-    """Return the text of the lesson or the lab, with the last move and the status message."""
+    """Return the text of the lesson, scenario or lab, with the last move and the status message."""
     lab, lesson = as_lab(timeline), as_lesson(timeline)
     news = [status]
     if lab is not None and lab.move_number:
         move, _, effects = lab.last_move()
         news.insert(0, f"Move {lab.move_number}: {move} {'; '.join(effects)}".strip())
-    if lesson is None:
-        reading = Reading(paragraphs=[lab.remark] if lab is not None and lab.remark else [])
+    if (story := timeline.story) is not None:
+        reading = Reading(title=story.title, paragraphs=[story.narration_at(timeline.seq)[1]])
+    elif lab is None:
+        reading = Reading(title="Live cluster" if timeline.is_live else "Recording")
+    elif lesson is None:
+        reading = Reading(paragraphs=[lab.remark] if lab.remark else [])
     else:
         session = lesson.session
         reading = Reading(

@@ -103,7 +103,16 @@ def check_the_example_lesson(shell, line):
     return shell.run(line)
 
 
+def without_building(shell, line):
+    """The soak tests of the site build it."""
+    with patch("paxos_tui.site.build.build_site") as build:
+        output = shell.run(line)
+    assert build.call_args.args[0] == Path("public")
+    return output
+
+
 SPECIAL = {
+    "paxos-tui site public": without_building,
     "paxos-tui learn": opens_lesson("two-phases"),
     "paxos-tui learn highest": opens_lesson("highest"),
     "paxos-tui grade mine.py": grade_the_filled_skeleton,
@@ -122,7 +131,7 @@ SPECIAL = {
 
 @each_part(
     "guide/teach.md",
-    cut_at=["Write your own Paxos", "Mark a class", "A class in the browser"],
+    cut_at=["Write your own Paxos", "Mark a class", "Publish a site", "A class in the browser"],
     soak=["Mark a class"],  # a correct file goes through every search
     special=SPECIAL,
 )

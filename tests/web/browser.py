@@ -1,87 +1,22 @@
-"""Drives headless Chromium through its DevTools protocol."""
+"""A page of `paxos-tui serve` in headless Chromium."""
 
 from __future__ import annotations
 
 import asyncio
 import base64
-import itertools
 import json
-import os
-import shutil
-import signal
-import subprocess
-from contextlib import asynccontextmanager, suppress
 
-import aiohttp
-
+from benchmarks.chromium import Page
 from tests.web.client import TIMEOUT, plain, until
 
-CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser"))), None)
 
-FLAGS = (
-    "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
-    "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
-    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    "--remote-debugging-port=0",
-)  # fmt: skip
-
-KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, " ": 32, ".": 190, ">": 190}
-KEY_CODES |= {"ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40, "?": 191}
-
-
-class Browser:
-    """A running Chromium. Each profile has its own cookies."""
-
-    def __init__(self, socket):
-        self._socket, self._ids = socket, itertools.count(1)
-        self._replies, self.tabs = {}, {}
-
-    async def call(self, method, session=None, **params):
-        number = next(self._ids)
-        reply = self._replies[number] = asyncio.get_running_loop().create_future()
-        message = {"id": number, "method": method, "params": params}
-        await self._socket.send_json(message | ({"sessionId": session} if session else {}))
-        answer = await asyncio.wait_for(reply, TIMEOUT)
-        assert "error" not in answer, answer
-        return answer["result"]
-
-    async def read(self):
-        async for message in self._socket:
-            data = message.json()
-            if "id" in data:
-                self._replies.pop(data["id"]).set_result(data)
-            elif tab := self.tabs.get(data.get("sessionId")):
-                tab.note(data["method"], data["params"])
-
-    async def new_profile(self, downloads):
-        profile = await self.call("Target.createBrowserContext")
-        await self.call(
-            "Browser.setDownloadBehavior", behavior="allow", downloadPath=str(downloads), **profile
-        )
-        return profile
-
-    async def open(self, profile, url, size=(1366, 650)):
-        target = await self.call("Target.createTarget", url="about:blank", **profile)
-        session = (await self.call("Target.attachToTarget", flatten=True, **target))["sessionId"]
-        tab = self.tabs[session] = Tab(self, session)
-        for domain in ("Network", "Runtime", "Log", "Page"):
-            await tab.call(f"{domain}.enable")
-        await tab.call("Emulation.setFocusEmulationEnabled", enabled=True)
-        await tab.resize(*size)
-        await tab.call("Page.navigate", url=url)
-        return tab
-
-
-class Tab:
+class Tab(Page):
     """A page. The terminal is a canvas, so its text is read from the socket's frames."""
 
     def __init__(self, browser, session):
-        self._browser, self._session = browser, session
+        super().__init__(browser, session)
         self.output = ""  # of the console, since the last key
-        self.sent, self.requests, self.errors = [], [], []
-
-    async def call(self, method, **params):
-        return await self._browser.call(method, self._session, **params)
+        self.sent = []
 
     def note(self, method, params):
         if method == "Network.webSocketFrameReceived" and params["response"]["opcode"] == 2:
@@ -89,16 +24,8 @@ class Tab:
         elif method == "Network.webSocketFrameSent":
             if (message := json.loads(params["response"]["payloadData"])) != ["ping"]:
                 self.sent.append(message)
-        elif method == "Network.requestWillBeSent":
-            self.requests.append(params["request"]["url"])
-        elif method == "Runtime.exceptionThrown":
-            self.errors.append(params["exceptionDetails"])
-        elif method == "Log.entryAdded" and params["entry"]["source"] == "security":
-            self.errors.append(params["entry"]["text"])
-
-    async def resize(self, width, height, zoom=1):
-        metrics = {"width": int(width / zoom), "height": int(height / zoom), "mobile": False}
-        await self.call("Emulation.setDeviceMetricsOverride", deviceScaleFactor=zoom, **metrics)
+        else:
+            super().note(method, params)
 
     async def drag(self, start, end):
         """Press the mouse at one point and release it at another; the same point is a click."""
@@ -106,10 +33,6 @@ class Tab:
             await self.call(
                 "Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1
             )
-
-    async def evaluate(self, expression):
-        found = await self.call("Runtime.evaluate", expression=expression, returnByValue=True)
-        return found["result"].get("value")
 
     async def expect_page(self, text, selector="body"):
         expression = f"document.querySelector({selector!r})?.innerText"
@@ -132,13 +55,7 @@ class Tab:
 
     async def press(self, key, *, ctrl=False):
         self.output = ""
-        code = KEY_CODES.get(key) or ord(key.upper())
-        text = key if len(key) == 1 else "\r" if key == "Enter" else ""
-        event = {"key": key, "windowsVirtualKeyCode": code}
-        if ctrl:
-            text, event["modifiers"] = "", 2
-        await self.call("Input.dispatchKeyEvent", type="keyDown", text=text, **event)
-        await self.call("Input.dispatchKeyEvent", type="keyUp", **event)
+        await super().press(key, ctrl=ctrl)
 
     async def reload(self):
         self.output = ""
@@ -148,26 +65,3 @@ class Tab:
         await self.call("Page.bringToFront")
         await asyncio.sleep(0.5)  # only for the picture: the canvas is painted a little later
         path.write_bytes(base64.b64decode((await self.call("Page.captureScreenshot"))["data"]))
-
-
-@asynccontextmanager
-async def chromium(folder):
-    as_root = ["--no-sandbox"] if os.geteuid() == 0 else []
-    command = [CHROMIUM, *FLAGS, *as_root, f"--user-data-dir={folder}", "about:blank"]
-    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-    with subprocess.Popen(command, start_new_session=True, **quiet) as process:
-        try:
-            address = folder / "DevToolsActivePort"
-            await until(lambda: address.exists() and "/devtools/" in address.read_text())
-            port, path = address.read_text().split()
-            async with (
-                aiohttp.ClientSession() as session,
-                session.ws_connect(f"http://127.0.0.1:{port}{path}", max_msg_size=0) as socket,
-            ):
-                browser = Browser(socket)
-                reader = asyncio.create_task(browser.read())
-                yield browser
-                reader.cancel()
-        finally:
-            with suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)

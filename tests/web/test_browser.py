@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from benchmarks.chromium import CHROMIUM, chromium
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_tui.course.pages import pages_of
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
-from tests.web.browser import CHROMIUM, chromium
+from tests.web.browser import Tab
 from tests.web.client import server, until
 
 pytestmark = [
@@ -46,7 +47,7 @@ async def read_the_introduction(tab, lesson="two-phases"):
 async def test_two_visitors_solve_reload_and_download(tmp_path):
     downloads = tmp_path / "downloads"
     with server(tmp_path / "class", "--max-visitors", "2") as process:
-        async with chromium(tmp_path / "chromium") as browser:
+        async with chromium(tmp_path / "chromium", Tab) as browser:
             profiles = [await browser.new_profile(downloads) for _ in range(3)]
             ann = await browser.open(profiles[0], process.link)
             await ann.give_name(NAME)
@@ -107,7 +108,7 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
 async def test_reconnecting_focus_copying_reading_and_zoom(tmp_path, is_private):
     question = COURSE.find("majority").scenario.question
     with server(tmp_path / "class") as process:
-        async with chromium(tmp_path / "chromium") as browser:
+        async with chromium(tmp_path / "chromium", Tab) as browser:
             tab = await browser.open(await browser.new_profile(tmp_path), "about:blank")
             source = SPY_ON_SOCKETS + (SCRAMBLE_CANVAS if is_private else "")
             await tab.call("Page.addScriptToEvaluateOnNewDocument", source=source)

@@ -92,12 +92,4 @@ again.addEventListener("click", () => location.reload());
 addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target === document.body && !again.hidden) again.click();
 });
-for (const menu of document.querySelectorAll("details")) {
-  menu.addEventListener("toggle", () => {
-    if (!$("details[open]")) terminal.focus();
-  });
-  menu.addEventListener("keydown", ({ key }) => {
-    if (key === "Escape") menu.open = false;
-  });
-}
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());

@@ -81,6 +81,14 @@ function keepFocus(terminal) {
       if (!terminal.textarea.dispatchEvent(new KeyboardEvent("keydown", event))) event.preventDefault();
     }
   });
+  for (const menu of document.querySelectorAll("details")) {
+    menu.addEventListener("toggle", () => {
+      if (!document.querySelector("details[open]")) terminal.focus();
+    });
+    menu.addEventListener("keydown", ({ key }) => {
+      if (key === "Escape") menu.open = false;
+    });
+  }
 }
 
 // Leaves reloading, zooming, full screen, copying and pasting to the browser.
@@ -135,7 +143,7 @@ function isOnScrollbar(terminal, screen, { clientX, clientY }) {
   return Boolean(cell?.isInverse()) && !cell.getChars().trim();
 }
 
-async function copy(text) {
+export async function copy(text) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text).catch(console.warn);
   // Without TLS, a page has only the old way to the clipboard.
   const fill = (event) => {

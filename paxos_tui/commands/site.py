@@ -1,0 +1,34 @@
+"""`paxos-tui site`: writes the program as a static web site."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import click
+
+from paxos_tui.commands.shared.errors import fail
+
+
+@click.command()
+@click.argument("out", type=click.Path(file_okay=False, path_type=Path))
+@click.argument("course", required=False, type=click.Path(path_type=Path))
+def site(out: Path, course: Path | None) -> None:
+    """Write the whole console as a static web site.
+
+    Any web host can serve the folder OUT, because everything runs in the visitor's browser. COURSE
+    is a folder of your own lessons. Building needs npm. See "paxos-tui help site".
+    """
+    from paxos_tui.commands.reports.learn import select
+    from paxos_tui.prose import readable
+    from paxos_tui.site.build import build_site
+    from paxos_tui.site.parts import BuildError
+
+    lessons, _ = select([os.path.join(".", course)] if course else [], tolerant=False)
+    try:
+        build_site(out, lessons, click.echo)
+    except BuildError as error:
+        fail("\n".join(map(readable, str(error).splitlines())))
+    except OSError as error:
+        fail(readable(f"cannot write the site to {out}: {error.strerror or error}"))
+    click.echo(readable(f"Wrote {out}. Put this folder on a web host."))

@@ -1,0 +1,1 @@
+"""The static site: the whole program in a web worker, without threads, sockets or processes."""

@@ -1,0 +1,157 @@
+"""Writes the site: `index.html`, and a folder with all else that is named after its content.
+
+So a browser cannot mix the files of two versions, and replacing one file publishes a new one.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import shutil
+import tempfile
+import zipfile
+from collections.abc import Callable
+from importlib import metadata
+from pathlib import Path
+from typing import Final
+
+from paxos_engine.grader.source import skeleton
+from paxos_engine.lessons.catalog import Course
+from paxos_engine.scenarios.parser import read_scenario
+from paxos_tui.site import parts
+from paxos_tui.site.parts import BuildError
+
+PACKAGE: Final = Path(__file__).parents[1]
+MARK: Final = b'<meta name="generator" content="paxos-tui">'
+
+COPIED: Final = {
+    "pyodide.js": "pyodide/pyodide.mjs",  # not every host knows the type of .mjs
+    "pyodide.asm.js": "pyodide/pyodide.asm.mjs",
+    "pyodide.asm.wasm": "pyodide/pyodide.asm.wasm",
+    "pyodide-lock.json": "pyodide/pyodide-lock.json",
+    "xterm.js": "@xterm/*/lib/*.js",
+    "xterm.css": "@xterm/xterm/css/xterm.css",
+    # page.css knows the font by this name, and browsers go by the content.
+    "mono.ttf": "@fontsource-variable/roboto-mono/files/*-latin-wght-normal.woff2",
+    "ace.js": "ace-builds/src-min-noconflict/ace.js",
+    "ace-python.js": "ace-builds/src-min-noconflict/mode-python.js",
+    "ace-theme.js": "ace-builds/src-min-noconflict/theme-github_dark.js",
+}
+"""Each file from npm, and the pattern of those that are joined to make it."""
+
+ZIPPED: Final = ("textual", "rich", "pygments", "markdown_it", "mdurl", "platformdirs")
+"""These packages join the standard library, whose archive is never unpacked."""
+
+LEFT_OUT: Final = re.compile(
+    r"__pycache__|\.(pyi|h|c|pyx|md)$|^bin/|\.dist-info/(?!METADATA)|^textual/(demo|tree-sitter)/"
+    r"|^pygments/(lexers|formatters)/(?!_)|^paxos_engine/distributed/|^paxos_tui/(docs|marking)/"
+    r"|/static/|^(_pyrepl|xml|xmlrpc|wsgiref)/|^(mailbox|\w+[pm]lib)\.py|^encodings/(cp[5-9]|mac|iso)"
+)
+
+
+def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None:
+    """Write the site into `out`, whose other files stay. Raises BuildError or OSError."""
+    index = out / "index.html"
+    if index.exists() and MARK not in index.read_bytes():
+        raise BuildError(f"{index} is not from paxos-tui: name another folder")
+    with tempfile.TemporaryDirectory(prefix="paxos-tui-site-") as temporary:
+        work = Path(temporary)
+        course_path = _copy_course(course, work / "python" / "course")
+        report("Fetching Pyodide, xterm.js, the editor and the wheels.")
+        parts.fetch(work)
+        report("Compiling.")
+        (assets := work / "assets").mkdir()
+        _pack_python(work, assets)
+        _add_page(work, assets, course_path)
+        _publish(assets, out)
+
+
+def _copy_course(course: Course, target: Path) -> str:
+    """Copy the lessons and the files that they start from, and no other; return what to read."""
+    if course.is_built_in:
+        return ""
+    files = [Path(os.path.abspath(lesson.scenario.file)) for lesson in course.lessons]
+    for file in files:
+        source = read_scenario(file).start.source if file.suffix.lower() == ".toml" else ""
+        if os.path.isabs(source):
+            raise BuildError(f"{file}: the site has no {source}: give a relative path in `from`")
+        if (
+            needed := Path(os.path.normpath(file.parent / source))
+        ).is_file() and needed not in files:
+            files.append(needed)
+    root = os.path.commonpath([file.parent for file in files])
+    for file in files:
+        (copy := target / file.relative_to(root)).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(file, copy)
+    read = files[0] if len(course.lessons) == 1 else files[0].parent
+    return (target.name / read.relative_to(root)).as_posix()
+
+
+def _pack_python(work: Path, assets: Path) -> None:
+    """Write the standard library and all other Python as bytecode, which starts much faster."""
+    shutil.unpack_archive(work / "node_modules/pyodide/python_stdlib.zip", work / "stdlib")
+    for name in ("paxos_engine", "paxos_tui"):
+        shutil.copytree(PACKAGE.parent / name, work / "python" / name)
+    if not (PACKAGE / "themes").is_dir():  # a checkout
+        shutil.copytree(PACKAGE.parent / "themes", work / "python/paxos_tui/themes")
+    for name in ZIPPED:
+        shutil.move(work / "python" / name, work / "stdlib")
+    trees = {"python_stdlib.zip": work / "stdlib", "code.zip": work / "python"}
+    for tree in trees.values():
+        for path in tree.rglob("*.py"):
+            if LEFT_OUT.search(path.relative_to(tree).as_posix()):
+                path.unlink()
+    parts.run("compile under Node.js", "node", PACKAGE / "site/compile.cjs", work)
+    for name, tree in trees.items():
+        with zipfile.ZipFile(assets / name, "w") as archive:
+            for path in sorted(tree.rglob("*")):
+                inner = path.relative_to(tree).as_posix()
+                is_wanted = inner.startswith("course/") or not LEFT_OUT.search(inner)
+                if path.is_file() and path.suffix != ".py" and is_wanted:
+                    # Without a date, the same content gives the same archive.
+                    archive.writestr(
+                        zipfile.ZipInfo(inner), path.read_bytes(), zipfile.ZIP_DEFLATED, 9
+                    )
+
+
+def _add_page(work: Path, assets: Path, course_path: str) -> None:
+    shutil.copytree(
+        PACKAGE / "site/static", assets, dirs_exist_ok=True, copy_function=shutil.copyfile
+    )
+    for name in ("terminal.js", "reader.js", "page.css"):
+        shutil.copyfile(PACKAGE / "web/static" / name, assets / name)
+    for name, pattern in COPIED.items():
+        found = sorted((work / "node_modules").glob(pattern))
+        (assets / name).write_bytes(b"\n".join(path.read_bytes() for path in found))
+    own = metadata.distribution("paxos-tui").read_text("licenses/LICENSE") or ""
+    licences = (
+        f"===== {name}\n\n{text}" for name, text in [("paxos-tui", own), *parts.licences(work)]
+    )
+    (assets / "licences.txt").write_text("\n\n".join(licences), encoding="utf-8-sig")
+    large = ("pyodide.asm.wasm", "pyodide-lock.json", "python_stdlib.zip", "code.zip")
+    site = {
+        "course": course_path,
+        "bytes": sum((assets / name).stat().st_size for name in large),
+        "skeletons": {"value": skeleton(), "log": skeleton(is_log=True)},
+    }
+    (assets / "built.js").write_text(f"export default {json.dumps(site)};\n", encoding="utf-8")
+
+
+def _publish(assets: Path, out: Path) -> None:
+    digest = hashlib.sha256(b"".join(path.read_bytes() for path in sorted(assets.iterdir())))
+    folder = out / f"paxos-{digest.hexdigest()[:12]}"
+    page = assets / "index.html"
+    page.write_bytes(page.read_bytes().replace(b"ASSETS", folder.name.encode()))
+    out.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix=".paxos-", dir=out) as staging:
+        staged = shutil.copytree(assets, Path(staging, folder.name))
+        index = (staged / page.name).replace(Path(staging, page.name))
+        folder.mkdir(exist_ok=True)
+        for file in staged.iterdir():
+            file.replace(folder / file.name)
+        index.replace(out / page.name)
+    for old in out.iterdir():
+        if old != folder and re.fullmatch(r"paxos-[0-9a-f]{12}", old.name):
+            shutil.rmtree(old)

@@ -1,0 +1,149 @@
+"""The console of the site, and the views with which it can open."""
+
+from __future__ import annotations
+
+import base64
+import math
+import tempfile
+import traceback
+from functools import cached_property, partial
+from pathlib import Path
+from typing import Any, Final, cast
+
+from paxos_engine import Cluster, ClusterConfig, TraceFile
+from paxos_engine.lab import LabError
+from paxos_engine.lessons.catalog import Course
+from paxos_engine.scenarios import perform
+from paxos_engine.scenarios.parser import read_scenario
+from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_tui.console.screens.work import Job
+from paxos_tui.site.addresses import address_of, linked_lab
+from paxos_tui.site.driver import PageDriver
+from paxos_tui.site.messages import Opening, Send
+from paxos_tui.site.runner import LoopRunner
+from paxos_tui.text import visible
+from paxos_tui.timeline.lab import LabTimeline, as_lab
+from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.timeline import RecordedTimeline, ScenarioTimeline, Timeline
+from paxos_tui.web.console import VisitorApp
+from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers
+from paxos_tui.web.protocol import Download, Start, View
+
+PAST_BYTES: Final = 8 << 20
+"""The limit of the journal, whose temporary file is in memory here."""
+
+LINKED: Final = "This branch came with the link. Backspace undoes a move, and ? lists all keys."
+
+
+class SiteBranches(VisitorBranches):
+    """Lets a search take its time, and also saves a branch that needs a recording."""
+
+    max_search_seconds = math.inf
+
+    def save(self) -> None:
+        """Download the branch, with the recording of its past if it has one."""
+        lab, name = self.timeline.lab.fork(), f"lab-{self.timeline.branch}.toml"
+
+        def read(job: Job[dict[str, bytes]]) -> dict[str, bytes]:
+            try:
+                return {name: lab.export(name)[0].encode()}
+            except LabError:
+                with tempfile.TemporaryDirectory() as folder:
+                    paths = lab.save(Path(folder, name), progress=job.report)
+                    return {path.name: path.read_bytes() for path in paths}
+
+        def download(files: dict[str, bytes]) -> None:
+            for file, data in files.items():
+                self.send(Download(file, base64.b64encode(data).decode(), is_base64=True))
+            self.dialogs.show_status(f"Downloading {' and '.join(files)}.")
+
+        self.run(Job("Saving the branch.", read), download)
+
+
+class SiteHandlers(VisitorHandlers):
+    """The handlers of the site's console."""
+
+    @cached_property
+    def _lab_branches(self) -> SiteBranches:
+        return SiteBranches(self._ui)
+
+
+class SiteApp(VisitorApp):
+    """A console that shows `timeline`, or else what the address names. It reports its address.
+
+    Raises:
+        ValueError: the address or a file cannot be opened; the text says why.
+    """
+
+    HANDLERS = SiteHandlers
+
+    def __init__(
+        self, opening: Opening, course: Course, send: Send, timeline: Timeline | None = None
+    ) -> None:
+        view, argument, runner = opening.view, opening.argument, LoopRunner()
+        start = Start("", "course", opening.statuses, opening.last_lesson)
+        cluster = None
+        if timeline is not None:
+            pass
+        elif view == "live":
+            cluster = Cluster(ClusterConfig(past_bytes=PAST_BYTES), runner=runner)
+        elif view == "lesson":
+            start.lesson = course.find(argument).scenario.id
+        elif view in ("course", "lab", "single") and not argument:
+            start.view = cast("View", view)
+        else:
+            timeline = _timeline(opening)
+        progress = RemoteProgress(course, opening.statuses, partial(send, "event"))
+        super().__init__(start, progress, runner, progress.send, timeline=timeline, cluster=cluster)
+        self.driver_class = self._make_driver  # type: ignore[assignment]
+        self.page: PageDriver | None = None
+        self._send, self._lists_scenarios = send, view == "scenarios"
+        self._addressed: object = None
+
+    def _make_driver(self, app: SiteApp, **options: Any) -> PageDriver:
+        self.page = PageDriver(app, partial(self._send, "output"), **options)
+        return self.page
+
+    def _request_frame(self) -> None:
+        if self.cluster is None:  # with one, the frame timer runs
+            super()._request_frame()
+
+    def tick(self) -> None:
+        """Also report the frames of the timer."""
+        super().tick()
+        self._report_reading()
+
+    def _report_reading(self) -> None:
+        super()._report_reading()
+        timeline, lab = self.timeline, as_lab(self.timeline)
+        if not self.main.is_fully_mounted or (lab and lab.is_busy):
+            return
+        if (shown := (timeline, lab and (lab.moves, lab.rules))) != self._addressed:
+            self._addressed = shown
+            self._send("address", address_of(timeline))
+        if self._lists_scenarios:
+            self._lists_scenarios = False
+            self.action_do("look.scenarios")
+
+    def record_crash(self, error: Exception) -> bool:
+        """Tell the page of a bug."""
+        self._send("failed", "".join(traceback.format_exception(error)))
+        return True
+
+
+def _timeline(opening: Opening) -> Timeline:
+    view, argument = opening.view, opening.argument
+    if view == "lab":
+        timeline = LabTimeline(linked_lab(argument))
+        timeline.remark = LINKED
+        return timeline
+    if view in ("scenarios", "scenario", "wrong"):
+        if (scenario := shipped_scenario(argument or "S01")) is None:
+            raise ValueError(f"there is no scenario {visible(argument, 40)}")
+        return ScenarioTimeline(NarratedScenario(perform(scenario, view == "wrong")))
+    if not opening.file:
+        raise ValueError(f"this site has no view called {visible(view, 40)}")
+    path = Path(opening.file)
+    if path.suffix.lower() == ".toml":
+        return ScenarioTimeline(NarratedScenario(perform(read_scenario(path))))
+    return RecordedTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")

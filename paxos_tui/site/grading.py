@@ -1,0 +1,79 @@
+"""Grades a file in this worker. The page ends the worker if the user's code does not return."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final
+
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.responder import Responder
+from paxos_engine.grader.steps import EXIT_CODE, IN_USER_CODE, LINE, CodeError, GraderError
+from paxos_tui.commands.reports.grade import GradeReport, grade_with_progress
+from paxos_tui.site.messages import Send
+from paxos_tui.text import visible
+
+FILE: Final = Path("mine.py")
+
+REPORTED_CALLS: Final = 100
+"""A line is reported only in its first calls, because a message takes longer than most calls."""
+
+
+class ReportedStatus(list[int]):
+    """Tells the page which line begins to run, or 0 for one that has run too often."""
+
+    def __init__(self, send: Send) -> None:
+        super().__init__([0] * (EXIT_CODE + 1))
+        self._send = send
+        self._calls: Counter[int] = Counter()
+        self._lines_of_call: set[int] = set()
+        self._reported = 0
+
+    def __setitem__(self, index: Any, value: Any) -> None:
+        super().__setitem__(index, value)
+        if index == IN_USER_CODE:
+            self._lines_of_call.clear()
+        elif index == LINE and value and value not in self._lines_of_call:
+            self._lines_of_call.add(value)
+            self._calls[value] += 1
+            line = value if self._calls[value] <= REPORTED_CALLS else 0
+            if line or self._reported:
+                self._reported = line
+                self._send("running", line)
+
+
+class WatchedResponder(Responder):
+    """Tells the page while the user's code may be running."""
+
+    def __init__(self, send: Send) -> None:
+        super().__init__(ReportedStatus(send))
+        self._send = send
+
+    def respond(
+        self, request: tuple[Any, ...], on_file: Callable[[str, str], None]
+    ) -> tuple[Any, ...]:
+        """Answer a request of the program."""
+        self._send("running", 0)
+        response = super().respond(request, on_file)
+        self._send("returned", None)
+        return response
+
+
+def grade(source: str, send: Send) -> GradeReport | None:
+    """Send the progress and then the verdict; return the report if there is one."""
+    FILE.write_text(source, encoding="utf-8", errors="replace")
+    try:
+        program = Program(FILE, responder=WatchedResponder(send))
+        report = grade_with_progress(program, lambda *progress: send("progress", progress))
+        text, line = "\n".join(report.lines()), report.as_data()["line"]
+    except CodeError as error:
+        text = f"The code cannot be loaded: {visible(str(error), full=True)}"
+        send("verdict", {"text": text, "line": error.line})
+    except GraderError as error:
+        text = f"The grader has failed, which says nothing about the code: {error}"
+        send("verdict", {"text": text})
+    else:
+        send("verdict", {"text": text, "line": line, "hasStory": report.narration is not None})
+        return report
+    return None

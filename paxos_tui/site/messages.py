@@ -1,0 +1,31 @@
+"""What the page and its worker tell each other: JSON arrays of a kind and its content."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeAlias
+
+import msgspec
+
+from paxos_tui.course.progress import Status
+
+Send: TypeAlias = Callable[[str, object], None]
+"""Passes a message to the page."""
+
+
+class Opening(msgspec.Struct):
+    """The request for a view, whose address is `#view=argument`.
+
+    Args:
+        view: its name; "story" is the lab for the last verdict.
+        argument: the id of a lesson or a scenario, a packed branch, or "".
+        file: the name of the file that the visitor has chosen, or "".
+        statuses: the visitor's results, by lesson id.
+        last_lesson: the id of the lesson that they opened last, or "".
+    """
+
+    view: str
+    argument: str = ""
+    file: str = ""
+    statuses: dict[str, Status] = {}
+    last_lesson: str = ""

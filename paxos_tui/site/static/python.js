@@ -1,0 +1,55 @@
+// The worker that runs Python. It starts with the first message, and is ended if the user's code hangs.
+
+const MAX_CALL_SECONDS = 10;
+
+export class Python {
+  #worker = null;
+  #line = null; // while the user's code runs: its line, or 0 if that is unknown
+  #seconds = 0;
+
+  // `on` has a function for each kind of message, and `stopped` for the user's code.
+  constructor(on) {
+    this.on = on;
+    // Counting ticks, not time, leaves out a sleep of the machine.
+    setInterval(() => {
+      if (this.#line === null || ++this.#seconds <= MAX_CALL_SECONDS) return;
+      this.#blame(`it has not returned after ${MAX_CALL_SECONDS} seconds, so it was stopped`);
+    }, 1000);
+  }
+
+  get isRunning() {
+    return this.#worker !== null;
+  }
+
+  send(kind, content) {
+    if (!this.#worker) {
+      this.#worker = new Worker(new URL("worker.js", import.meta.url), { type: "module" });
+      this.#worker.onmessage = ({ data }) => this.#receive(...JSON.parse(data));
+      this.#worker.onerror = ({ message }) => this.#receive(message ? "failed" : "missing", message);
+    }
+    this.#worker.postMessage([kind, content]);
+  }
+
+  stop() {
+    this.#worker?.terminate();
+    this.#worker = this.#line = null;
+  }
+
+  #receive(kind, content) {
+    if (kind === "running" || kind === "returned") {
+      this.#line = content;
+      this.#seconds = 0;
+    } else if (kind === "failed" && this.#line !== null) {
+      this.#blame("it has ended Python");
+    } else {
+      if (kind === "failed" || kind === "missing") this.stop();
+      this.on[kind](content);
+    }
+  }
+
+  #blame(reason) {
+    const line = this.#line;
+    this.stop();
+    this.on.stopped({ text: `The code fails${line ? ` at or near line ${line}` : ""}: ${reason}.`, line });
+  }
+}

@@ -1,0 +1,165 @@
+// The page of the site: opens the view that its address names, and keeps the address up to date.
+
+import built from "./built.js";
+import { openGrader } from "./grader.js";
+import { Python } from "./python.js";
+import { mirrorScreen, readingView } from "./reader.js";
+import { load, save } from "./storage.js";
+import { copy, download, openTerminal } from "./terminal.js";
+
+const LOADING = "Loading Python. The first visit takes a few seconds.";
+const KEYS = "Press w to start a load, p to fail the primary, r to bring it back, ? for help.";
+const IN_THIS_TAB = "The nodes run in this tab, with datagrams in memory.";
+const STORY = "This is the story of your code. Press q to return to the editor.";
+const NO_LINK = "No link can hold this view, since it needs a recording, a file or your code.";
+const MISSING = "A part of the site could not be loaded. Check the connection, and reload the page.";
+const MENU_ENTRIES = { lesson: "course", scenario: "scenarios", wrong: "scenarios", story: "grade" };
+
+const $ = (selector) => document.querySelector(selector);
+const [frame, notice, bar, again] = ["#terminal", "#notice", "#notice progress", "#notice button"].map($);
+if (!window.WebAssembly || !window.Worker) throw new Error(notice.innerText);
+showNotice(LOADING, { isBusy: true });
+
+const { Terminal, FitAddon, CanvasAddon, Unicode11Addon, ClipboardAddon } = window;
+const xterm = { Terminal, ...FitAddon, ...Unicode11Addon, ...ClipboardAddon, RendererAddon: CanvasAddon.CanvasAddon };
+const terminal = await openTerminal(frame, xterm, $("nav a"));
+const showReading = readingView($("#reading"), $("#announcer"));
+let view = ""; // the one that was opened
+let address = ""; // of what is shown now, if it has one
+let grader = null;
+let graderLoading = null;
+let hasSaidWhere = false;
+
+const python = new Python({
+  loading(share) {
+    bar.value = share;
+    if (view === "grade") grader.showProgress(0, `Loading Python: ${Math.floor(100 * share)} %`);
+  },
+  output: (text) => terminal.write(text),
+  address: showAddress,
+  event(event) {
+    if (event.type === "reading") showReading(event);
+    if (event.type === "opened") save("last lesson", event.lesson);
+    if (event.type === "finished" && statuses()[event.lesson] !== "solved") {
+      save("statuses", JSON.stringify({ ...statuses(), [event.lesson]: event.status }));
+    }
+    if (event.type === "download") {
+      download(event.is_base64 ? { ...event, text: Uint8Array.from(atob(event.text), (c) => c.charCodeAt(0)) } : event);
+    }
+  },
+  progress: ([share, text]) => grader.showProgress(share, text),
+  verdict: (verdict) => grader.showVerdict(verdict),
+  stopped(verdict) {
+    grader.showVerdict(verdict);
+    route();
+  },
+  closed: () => (view === "story" ? route() : showNotice("The console has closed.", { canContinue: true })),
+  refused: (reason) => showNotice(`This cannot be opened. ${reason}`),
+  missing: () => showFailure(MISSING),
+  failed: (details) => showFailure(`Python has stopped in this browser: ${details.trim().split("\n").at(-1)}`, details),
+});
+
+function statuses() {
+  try {
+    const entries = Object.entries(JSON.parse(load("statuses")));
+    return Object.fromEntries(entries.filter(([, status]) => ["solved", "watched"].includes(status)));
+  } catch {
+    return {};
+  }
+}
+
+function showNotice(text, { isBusy = false, canContinue = false } = {}) {
+  $("#notice p").textContent = text;
+  notice.hidden = false;
+  frame.inert = true;
+  bar.hidden = !isBusy;
+  again.hidden = !canContinue;
+  if (canContinue) again.focus();
+}
+
+function showFailure(text, details = text) {
+  console.error(details);
+  if (view === "grade" && grader) grader.showVerdict({ text });
+  else showNotice(text, { canContinue: true });
+}
+
+function markMenu(name) {
+  for (const link of document.querySelectorAll("nav a")) {
+    link.ariaCurrent = link.hash === `#${MENU_ENTRIES[name] ?? name}` ? "page" : null;
+  }
+}
+
+// The console has painted, and has this address.
+function showAddress(shown) {
+  if (view === "grade") return;
+  address = shown;
+  if (address) history.replaceState(null, "", `#${address}`);
+  if (!bar.hidden) {
+    notice.hidden = bar.hidden = true;
+    frame.inert = false;
+    // In an iframe, taking the focus would scroll the page around it.
+    if (window === top || document.hasFocus()) terminal.focus();
+    return;
+  }
+  if (address && !(view === "single" && address.startsWith("lab="))) markMenu(address.split("=")[0]);
+  if (view === "live") $("#hint").textContent = address === "live" ? KEYS : "Escape returns to the live cluster.";
+}
+
+async function open(name, argument = "", files = []) {
+  const isGrader = name === "grade";
+  // The Python that has graded a file is good only for its story, and the grader needs no other.
+  if (["grade", "story"].includes(view) !== ["grade", "story"].includes(name)) python.stop();
+  view = name;
+  address = isGrader ? `grade=${argument || "value"}` : "";
+  markMenu(name);
+  $("#hint").textContent = { live: hasSaidWhere ? KEYS : `${KEYS} ${IN_THIS_TAB}`, story: STORY }[name] ?? "";
+  hasSaidWhere ||= name === "live";
+  frame.hidden = $("#mirror").hidden = $("#text").hidden = isGrader;
+  $("#grader").hidden = !isGrader;
+  if (!isGrader) {
+    showNotice(python.isRunning ? "Opening." : LOADING, { isBusy: true });
+    await new Promise((resolve) => setTimeout(resolve, 50)); // for the terminal to take its size
+    // A saved branch may come with the recording that it continues.
+    const file = (files.find((each) => /\.toml$/i.test(each.name)) ?? files[0])?.name;
+    if (file) python.send("files", files);
+    python.send("resize", [terminal.cols, terminal.rows]);
+    python.send("open", { view, argument, file, statuses: statuses(), last_lesson: load("last lesson") ?? "" });
+  } else if (Object.hasOwn(built.skeletons, argument || "value")) {
+    grader = await (graderLoading ??= openGrader(python).catch(() => showNotice(MISSING)));
+    if (!grader || view !== "grade") return;
+    notice.hidden = true;
+    grader.show(argument || "value");
+  } else {
+    showNotice(`The grader has only the exercises ${Object.keys(built.skeletons).join(" and ")}.`);
+  }
+}
+
+function route() {
+  const [[name, argument] = ["live"]] = new URLSearchParams(location.hash.slice(1));
+  open(name.toLowerCase(), argument);
+}
+
+async function copyLink({ target }) {
+  if (!address) return void ($("#hint").textContent = NO_LINK);
+  await copy(new URL(`#${address}`, location).href);
+  target.textContent = "Copied";
+  setTimeout(() => { target.textContent = "Copy link"; }, 2000);
+  terminal.focus();
+}
+
+function openFiles({ target }) {
+  if (target.files.length) open("file", "", [...target.files]);
+  target.value = ""; // so that the same file can be chosen again
+}
+
+terminal.onData((keys) => python.isRunning && python.send("keys", keys));
+terminal.onResize(({ cols, rows }) => python.isRunning && python.send("resize", [cols, rows]));
+mirrorScreen(terminal, $("#mirror"));
+addEventListener("hashchange", route);
+$("nav").onclick = ({ target }) => { if (target.hash === location.hash) route(); };
+again.onclick = route;
+$("#story").onclick = () => open("story");
+$("#copy").onclick = copyLink;
+$("#choose").onclick = () => $("#files").click();
+$("#files").onchange = openFiles;
+route();

@@ -1,0 +1,99 @@
+"""The Python side of a page: takes its requests, and runs one console at a time."""
+
+# The console and the grader take seconds to import, and a worker may need only one of them.
+# ruff: noqa: PLC0415
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import json
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from paxos_tui.startup import importing
+
+with importing():
+    import msgspec
+
+    from paxos_engine.lessons.catalog import BUILT_IN, read_course
+    from paxos_tui.site.messages import Opening
+    from paxos_tui.text import sentence, visible
+
+if TYPE_CHECKING:
+    from paxos_tui.commands.reports.grade import GradeReport
+    from paxos_tui.site.console import SiteApp
+
+
+class Tab:
+    """Serves one page. `post` passes a message to it, and `course` is a path or ""."""
+
+    def __init__(self, post: Callable[[str], None], course: str) -> None:
+        self._post = post
+        self._course = Path(course) if course else BUILT_IN
+        self._size = (80, 24)
+        self._app: SiteApp | None = None
+        self._report: GradeReport | None = None
+        self._next: Opening | None = None
+        self._showing: asyncio.Task[None] | None = None
+
+    def send(self, kind: str, content: object) -> None:
+        """Pass a message to the page."""
+        self._post(json.dumps([kind, content], default=msgspec.to_builtins))
+
+    def receive(self, message: str) -> None:
+        """Take a message from the page."""
+        page = self._app and self._app.page
+        match json.loads(message):
+            case ["keys", keys] if page:
+                page.feed(keys)
+            case ["resize", [columns, rows]]:
+                self._size = columns, rows
+                if page:
+                    page.resize(columns, rows)
+            case ["open", opening]:
+                self._next = msgspec.convert(opening, Opening)
+                if self._app is not None:
+                    self._app.request_exit(0)
+                if self._showing is None or self._showing.done():
+                    self._showing = asyncio.ensure_future(self._show_views())
+            case ["grade", source]:
+                from paxos_tui.site.grading import grade
+
+                gc.set_threshold(50_000)
+                self._report = grade(source, self.send)
+
+    async def _show_views(self) -> None:
+        try:
+            while (opening := self._next) is not None:
+                self._next = None
+                self._app = self._console(opening)
+                if self._app is not None:
+                    await self._app.run_async(size=self._size)
+                    self._app = None
+                    if self._next is None:
+                        self.send("closed", None)
+                    gc.unfreeze()  # or the console that has closed would stay in memory
+                    gc.collect()
+        except Exception:
+            self.send("failed", traceback.format_exc())
+
+    def _console(self, opening: Opening) -> SiteApp | None:
+        with importing():
+            from paxos_tui.console.garbage import configure_process
+            from paxos_tui.console.textual_private.compositor import paint_without_delay
+            from paxos_tui.site.console import SiteApp
+        configure_process()
+        paint_without_delay()
+        story, report = None, self._report
+        try:
+            if opening.view == "story" and report and report.narration:
+                from paxos_tui.timeline.graded import story_timeline
+
+                story = story_timeline(report.program, report.narration, report.summary)
+            return SiteApp(opening, read_course(self._course), self.send, story)
+        except (ValueError, OSError) as error:
+            self.send("refused", visible(sentence(error), 400))
+            return None

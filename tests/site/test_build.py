@@ -1,0 +1,75 @@
+"""Building the site, without npm: what it publishes, and what a failure leaves."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine.lessons.catalog import read_course
+from paxos_tui.site import build
+from paxos_tui.site.parts import WHEELS
+from tests.layers import ROOT
+from tests.tui.command import call
+from tests.tui.lessons import EXAMPLE
+
+
+def files_in(folder):
+    found = (path for path in folder.rglob("*") if path.is_file())
+    return {path.relative_to(folder).as_posix(): path.read_bytes() for path in found}
+
+
+def publish(folder, out, version):
+    folder.mkdir(exist_ok=True)
+    (folder / "index.html").write_bytes(build.MARK + b"ASSETS/code.zip")
+    (folder / "code.zip").write_text(version)
+    build._publish(folder, out)
+    return (out / "index.html").read_bytes().removeprefix(build.MARK).decode()
+
+
+def test_a_new_version_replaces_the_old_one_and_nothing_else(tmp_path):
+    old = publish(tmp_path / "assets", out := tmp_path / "out", "1")
+    (out / "CNAME").write_text("example.edu")
+    assert publish(tmp_path / "assets", out, "1") == old
+    new = publish(tmp_path / "assets", out, "2")
+    assert new != old
+    assert set(files_in(out)) == {"CNAME", "index.html", new}
+
+
+@pytest.mark.parametrize(
+    ("tools", "reason"), [((), "needs Node.js 20 or newer with npm"), (("npm", "node"), "offline")]
+)
+def test_a_failed_build_says_why_and_leaves_the_old_site(tmp_path, monkeypatch, tools, reason):
+    publish(tmp_path / "assets", out := tmp_path / "out", "1")
+    before = files_in(out)
+    for name in tools:
+        (tmp_path / name).write_text("#!/bin/sh\necho offline >&2\nexit 1\n")
+        (tmp_path / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    code, _, error = call("site", str(out))
+    assert code == 2
+    assert reason in error
+    assert files_in(out) == before
+
+
+def test_the_page_of_another_program_is_not_replaced(tmp_path):
+    (tmp_path / "index.html").write_text("mine")
+    code, _, error = call("site", str(tmp_path))
+    assert (code, files_in(tmp_path)) == (2, {"index.html": b"mine"})
+    assert "is not from paxos-tui" in error
+    assert build.MARK in (build.PACKAGE / "site/static/index.html").read_bytes()
+
+
+def test_a_course_brings_what_its_lessons_start_from_and_nothing_else(tmp_path):
+    (course := tmp_path / "given/week").mkdir(parents=True)
+    (course / "1.toml").write_text(EXAMPLE)
+    (course / "2.toml").write_text(
+        EXAMPLE.replace('"count"', '"b"').replace('"single"', '"../s.toml"')
+    )
+    (course / "marks.csv").write_text("private")
+    (course.parent / "s.toml").write_text(EXAMPLE)
+    path = build._copy_course(read_course(course), tmp_path / "course")
+    assert set(files_in(tmp_path / "course")) == {"s.toml", "week/1.toml", "week/2.toml"}
+    assert [each.scenario.id for each in read_course(tmp_path / path).lessons] == ["count", "b"]
+
+
+def test_the_wheels_have_the_versions_that_are_tested():
+    assert set(WHEELS) <= set((ROOT / "constraints.txt").read_text().split())

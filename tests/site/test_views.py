@@ -1,0 +1,176 @@
+"""Each view of the site works without threads, sockets and processes."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import re
+import subprocess
+import sys
+from importlib.metadata import packages_distributions
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+
+from benchmarks.paxos_variants import variant
+from paxos_tui.site.build import LEFT_OUT
+from paxos_tui.site.parts import WHEELS
+from tests.grader.files import REPEATED_PROMISE
+from tests.layers import ROOT
+
+pytestmark = [pytest.mark.real_time, pytest.mark.timeout(120)]
+
+
+class Page:
+    """Plays the page for a worker."""
+
+    def __init__(self, process):
+        self._process = process
+        self.messages, self.screen, self.modules = [], "", set()
+
+    def send(self, kind, content):
+        self.messages, self.screen = [], ""
+        print(json.dumps([kind, content]), file=self._process.stdin, flush=True)
+
+    def _read(self):
+        kind, content = json.loads(self._process.stdout.readline())
+        assert kind not in ("forbidden", "failed"), content
+        if kind == "event":
+            kind = content["type"]
+        elif kind == "output":
+            self.screen += re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", content)
+        elif kind == "imported":
+            self.modules.add(content)
+        self.messages.append((kind, content))
+
+    def take(self, kind):
+        """Return the next message of a kind since the last request."""
+        while not (found := [each for each in self.messages if each[0] == kind]):
+            self._read()
+        self.messages.remove(found[0])
+        return found[0][1]
+
+    def see(self, text):
+        while text not in self.screen:
+            self._read()
+
+    def press(self, keys, then):
+        self.send("keys", keys)
+        self.see(then)
+
+    def open(self, view, argument="", **more):
+        self.send("open", {"view": view, "argument": argument, **more})
+        return self.take("address")
+
+
+@pytest.fixture(scope="module")
+def page(tmp_path_factory):
+    """Yield the page of one worker. Afterwards, check that the site has all that it imported."""
+    with subprocess.Popen(
+        [sys.executable, "-m", "tests.site.worker"],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+        cwd=tmp_path_factory.mktemp("worker"),
+        env={**os.environ, "PYTHONPATH": str(ROOT), "ESCDELAY": "1"},
+    ) as process:
+        page = Page(process)
+        page.send("resize", [120, 32])
+        yield page
+        process.kill()
+    wheels = {wheel.partition("==")[0] for wheel in WHEELS} | {"paxos-tui", "backports.zstd"}
+    providers = packages_distributions()
+    for module in page.modules:
+        assert set(providers.get(module.partition(".")[0], ())) <= wheels, module
+        path = module.replace(".", "/")
+        assert not (LEFT_OUT.search(f"{path}.py") and find_spec(module)), module
+
+
+def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page, tmp_path):
+    assert page.open("live") == "live"
+    page.see("L2 is primary")
+    page.press("p", "L1 is primary")
+    page.press("shello\r", "hello")
+    page.see("CHOSEN")
+    page.press("O", "time stands still")
+    assert page.take("address") == ""
+    page.send("keys", "S")
+    for _ in range(2):
+        file = page.take("download")
+        (tmp_path / file["name"]).write_bytes(base64.b64decode(file["text"]))
+    assert page.open("file", file=str(tmp_path / "lab-A.toml")) == ""
+    page.see("A branch from the lab")
+    assert page.open("file", file=str(tmp_path / "lab-A.jsonl.zst")) == ""
+    page.see("replay lab-A.jsonl.zst")
+
+
+def test_the_course_goes_on_where_it_was_left_and_reports_a_result(page):
+    assert page.open("course", statuses={"two-phases": "solved"}) == "lesson=majority"
+    assert page.open("lesson", "4") == "lesson=adopt"
+    assert page.take("reading")["title"].startswith("Lesson 4")
+    page.send("keys", "J")
+    assert page.take("opened")["lesson"] == "replace"
+    assert page.take("address") == "lesson=replace"
+
+
+def test_a_scenario_has_an_address_under_both_rules_and_exports_are_downloads(page):
+    assert page.open("wrong", "s04") == "wrong=S04"
+    assert page.take("reading")["title"].startswith("S04")
+    page.send("keys", "R")
+    assert page.take("address") == "scenario=S04"
+    page.send("keys", "\x1b[Fy")
+    assert page.take("download")["name"].endswith(".txt")
+    page.open("scenarios")
+    page.see("Type to filter")
+
+
+def test_a_branch_travels_in_its_address_and_can_be_undone(page):
+    start = page.open("single")
+    page.send("keys", ".")
+    view, _, packed = (address := page.take("address")).partition("=")
+    assert page.open(view, packed) == address != start
+    page.send("keys", "\x7f")
+    assert page.take("address") == start
+
+
+def test_a_search_can_be_cancelled_and_quitting_tells_the_page(page):
+    page.open("lab")
+    page.press("B", "break it")
+    page.press("right\r", "escape: cancel")
+    page.press("\x1b", "Nothing found in")
+    assert "1,000 random" not in page.screen
+    page.send("keys", "q")
+    page.take("closed")
+
+
+@pytest.mark.parametrize(
+    ("opening", "reason"),
+    [
+        ({"view": "lesson", "argument": "nope"}, "There is no lesson 'nope'"),
+        ({"view": "scenario", "argument": "../x"}, "There is no scenario ../x."),
+        ({"view": "wrong", "argument": "S01"}, "S01 has no wrong rule."),
+        ({"view": "lab", "argument": "abc"}, "The link is damaged"),
+        ({"view": "story"}, "This site has no view called story."),
+        ({"view": "file", "file": __file__}, Path(__file__).name),
+    ],
+)
+def test_what_cannot_be_opened_gets_a_sentence(page, opening, reason):
+    page.send("open", opening)
+    assert reason in page.take("refused")
+
+
+def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page):
+    """It comes last, because the grader changes the worker's standard library."""
+    source = variant(REPEATED_PROMISE)
+    page.send("grade", source)
+    verdict = page.take("verdict")
+    assert verdict["text"].startswith("verdict  NOT SAFE")
+    assert "self.reports[len(" in source.splitlines()[verdict["line"] - 1]
+    assert verdict["hasStory"]
+    assert 0 <= page.take("progress")[0] < 1
+    watched = [kind for kind, _ in page.messages if kind in ("running", "returned")]
+    assert (watched[0], watched[-1]) == ("running", "returned")
+    assert page.open("story") == ""
+    page.see("is the cause")
