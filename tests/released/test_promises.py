@@ -6,7 +6,6 @@ import itertools
 import json
 import re
 import shutil
-import tarfile
 from pathlib import Path
 
 import pytest
@@ -30,23 +29,16 @@ from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from tests.bundled_scenarios import played
 from tests.distributed.harness import LocalCluster
+from tests.released.stored import RELEASES, each_release_with, extract
 from tests.released.surface import lacking, moved, positions, surface
 from tests.released.write import KEYS, PADDING, RENEWED, ROUNDS, SHAPE, WRONG_RULE
 from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 
-RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
-
-each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
-each_release_with_turns = pytest.mark.parametrize(
-    "release", [path for path in RELEASES if path.name != "56a55b2"], ids=lambda path: path.name
-)
-each_release_with_lab = pytest.mark.parametrize(
-    "release", [path for path in RELEASES if (path / "branches").exists()], ids=lambda p: p.name
-)
-each_release_with_new_disks = pytest.mark.parametrize(
-    "release", [p for p in RELEASES if (p / "renewed.tar.xz").exists()], ids=lambda p: p.name
-)
+each_release = each_release_with("surface.json")
+each_release_with_turns = each_release_with("simulated.jsonl.gz")
+each_release_with_lab = each_release_with("branches")
+each_release_with_new_disks = each_release_with("renewed.tar.xz")
 
 REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
 """Fields that moved between two releases. Their constructors accept both orders."""
@@ -82,12 +74,6 @@ def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_pat
     for key, found in enumerate(read(tmp_path / "killed")):
         assert found % KEYS == key
         assert found > answered - KEYS
-
-
-def extract(path: Path, directory: Path) -> None:
-    with tarfile.open(path) as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
-        archive.extractall(directory)
 
 
 def read(directory: Path) -> list[int]:
@@ -175,7 +161,7 @@ def test_course_progress_is_kept(
     assert [lesson["status"] for lesson in lessons[:3]] == ["solved", "watched", "new"]
 
 
-@each_release_with_lab
+@each_release_with("nodes.tar.xz", soak=("b7d54aa",))  # the format of 4062804
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
@@ -221,7 +207,7 @@ def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
     assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
 
 
-@each_release_with_new_disks
+@each_release_with("unsafe.py.txt", soak=("b7d54aa",))  # the same file as in 4062804
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"

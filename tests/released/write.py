@@ -1,10 +1,13 @@
 """Writes down what a version offers and stores, for the tests of every later one.
 
-python -m tests.released.write FOLDER, with that version's own packages first on the path
+Unpack the version with `git archive`, copy this file over its own, and run there:
+
+python -m tests.released.write FOLDER
 """
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import shutil
@@ -15,15 +18,22 @@ import tarfile
 import tempfile
 from pathlib import Path
 from unittest.mock import patch
+from urllib.parse import urlsplit
 
 from benchmarks.paxos_variants import USUAL_BUGS, variant
-from paxos_engine import Cluster, ClusterConfig, Lab, connect, scenarios
+from paxos_engine import Cluster, ClusterConfig, Lab, StateReached, connect, scenarios
+from paxos_engine.distributed.spec import Options
 from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run
 from paxos_tui.course.progress import CourseProgress
+from paxos_tui.web.classroom import Classroom
+from paxos_tui.web.protocol import Answered, Finished, Opened
+from paxos_tui.web.roster import Roster
 from tests.distributed.harness import LocalCluster, wait_for
 from tests.released.surface import positions, surface
+from tests.tui.command import PROGRAM
+from tests.web.client import server, student
 
 KEYS = 20
 ROUNDS = 10
@@ -33,6 +43,17 @@ NEW_DISKS_SEED = 6  # a leader and an acceptor are admitted
 WRONG_RULE = "own-value"
 RENEWED = ("A1", "L1")
 PADDING = "x" * 30_000  # a few of these make a snapshot of several chunks
+LAST_COMMANDS = (
+    "set city Zürich 東京",
+    "set motto two  spaces",
+    "incr visits",
+    "incr visits",
+    "cas k1 181 swapped",
+    "del k0",
+    b"\x00\xff not text",
+)
+"""What a backup holds after its state."""
+VISITORS = ("Ada", "Zoë 李", "Ada", "Late Comer")
 ENDLESS = """
 import sys
 from pathlib import Path
@@ -67,6 +88,8 @@ def main(folder: Path) -> None:
         _write_processes(folder, Path(scratch) / "nodes")
         _write_course(folder, Path(scratch))
         _write_new_disks(folder, Path(scratch) / "renewed")
+        _write_backup(folder, Path(scratch) / "saved")
+        _write_class(folder, Path(scratch) / "class")
     _write_branches(folder)
     unsafe = variant(USUAL_BUGS["it proposes its own value"])
     (folder / "unsafe.py.txt").write_text(unsafe, encoding="utf-8")
@@ -103,6 +126,69 @@ def _write_new_disks(folder: Path, directory: Path) -> None:
         wait_for(lambda: cluster.applied("L1")[0] >= last)
     with tarfile.open(folder / "renewed.tar.xz", "w:xz") as archive:
         archive.add(directory, "renewed", filter=_without_owner)
+
+
+def _write_backup(folder: Path, directory: Path) -> None:
+    """Back up a running cluster whose history is a compacted state and the commands after it."""
+    options = Options(snapshot_every=2 * KEYS, retain=2 * KEYS)
+    with LocalCluster(directory, options=options), connect(directory) as cluster:
+        for n in range(KEYS * ROUNDS):
+            cluster.submit(f"set k{n % KEYS} {n}").result(60)
+        for command in LAST_COMMANDS:
+            cluster.submit(command).result(60)
+        wait_for(lambda: isinstance(cluster.subscribe().get(60), StateReached))
+        report = _run("backup", directory, folder / "cluster.backup", "--force", "--json")
+    (folder / "backup.json").write_bytes(report)
+
+
+def _write_class(folder: Path, directory: Path) -> None:
+    """Archive the folder of a class. Note its link, its visitors' cookies and its report."""
+    with server(directory) as process:
+        cookies = [asyncio.run(_join(process.link, name)) for name in VISITORS]
+    roster = Roster(directory)
+    roster.load()
+    _take_lessons(roster)
+    with tarfile.open(folder / "class.tar.xz", "w:xz") as archive:
+        archive.add(directory, "class", filter=_without_owner)
+    known = {
+        "link": urlsplit(process.link).path,
+        "visitors": [
+            {"name": visitor.name, "code": visitor.code, "cookies": own}
+            for visitor, own in zip(roster.visitors, cookies, strict=True)
+        ],
+        "report": json.loads(_run("serve", "--report", "--json", "--data-dir", directory)),
+    }
+    (folder / "class.json").write_text(json.dumps(known, indent=1) + "\n", encoding="utf-8")
+
+
+async def _join(link: str, name: str) -> dict[str, str]:
+    """Join a class, and return the browser's cookies."""
+    async with student(link) as browser:
+        await browser.request("join", {"name": name, "namesake": "1"})
+        return {cookie.key: cookie.value for cookie in browser.session.cookie_jar}
+
+
+def _take_lessons(roster: Roster) -> None:
+    """Record right and wrong answers, and every status. The last visitor opens no lesson."""
+    course = read_course()
+    room = Classroom(course, BUILT_IN, roster, len(VISITORS), 60)
+    first, second, third, _ = roster.visitors
+    for visitor, lessons, choice, statuses in (
+        (first, course.lessons[:4], 0, ["solved"]),
+        (second, course.lessons[:2], 1, ["watched", "solved"]),
+        (second, course.lessons[2:3], 0, ["watched"]),
+        (third, course.lessons[:2], 1, []),
+    ):
+        for lesson in lessons:
+            name = lesson.scenario.id
+            questions = [step.prediction for _, step in lesson.introduction() if step.prediction]
+            answers = [Answered(name, q.ask, q.choices[choice], choice == 0) for q in questions]
+            for event in (Opened(name), *answers, *(Finished(name, each) for each in statuses)):
+                assert room.record(visitor, event)
+
+
+def _run(*arguments: str | Path) -> bytes:
+    return subprocess.run([*PROGRAM, *arguments], stdout=subprocess.PIPE, check=True).stdout
 
 
 def _write_course(folder: Path, state: Path) -> None:
