@@ -28,5 +28,7 @@ def reading_of(timeline: Timeline, status: str) -> Reading:
             title=f"Lesson {session.lesson.number}: {session.lesson.scenario.title}",
             paragraphs=[paragraph.text for paragraph in session.paragraphs()],
         )
-    reading.news = [each for each in news if each]
+    # JSON takes no subclass of `str`, such as `Quoted`.
+    reading.paragraphs = list(map(str, reading.paragraphs))
+    reading.news = [str(each) for each in news if each]
     return reading

@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 from itertools import pairwise
 from unittest.mock import patch
 
+import msgspec
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
@@ -44,6 +45,14 @@ def test_every_action_is_allowed_or_knowingly_left_out():
     handlers = "|".join({name.partition(".")[0] for name in named})
     named |= {*re.findall(rf'"((?:{handlers})\.\w+)"', sources)}
     assert named == ALLOWED_ACTIONS | LEFT_OUT_ACTIONS, "decide in paxos_tui/web/allowed.py"
+
+
+async def test_a_refused_move_is_read_out_as_json():
+    async with visit("lab") as console:
+        await console.press("O")
+        await console.wait_for_text("This is the lab.")
+        await asyncio.sleep(1)
+    assert b"This is the lab." in msgspec.json.encode(console.readings)
 
 
 async def test_an_action_that_is_not_listed_is_refused_by_key_and_palette(monkeypatch):
