@@ -227,6 +227,11 @@ class Lab:
         return self._origin.header()
 
     @property
+    def has_past(self) -> bool:
+        """Whether it continues a cluster or a recording, so that `export` cannot hold it."""
+        return self._origin.past is not None
+
+    @property
     def begins(self) -> int:
         """The `seq` of the last event before the lab."""
         return self._origin.cut.seq

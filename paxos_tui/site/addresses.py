@@ -30,13 +30,11 @@ def address_of(timeline: Timeline) -> str:
 
 
 def _branch_address(lab: Lab) -> str:
-    try:
-        text, needed_file = lab.export("link")
-    except LabError:
+    if lab.has_past or any(rules.is_user_code for rules in lab.rule_sets.values()):
         return ""
-    if needed_file or any(rules.is_user_code for rules in lab.rule_sets.values()):
-        return ""
-    return f"lab={base64.urlsafe_b64encode(zlib.compress(text.encode(), 9)).decode().rstrip('=')}"
+    text, needed_file = lab.export("link")
+    packed = base64.urlsafe_b64encode(zlib.compress(text.encode(), 9)).decode().rstrip("=")
+    return "" if needed_file else f"lab={packed}"
 
 
 def linked_lab(packed: str) -> Lab:

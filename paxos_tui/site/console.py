@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any, Final, cast
 
 from paxos_engine import Cluster, ClusterConfig, TraceFile
-from paxos_engine.lab import LabError
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
@@ -43,14 +42,14 @@ class SiteBranches(VisitorBranches):
     def save(self) -> None:
         """Download the branch, with the recording of its past if it has one."""
         lab, name = self.timeline.lab.fork(), f"lab-{self.timeline.branch}.toml"
+        if not lab.has_past:
+            super().save()
+            return
 
         def read(job: Job[dict[str, bytes]]) -> dict[str, bytes]:
-            try:
-                return {name: lab.export(name)[0].encode()}
-            except LabError:
-                with tempfile.TemporaryDirectory() as folder:
-                    paths = lab.save(Path(folder, name), progress=job.report)
-                    return {path.name: path.read_bytes() for path in paths}
+            with tempfile.TemporaryDirectory() as folder:
+                paths = lab.save(Path(folder, name), progress=job.report)
+                return {path.name: path.read_bytes() for path in paths}
 
         def download(files: dict[str, bytes]) -> None:
             for file, data in files.items():

@@ -8,9 +8,13 @@ import { load, save } from "./storage.js";
 import { copy, download, openTerminal } from "./terminal.js";
 
 const LOADING = "Loading Python. The first visit takes a few seconds.";
-const KEYS = "Press w to start a load, p to fail the primary, r to bring it back, ? for help.";
+const HINTS = {
+  __proto__: null, // a link can name any view
+  live: "Press w to start a load, p to fail the primary, r to bring it back, ? for help.",
+  story: "This is the story of your code. Press q to return to the editor.",
+};
 const IN_THIS_TAB = "The nodes run in this tab, with datagrams in memory.";
-const STORY = "This is the story of your code. Press q to return to the editor.";
+const RETURN = "The cluster keeps running. Escape returns to it.";
 const NO_LINK = "No link can hold this view, since it needs a recording, a file or your code.";
 const MISSING = "A part of the site could not be loaded. Check the connection, and reload the page.";
 const MENU_ENTRIES = { lesson: "course", scenario: "scenarios", wrong: "scenarios", story: "grade" };
@@ -77,6 +81,10 @@ function showNotice(text, { isBusy = false, canContinue = false } = {}) {
   if (canContinue) again.focus();
 }
 
+function showHint(text = "") {
+  $("#hint").textContent = text;
+}
+
 function showFailure(text, details = text) {
   console.error(details);
   if (view === "grade" && grader) grader.showVerdict({ text });
@@ -89,20 +97,18 @@ function markMenu(name) {
   }
 }
 
-// The console has painted, and has this address.
+// The console has painted something that has this address, or none.
 function showAddress(shown) {
   if (view === "grade") return;
+  const isFirst = !bar.hidden;
   address = shown;
   if (address) history.replaceState(null, "", `#${address}`);
-  if (!bar.hidden) {
-    notice.hidden = bar.hidden = true;
-    frame.inert = false;
-    // In an iframe, taking the focus would scroll the page around it.
-    if (window === top || document.hasFocus()) terminal.focus();
-    return;
-  }
-  if (address && !(view === "single" && address.startsWith("lab="))) markMenu(address.split("=")[0]);
-  if (view === "live") $("#hint").textContent = address === "live" ? KEYS : "Escape returns to the live cluster.";
+  if (address && view !== "single") markMenu(address.split("=")[0]);
+  if (!isFirst) return showHint(view === "live" && address !== "live" ? RETURN : HINTS[view]);
+  notice.hidden = bar.hidden = true;
+  frame.inert = false;
+  // In an iframe, taking the focus would scroll the page around it.
+  if (window === top || document.hasFocus()) terminal.focus();
 }
 
 async function open(name, argument = "", files = []) {
@@ -112,9 +118,10 @@ async function open(name, argument = "", files = []) {
   view = name;
   address = isGrader ? `grade=${argument || "value"}` : "";
   markMenu(name);
-  $("#hint").textContent = { live: hasSaidWhere ? KEYS : `${KEYS} ${IN_THIS_TAB}`, story: STORY }[name] ?? "";
+  showHint(name === "live" && !hasSaidWhere ? `${HINTS.live} ${IN_THIS_TAB}` : HINTS[name]);
   hasSaidWhere ||= name === "live";
   frame.hidden = $("#mirror").hidden = $("#text").hidden = isGrader;
+  frame.inert = true;
   $("#grader").hidden = !isGrader;
   if (!isGrader) {
     showNotice(python.isRunning ? "Opening." : LOADING, { isBusy: true });
@@ -140,7 +147,7 @@ function route() {
 }
 
 async function copyLink({ target }) {
-  if (!address) return void ($("#hint").textContent = NO_LINK);
+  if (!address) return showHint(NO_LINK);
   await copy(new URL(`#${address}`, location).href);
   target.textContent = "Copied";
   setTimeout(() => { target.textContent = "Copy link"; }, 2000);
