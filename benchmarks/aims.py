@@ -126,6 +126,8 @@ AIMS: Final = (
     Aim(_backup(large_state.TAKEOVERS), "at most", 0),
     Aim(_backup(backup.MEMORY), "at most", 1),
     Aim(_grade(grade.USUAL, "s"), "at most", 3),
+    Aim(_grade(grade.LOG_BUG, "s"), "at most", 15),
+    Aim(_grade(grade.LOG, "s"), "at most", 40),
     *(Aim(_grade(row, "s"), "at most", 20) for row in (grade.CORRECT, grade.STYLE)),
     *(Aim(_grade(row, "MB"), "at most", 500) for row in (grade.CORRECT, grade.STYLE)),
     Aim(_serve(serve.MEMORY), "at most", 4000),

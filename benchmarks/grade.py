@@ -13,6 +13,7 @@ from typing import Final
 
 import psutil  # type: ignore[import-untyped]
 
+from benchmarks import log_variants as logs
 from benchmarks.harness import Progress, Sample, Table, make_rows
 from benchmarks.paxos_variants import RARE_BUGS, STYLES, USUAL_BUGS, variant
 from benchmarks.scale import Scale
@@ -22,6 +23,8 @@ CORRECT: Final = "a correct file"
 STYLE: Final = "the slowest correct style"
 USUAL: Final = "the slowest usual bug"
 RARE: Final = "the slowest rare bug"
+LOG: Final = "the slowest correct log"
+LOG_BUG: Final = "the slowest bug in a log"
 
 POLL_SECONDS: Final = 0.05
 
@@ -32,6 +35,8 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
         USUAL: {name: variant(edits) for name, edits in USUAL_BUGS.items()},
         CORRECT: {CORRECT: variant({})},
         STYLE: {style: variant({}, style) for style in STYLES},
+        LOG_BUG: {n: logs.log_variant(edits) for n, edits in (logs.UNSAFE | logs.STUCK).items()},
+        LOG: {style or "example": logs.log_variant({}, style) for style in ("", *logs.STYLES)},
     }
     if scale.is_long:
         groups[RARE] = {name: variant(edits) for name, edits in RARE_BUGS.items()}
@@ -42,7 +47,7 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     for _ in range(scale.capped_rounds(1)):
         for group, files in groups.items():
             progress(group)
-            code = 0 if group in (CORRECT, STYLE) else 1
+            code = 0 if group in (CORRECT, STYLE, LOG) else 1
             found = {name: _grade(name, source, code) for name, source in files.items()}
             slowest[group] = max(found, key=lambda name: found[name]["s"])
             samples[group].append(found[slowest[group]])

@@ -53,7 +53,11 @@ RARE_BUGS: Final[dict[str, Edits]] = {
 
 def variant(edits: Edits, style: str = "") -> str:
     """Return the example, or the correct file in one of `STYLES`, with these edits."""
-    path = STYLES_FOLDER / f"{style}.py.txt" if style else EXAMPLE
+    return edited(STYLES_FOLDER / f"{style}.py.txt" if style else EXAMPLE, edits)
+
+
+def edited(path: Path, edits: Edits) -> str:
+    """Return the text of a file with these edits."""
     source = path.read_text(encoding="utf-8")
     for old, new in edits.items():
         if old not in source:

@@ -18,9 +18,10 @@ from itertools import combinations
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.grader.budget import LOOKUP_COST, TURN_COST, Budget
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, CRASH, TIMEOUT, Input, Message, Step, acceptor_names
-from paxos_engine.grader.story import Fault, Found, Move, Story, confirm, run_alone
+from paxos_engine.grader.story import Found, Move, Story, confirm, run_alone
 
 PROPOSERS: Final = ("L1", "L2")
 

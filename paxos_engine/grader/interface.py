@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import re
 import reprlib
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from types import CodeType, ModuleType
 from typing import Any, Final, NoReturn
 
 from paxos_engine.grader.steps import (
+    COMMANDS,
     INTEGER,
+    NO_OP,
     NONE,
     VALUES,
     CodeError,
@@ -19,7 +22,7 @@ from paxos_engine.grader.steps import (
     acceptor_names,
 )
 
-METHODS: Final = {
+METHODS: Final[dict[str, dict[str, tuple[str, ...]]]] = {
     "Acceptor": {
         "__init__": ("node", "saved"),
         "on_prepare": ("number",),
@@ -34,6 +37,18 @@ METHODS: Final = {
     },
 }
 """The parameters of each method, after `self`. Only `on_nack` is optional."""
+
+LOG_METHODS: Final = {
+    "Acceptor": METHODS["Acceptor"] | {"on_accept": ("number", "slot", "command")},
+    "Leader": {
+        "__init__": ("node", "saved"),
+        "on_timeout": (),
+        "on_request": ("command",),
+        "on_promise": ("acceptor", "number", "votes"),
+        "on_accepted": ("acceptor", "number", "slot"),
+        "on_nack": ("acceptor", "number", "promised"),
+    },
+}
 
 MAX_NUMBER: Final = 2**62
 
@@ -67,6 +82,7 @@ class _Node:
     def __init__(self, send: Callable[[Message], None], save: Callable[[Any], None]) -> None:
         vars(self).update(_send=send, _save=save)
 
+    _owner = "an acceptor"
     _send: Callable[[Message], None]
     _save: Callable[[Any], None]
 
@@ -78,9 +94,8 @@ class _Node:
         raise Misuse(f"node.{name} cannot be set: keep it in self, or call node.save")
 
     def __getattr__(self, name: str) -> NoReturn:
-        owner = "an acceptor" if isinstance(self, AcceptorNode) else "a proposer"
         offered = ", ".join(each for each in dir(self) if not each.startswith("_"))
-        raise AttributeError(f"the node of {owner} has no {name!r}, only {offered}")
+        raise AttributeError(f"the node of {self._owner} has no {name!r}, only {offered}")
 
     def __deepcopy__(self, memo: object) -> _Node:
         return self
@@ -89,47 +104,129 @@ class _Node:
         return "node"
 
 
-class AcceptorNode(_Node):
-    """An acceptor's `node`. Its answers go to the sender of the request."""
+class _BadArgument(Exception):
+    """An argument of a call to `node` is wrong: why, and the name of its parameter."""
 
-    def promise(self, number: object, accepted_number: object, accepted_value: object) -> None:
-        """Promise `number`, and report the latest vote."""
-        value = None if accepted_value is None else _value(accepted_value, "promise")
-        voted = _number(accepted_number, "promise", "accepted_number")
-        self._send(("promise", _number(number, "promise"), voted, value))
 
-    def nack(self, number: object, promised: object) -> None:
+def _sends(method: Callable[..., Message]) -> Callable[..., None]:
+    """Make a method of `node` send the message that it returns, or explain a wrong argument."""
+
+    @functools.wraps(method)
+    def send(self: _Node, *arguments: object, **keywords: object) -> None:
+        try:
+            message = method(self, *arguments, **keywords)
+        except _BadArgument as error:
+            text, parameter = error.args
+            raise Misuse(
+                f"{text}. It was passed as `{parameter}` in {_call_form(method)}"
+            ) from None
+        self._send(message)
+
+    return send
+
+
+class _Answering(_Node):
+    """What the acceptors of both exercises share."""
+
+    @_sends
+    def nack(self, number: object, promised: object) -> Message:
         """Refuse `number`."""
-        self._send(("nack", _number(number, "nack"), _number(promised, "nack", "promised")))
-
-    def accepted(self, number: object) -> None:
-        """Vote for the value of the accept that is being handled."""
-        self._send(("accepted", _number(number, "accepted")))
+        return "nack", _number(number), _number(promised, "promised")
 
 
-class ProposerNode(_Node):
-    """A proposer's `node`. Its requests go to all acceptors."""
+class _Asking(_Node):
+    """What a proposer and a leader share."""
 
     def __init__(
         self, send: Callable[[Message], None], save: Callable[[Any], None], rank: int, count: int
     ) -> None:
         super().__init__(send, save)
-        vars(self).update(rank=rank, value=VALUES[rank - 1], acceptors=acceptor_names(count))
+        vars(self).update(rank=rank, acceptors=acceptor_names(count))
 
-    def prepare(self, number: object) -> None:
+    @_sends
+    def prepare(self, number: object) -> Message:
         """Ask for promises."""
-        self._send(("prepare", _number(number, "prepare")))
+        return "prepare", _number(number)
 
-    def accept(self, number: object, value: object) -> None:
+
+class AcceptorNode(_Answering):
+    """An acceptor's `node`. Its answers go to the sender of the request."""
+
+    @_sends
+    def promise(self, number: object, accepted_number: object, accepted_value: object) -> Message:
+        """Promise `number`, and report the latest vote."""
+        value = None if accepted_value is None else _value(accepted_value, "promise")
+        voted = _number(accepted_number, "accepted_number")
+        return "promise", _number(number), voted, value
+
+    @_sends
+    def accepted(self, number: object) -> Message:
+        """Vote for the value of the accept that is being handled."""
+        return "accepted", _number(number)
+
+
+class ProposerNode(_Asking):
+    """A proposer's `node`. Its requests go to all acceptors."""
+
+    _owner = "a proposer"
+
+    def __init__(
+        self, send: Callable[[Message], None], save: Callable[[Any], None], rank: int, count: int
+    ) -> None:
+        super().__init__(send, save, rank, count)
+        vars(self).update(value=VALUES[rank - 1])
+
+    @_sends
+    def accept(self, number: object, value: object) -> Message:
         """Propose `value`."""
-        self._send(("accept", _number(number, "accept"), _value(value, "accept")))
+        return "accept", _number(number), _value(value, "accept")
 
-    def learn(self, value: object) -> None:
+    @_sends
+    def learn(self, value: object) -> Message:
         """Announce that `value` is chosen."""
-        self._send(("learn", _value(value, "learn")))
+        return "learn", _value(value, "learn")
 
 
-def _number(number: object, method: str, parameter: str = "number") -> Number:
+class LogAcceptorNode(_Answering):
+    """An acceptor's `node`, in a log."""
+
+    @_sends
+    def promise(self, number: object, votes: object) -> Message:
+        """Promise `number` for all slots, and report `{slot: (number, command)}`."""
+        return "promise", _number(number), _votes(votes)
+
+    @_sends
+    def accepted(self, number: object, slot: object) -> Message:
+        """Vote for the command of the accept that is being handled."""
+        return "accepted", _number(number), _slot(slot)
+
+
+class LeaderNode(_Asking):
+    """A leader's `node`."""
+
+    _owner = "a leader"
+
+    @_sends
+    def accept(self, number: object, slot: object, command: object) -> Message:
+        """Propose `command` for `slot`. `None` is the no-op."""
+        return "accept", _number(number), _slot(slot), _command(command)
+
+    @_sends
+    def apply(self, command: object) -> Message:
+        """Run `command`, and answer its client."""
+        return "apply", _command(command)
+
+
+NODE_CLASSES: Final = (AcceptorNode, ProposerNode, LogAcceptorNode, LeaderNode)
+
+_NODE_METHODS: Final = {
+    method.__qualname__: method
+    for kind in NODE_CLASSES
+    for _, method in inspect.getmembers(kind, inspect.isfunction)
+}
+
+
+def _number(number: object, parameter: str = "number") -> Number:
     if isinstance(number, tuple) and len(number) == 2:
         first, second = number
         is_pair = isinstance(first, int) and isinstance(second, int)
@@ -139,10 +236,8 @@ def _number(number: object, method: str, parameter: str = "number") -> Number:
         return int(number), INTEGER
     elif number is None and parameter != "number":
         return NONE
-    raise Misuse(
-        f"{reprlib.repr(number)} is not a proposal number: {_number_advice(number)}."
-        f" It was passed as `{parameter}` in {_call_form(method)}"
-    )
+    text = f"{reprlib.repr(number)} is not a proposal number: {_number_advice(number)}"
+    raise _BadArgument(text, parameter)
 
 
 def _number_advice(number: object) -> str:
@@ -160,17 +255,40 @@ def _value(value: object, method: str) -> str:
     if isinstance(value, str) and value in VALUES:
         return VALUES[VALUES.index(value)]
     parameter = "accepted_value" if method == "promise" else "value"
-    raise Misuse(
-        f"{reprlib.repr(value)} is not a value: {_VALUE_ADVICE[method]}."
-        f" It was passed as `{parameter}` in {_call_form(method)}"
+    raise _BadArgument(f"{reprlib.repr(value)} is not a value: {_VALUE_ADVICE[method]}", parameter)
+
+
+def _slot(slot: object, parameter: str = "slot") -> int:
+    if isinstance(slot, int) and not isinstance(slot, bool) and 0 < slot < MAX_NUMBER:
+        return int(slot)
+    raise _BadArgument(f"{reprlib.repr(slot)} is not a slot: they count from 1", parameter)
+
+
+def _command(command: object, parameter: str = "command") -> str:
+    if command is None:
+        return NO_OP
+    if isinstance(command, str) and command in COMMANDS:
+        return COMMANDS[COMMANDS.index(command)]
+    advice = "use one that on_request or a message has brought, or None for the no-op"
+    raise _BadArgument(f"{reprlib.repr(command)} is not a command: {advice}", parameter)
+
+
+def _votes(votes: object) -> tuple[tuple[int, Number, str], ...]:
+    if not isinstance(votes, Mapping) or not all(
+        isinstance(vote, tuple | list) and len(vote) == 2 for vote in votes.values()
+    ):
+        text = f"{reprlib.repr(votes)} does not have the form {{slot: (number, command)}}"
+        raise _BadArgument(text, "votes")
+    return tuple(
+        (_slot(slot, "votes"), _number(number, "votes"), _command(command, "votes"))
+        for slot, (number, command) in votes.items()
     )
 
 
-def _call_form(method: str) -> str:
+def _call_form(method: Callable[..., object]) -> str:
     """Return a call of a method of `node`, with the names of its parameters."""
-    function = getattr(AcceptorNode, method, None) or getattr(ProposerNode, method)
-    _, *parameters = inspect.signature(function).parameters
-    return f"node.{method}({', '.join(parameters)})"
+    _, *parameters = inspect.signature(method).parameters
+    return f"node.{method.__name__}({', '.join(parameters)})"
 
 
 def with_hint(error: BaseException, text: str, *, tuple_hint: bool = True) -> str:
@@ -181,21 +299,45 @@ def with_hint(error: BaseException, text: str, *, tuple_hint: bool = True) -> st
     elif isinstance(error, TypeError) and (types := _COMPARISON.match(text)):
         if advice := _COMPARISON_ADVICE.get(frozenset(types.groups())):
             return f"{text}. {advice}"
-    elif call := re.match(r"(?:Acceptor|Proposer|_)Node\.([a-z]+)\(\) (.*)", text):
+    elif (call := re.match(r"(\S+)\(\) (.*)", text)) and (method := _NODE_METHODS.get(call[1])):
         # Python's own count of the arguments includes `self`.
         fault = "got too many arguments" if call[2].startswith("takes ") else call[2]
-        return f"node.{call[1]}() {fault}. The call is {_call_form(call[1])}"
+        return f"node.{method.__name__}() {fault}. The call is {_call_form(method)}"
     return text
 
 
 def check_classes(
     module: ModuleType, first_line: Callable[[CodeType], int], label: Callable[[int], str]
-) -> None:
-    """Raise CodeError unless the module has both classes with their methods.
+) -> bool:
+    """Return whether the module is a log. Raises CodeError if it lacks a class or a method.
 
     `first_line` finds the line at which a function begins, and `label` names it.
     """
-    for role, methods in METHODS.items():
+    leader = vars(module).get("Leader")
+    is_leader = hasattr(leader, "on_request")
+    try:
+        _check_roles(METHODS, module, first_line, label)
+    except CodeError:
+        # Either exercise may have a helper with the name of the other's class.
+        if not isinstance(leader, type) or ("Proposer" in vars(module) and not is_leader):
+            raise
+    else:
+        return False
+    try:
+        _check_roles(LOG_METHODS, module, first_line, label)
+    except CodeError as error:
+        hint = "A class Leader makes this a log: for one value, call it Proposer"
+        raise (error if is_leader else CodeError(f"{error}. {hint}", error.line)) from None
+    return True
+
+
+def _check_roles(
+    roles: Mapping[str, Mapping[str, tuple[str, ...]]],
+    module: ModuleType,
+    first_line: Callable[[CodeType], int],
+    label: Callable[[int], str],
+) -> None:
+    for role, methods in roles.items():
         kind = vars(module).get(role)
         if not isinstance(kind, type):
             raise CodeError(f"there is no class {role}")

@@ -12,10 +12,11 @@ from enum import IntEnum
 from typing import Final
 
 from paxos_engine.grader.exhaustive import Bounds
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.progress import perfect_network_fault
-from paxos_engine.grader.stages import STAGES, Grade, Stage, first_error, grade
-from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, replay, shorten
+from paxos_engine.grader.stages import STAGES, Grade, Stage, first_error, grade, stages_of
+from paxos_engine.grader.story import ALL_FAULTS, FaultModel, replay, shorten
 
 
 class Level(IntEnum):
@@ -37,7 +38,7 @@ FAULT_MODELS: Final = {
 """The levels of safety, with the faults that each allows."""
 
 
-def grade_level(program: Program, level: Level, stages: Sequence[Stage] = STAGES) -> Grade:
+def grade_level(program: Program, level: Level, stages: Sequence[Stage] | None = None) -> Grade:
     """Search for a fault that keeps a file from `DECIDES`, or from a level of safety."""
     if level is Level.DECIDES:
         result = Grade(error=first_error(program))
@@ -45,6 +46,9 @@ def grade_level(program: Program, level: Level, stages: Sequence[Stage] = STAGES
             result.story = shorten(program, story)
         return result
     model = FAULT_MODELS[level]
+    stages = stages_of(program) if stages is None else stages
+    if program.is_log:
+        return grade(program, stages=[s._replace(progress=False) for s in stages], model=model)
     return grade(program, stages=_safety_stages(stages, model), model=model)
 
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
-from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.blame.cause import find_cause
-from paxos_engine.grader.blame.evidence import Evidence, message_name
+from paxos_engine.grader.blame.evidence import Cause, Evidence, message_name
+from paxos_engine.grader.log.causes import LOG_RULES, log_breach, log_cause
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import (
     CRASH,
@@ -18,7 +18,7 @@ from paxos_engine.grader.steps import (
     method_name,
     number_text,
 )
-from paxos_engine.grader.story import Fault, Move, Played, Story, replay
+from paxos_engine.grader.story import Move, Played, Run, Story, replay
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,32 +82,47 @@ class Focus:
 
 @dataclass(frozen=True, slots=True)
 class Narration:
-    """A story with its moves, their words, its focus, and the step that first breaks a rule."""
+    """A story with its moves, their words, its focus, and the step that first breaks a rule.
+
+    For a log, it ends with what is chosen in each of its `slots`, and what is `applied`.
+    """
 
     story: Story
     moves: Sequence[Move]
     steps: Sequence[StepText]
     focus: Focus
-    breach: tuple[int, Rule] | None
+    breach: tuple[int, str] | None
     has_report: bool
+    slots: dict[int, list[str]] = field(default_factory=dict)
+    applied: dict[str, list[str]] = field(default_factory=dict)
 
 
 def narrate(program: Program, story: Story) -> Narration:
     """Play a story and describe it."""
     run = replay(program, story)
+    steps = list(step_texts(program, run.played))
+    has_report = any(_reports(move.message) for move in run.network)
+    if program.is_log:
+        first = log_breach(program, run) if story.fault.is_unsafe else None
+        breach = first and (first[0], LOG_RULES[first[2].rule])
+        focus = _focus(program, run, log_cause(program, story, run))
+        slots = {slot: run.log.chosen.get(slot, []) for slot in run.slots}
+        applied = {name: run.log.applied[name] for name in run.proposers}
+        return Narration(story, run.moves, steps, focus, breach, has_report, slots, applied)
     evidence = Evidence(program, run.played, story.acceptors)
-    is_unsafe = story.fault in (Fault.TWO_VALUES, Fault.NOT_CHOSEN)
-    found = evidence.rules.first_breach(run.played) if is_unsafe else None
-    steps, focus = list(step_texts(program, run.played)), _focus(evidence, story)
-    has_report = any(_reports_vote(sent.message) for sent in evidence.sent("promise"))
-    breach = found and (found[0], found[1].rule)
-    return Narration(story, run.moves, steps, focus, breach, has_report)
+    found = evidence.rules.first_breach(run.played) if story.fault.is_unsafe else None
+    cause = find_cause(evidence, story)
+    cause = cause._replace(lines=cause.lines or run.played[cause.step - 1].step.lines[-1:])
+    focus = _focus(program, run, cause)
+    return Narration(
+        story, run.moves, steps, focus, found and (found[0], found[1].rule), has_report
+    )
 
 
 def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]:
     """Yield each step in words."""
     delivered: set[Move] = set()
-    has_chosen = False
+    decided: set[Message] = set()  # the slots, of which one value has the empty one
     senders: dict[object, set[str]] = {}  # a number that only one proposer uses tells the sender
     for each in played:
         if each.move.sender.startswith("L"):
@@ -117,15 +132,19 @@ def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]
             event = "crashes and restarts"
         elif move.message == TIMEOUT:
             event = "times out"
+        elif not move.sender:
+            event = f"gets request {move.message[1]}"
         else:
             event = f"gets {message_text(move.message)}"
             event += "" if senders.get(move.message[1]) == {move.sender} else f" from {move.sender}"
             event += " again" if move in delivered else ""
-        note = f"{chosen} is chosen{' too' if has_chosen else ''}" if chosen else ""
+        slot = move.message[2:-1]
+        note = f"{chosen} is chosen{' too' if slot in decided else ''}" if chosen else ""
         if move.message[0] == "nack" and not program.has_on_nack:
             note = "there is no on_nack"
         delivered.add(move)
-        has_chosen = has_chosen or bool(chosen)
+        if chosen:
+            decided.add(slot)
         printed = tuple(step.printed.splitlines())
         yield StepText(number, move.node, event, _sends(step), step.lines, printed, note)
 
@@ -133,30 +152,43 @@ def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]
 def _sends(step: Step) -> tuple[tuple[str, int], ...]:
     if step.error:
         return (("fails", step.error_line),)
-    return tuple(
-        (f"learns {sent[1]}" if sent[0] == "learn" else f"sends {message_text(sent)}", line)
-        for sent, line in dict.fromkeys(step.sent)
-    )
+    # To apply a command again is a fault, while other repeats are only noise.
+    shown = [s for n, s in enumerate(step.sent) if s[0][0] == "apply" or s not in step.sent[:n]]
+    return tuple((_action_text(sent), line) for sent, line in shown)
+
+
+def _action_text(sent: Message) -> str:
+    verb = {"learn": "learns", "apply": "applies"}.get(sent[0])
+    return f"{verb} {sent[1]}" if verb else f"sends {message_text(sent)}"
 
 
 def message_text(message: Message) -> str:
     """Format a message, with its numbers as the code wrote them."""
-    if message[0] == "accept":
-        return f"{message_name(message)} {message[2]}"
-    if message[0] == "promise" and _reports_vote(message):
-        return f"{message_name(message)} [{number_text(message[2])} {message[3]}]"
-    return message_name(message)
+    name = message_name(message)
+    match message:
+        case ("accept", _, value):
+            return f"{name} {value}"
+        case ("accept", _, slot, command):
+            return f"{name} #{slot} {command}"
+        case ("accepted", _, slot, _):
+            return f"{name} #{slot}"
+    return f"{name} [{reports}]" if (reports := _reports(message)) else name
 
 
-def _reports_vote(promise: Message) -> bool:
-    return promise[3] is not None or promise[2] > NO_NUMBER
+def _reports(message: Message) -> str:
+    """Format the votes that a promise reports."""
+    match message:
+        case ("promise", _, voted, value) if value is not None or voted > NO_NUMBER:
+            return f"{number_text(voted)} {value}"
+        case ("promise", _, votes):
+            return ", ".join(f"#{slot} {number_text(n)} {command}" for slot, n, command in votes)
+    return ""
 
 
-def _focus(evidence: Evidence, story: Story) -> Focus:
-    program, played = evidence.program, evidence.played
-    number, kind, detail, lines, rule = find_cause(evidence, story)
+def _focus(program: Program, run: Run, cause: Cause) -> Focus:
+    played, (number, kind, detail, lines, rule) = run.played, cause
     move, before, step, _ = played[number - 1]
-    line, *related = lines or (0, *step.lines)[-1:]
+    line, *related = lines or (0,)
     crashes = tuple(
         (n, program.describe(each.before))
         for n, each in enumerate(played, 1)

@@ -71,6 +71,9 @@ class Program:
             asks the child may raise it.
     """
 
+    is_log: bool
+    has_on_nack: bool
+
     def __init__(
         self, path: Path, max_seconds: float = MAX_SECONDS, *, responder: Responder | None = None
     ) -> None:
@@ -95,7 +98,7 @@ class Program:
         except OSError as error:
             raise GraderError(f"cannot start a process: {error.strerror or error}") from None
         try:
-            self.has_on_nack: bool = self._ask(source, os.path.abspath(path))
+            self.is_log, self.has_on_nack = self._ask(source, os.path.abspath(path))
         except _ChildEnded as ended:
             raise self._code_error(ended.step.error_text, ended.step.error_line) from None
         except BaseException:
@@ -135,6 +138,10 @@ class Program:
 
     def __exit__(self, *exception: object) -> None:
         self.close()
+
+    def requests(self, rank: int) -> list[Input]:
+        """Return what a proposer has to be given before it has a value of its own."""
+        return []
 
     def blank(self, rank: int, acceptors: int) -> int:
         """Return the state of a node before its `__init__`, which the input `CRASH` calls."""

@@ -10,9 +10,10 @@ from paxos_engine.grader.alone.rules import RuleChecker
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.alone.staging import Staging
 from paxos_engine.grader.budget import MOVE_COST, Budget
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import RANKS, TIMEOUT, acceptor_names
-from paxos_engine.grader.story import Fault, Found, Move, Story, confirm
+from paxos_engine.grader.story import Found, Move, Story, confirm
 
 
 def perfect_network_fault(program: Program, *, needs_all: bool = True) -> Story | None:
@@ -26,7 +27,7 @@ def perfect_network_fault(program: Program, *, needs_all: bool = True) -> Story 
 
 def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget) -> None:
     """Stage a random walk among rivals, and test progress on its way. Raises `Found`."""
-    if seed == 0 and (story := _lone_fault(program)):
+    if seed == 0 and (story := lone_fault(program)):
         raise Found(story)
     # These walks begin like those that have checked the rules, so their steps are memoised.
     limits = NodeBounds("L2", 4, rivals=4) if seed % 4 else NodeBounds("A1", 10)
@@ -52,7 +53,7 @@ def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget)
         budget.charge(MOVE_COST * (2 * end + len(run.played)))
 
 
-def _lone_fault(program: Program) -> Story | None:
+def lone_fault(program: Program) -> Story | None:
     """Test a proposer without rivals: its quorum for each size, and numbers that break `is`."""
     if story := perfect_network_fault(program, needs_all=False) or perfect_network_fault(program):
         return story

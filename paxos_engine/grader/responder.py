@@ -44,7 +44,7 @@ class Responder:
         if self._runner is None:
             source, path = request
             self._runner = Runner(source, path, self._status, on_file)
-            return self._runner.has_on_nack
+            return self._runner.is_log, self._runner.has_on_nack
         name, *arguments = request
         if name != "steps":
             return getattr(self._runner, name)(*arguments)

@@ -14,7 +14,15 @@ from typing import Any, Final, NamedTuple
 
 from paxos_engine.grader.ambient import CLOCK_SHIFT, Ambient, source_of_variation
 from paxos_engine.grader.caches import Caches
-from paxos_engine.grader.interface import AcceptorNode, Misuse, ProposerNode, check_classes
+from paxos_engine.grader.interface import (
+    NODE_CLASSES,
+    AcceptorNode,
+    LeaderNode,
+    LogAcceptorNode,
+    Misuse,
+    ProposerNode,
+    check_classes,
+)
 from paxos_engine.grader.modules import UserModules
 from paxos_engine.grader.object_text import MAX_TEXT, error_text, flat_paths, flat_texts, value_text
 from paxos_engine.grader.objects import ObjectCodec, attributes
@@ -33,7 +41,7 @@ from paxos_engine.grader.steps import (
     Moment,
     Status,
     Step,
-    as_written,
+    arguments_of,
     method_name,
     number_text,
 )
@@ -130,7 +138,8 @@ class Runner:
         self._cached_early: list[tuple[FunctionType, Hashable, object]] = []
         self._has_sent = False
         self._load()
-        self.has_on_nack = getattr(self._module.Proposer, "on_nack", None) is not None
+        self._proposer = "Leader" if self.is_log else "Proposer"
+        self.has_on_nack = getattr(vars(self._module)[self._proposer], "on_nack", None) is not None
 
     def _load(self) -> None:
         if self._shared is not None:
@@ -147,13 +156,13 @@ class Runner:
         finally:
             sys.settrace(None)
             self._status[IN_USER_CODE] = False
-        check_classes(self._module, self._modules.first_line, self._sources.label)
+        self.is_log = check_classes(self._module, self._modules.first_line, self._sources.label)
         self._ambient.forget_files()
         self._shared = SharedState(self._modules, self._codec)
         self._shared.add_modules()
         for entry in self._cached_early:
             self._watch_cached(*entry)
-        for ours in (AcceptorNode, ProposerNode, *self._nodes.values()):
+        for ours in (*NODE_CLASSES, *self._nodes.values()):
             self._shared.add_foreign(ours, "node")
 
     def _add_file(self, path: str, text: str) -> None:
@@ -178,9 +187,11 @@ class Runner:
     def blank(self, rank: int, acceptors: int) -> int:
         """Return the state of a node that has never run. `CRASH` starts it."""
         self._nodes[rank, acceptors] = node = (
-            AcceptorNode(self._send, self._save)
+            (LogAcceptorNode if self.is_log else AcceptorNode)(self._send, self._save)
             if rank == ACCEPTOR
-            else ProposerNode(self._send, self._save, rank, acceptors)
+            else (LeaderNode if self.is_log else ProposerNode)(
+                self._send, self._save, rank, acceptors
+            )
         )
         self._codec.pin((rank, acceptors), node)
         assert self._shared is not None
@@ -273,12 +284,12 @@ class Runner:
         status = self._status
         if given == CRASH:
             disk, self._object, self._caches.entries = durable, None, []
-            owner, name = self._module, "Acceptor" if rank == ACCEPTOR else "Proposer"
+            owner, name = self._module, "Acceptor" if rank == ACCEPTOR else self._proposer
             arguments = [self._nodes[rank, acceptors], self._codec.load(disk)]
         else:
             self._object, *self._caches.entries = self._codec.load(memory)
             owner, name = self._object, f"on_{given[0]}"  # type: ignore[assignment]
-            arguments = [as_written(each) if type(each) is tuple else each for each in given[1:]]
+            arguments = arguments_of(given)
         self._disk = self._durable = disk
         status[IN_USER_CODE] = True
         if traced:
@@ -304,7 +315,7 @@ class Runner:
 
     def _send(self, message: Message) -> None:
         kind = message[0]
-        if kind != "learn":
+        if kind not in ("learn", "apply"):
             if self._given == CRASH:
                 raise Misuse(f"__init__ may not send, but it calls node.{kind}")
             self._durable, self._has_sent = self._disk, True
@@ -320,12 +331,16 @@ class Runner:
                 "node.accepted answers an accept, so only on_accept may call it:"
                 " answer a prepare with node.promise or node.nack"
             )
-        _, number, value = self._given
+        _, number, *slot, value = self._given
         if message[1] != number:
             asked, answered = number_text(number), number_text(message[1])
             raise Misuse(
                 f"on_accept answers accept {asked} with node.accepted({answered}), but that call is"
                 " a vote for the accept at hand: to refuse, use node.nack(number, promised)"
+            )
+        if list(message[2:]) != slot:
+            raise Misuse(
+                f"on_accept answers an accept for slot {slot[0]} with a vote for slot {message[2]}"
             )
         return (*message, value)
 

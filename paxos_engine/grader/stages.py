@@ -6,7 +6,7 @@ import contextlib
 import math
 import random
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -16,10 +16,13 @@ from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.budget import Budget, BudgetSpent
 from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch
+from paxos_engine.grader.log.first_slot import FirstSlot, in_every_slot, log_move
+from paxos_engine.grader.log.runs import LogBounds, log_run
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.progress import progress_run
+from paxos_engine.grader.progress import lone_fault, progress_run
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
-from paxos_engine.grader.story import ALL_FAULTS, Fault, FaultModel, Found, Story, shortest
+from paxos_engine.grader.story import ALL_FAULTS, FaultModel, Found, Story, confirm, shortest
 from paxos_engine.trace.wording import counted, listed
 
 Verdict: TypeAlias = Literal["passed", "unsafe", "stuck", "broken", "incomplete"]
@@ -45,22 +48,27 @@ class Stage(NamedTuple):
         budget: the work after which it is cut short (see `grader/budget.py`).
         progress: whether the random runs of a cluster test progress instead of safety.
         needs_doubt: whether it runs only if a node has broken a rule.
+        in_slot: whether it searches the first slot of a log.
     """
 
     number: int
-    bounds: Bounds | NodeBounds | None = None
+    bounds: Bounds | NodeBounds | LogBounds | None = None
     runs: int = 0
     budget: float = math.inf
     progress: bool = False
     needs_doubt: bool = False
+    in_slot: bool = False
 
     @property
     def title(self) -> str:
         """What it searches, in a few words."""
-        bounds = self.bounds
+        bounds, role = self.bounds, "leader" if self.in_slot else "proposer"
         if bounds is None:
             goal = "progress" if self.progress else "the broken rules"
-            return f"{goal}: 2 to 5 acceptors, 3 proposers"
+            return f"{goal}: 2 to 5 acceptors, 3 {role}s"
+        if isinstance(bounds, LogBounds):
+            trouble = counted(bounds.takeovers, "takeover") if bounds.takeovers else "one leader"
+            return f"the log: {bounds.commands} commands, {trouble}, 2 to 5 acceptors"
         numbers = counted(bounds.numbers, "number")
         if isinstance(bounds, Bounds):
             goal = "safety and progress" if bounds.progress else "safety"
@@ -69,7 +77,7 @@ class Stage(NamedTuple):
             return f"an acceptor: {numbers}"
         parts = [numbers, counted(bounds.rivals, "rival")]
         parts.append("2 to 5 acceptors" if self.runs else f"{bounds.acceptors} acceptors")
-        return f"{'a proposer' if bounds.votes else 'its phase 1'}: {', '.join(parts)}"
+        return f"{f'a {role}' if bounds.votes else 'its phase 1'}: {', '.join(parts)}"
 
 
 STAGES: Final = (
@@ -86,6 +94,19 @@ STAGES: Final = (
     Stage(3, runs=500, budget=700_000, progress=True),
     Stage(4, Bounds(3, 2), budget=2_400_000, needs_doubt=True),
     Stage(4, runs=2_000, budget=2_000_000, needs_doubt=True),
+)
+
+LOG_STAGES: Final = (
+    Stage(1, LogBounds(3, 0), runs=40, budget=300_000, progress=True),
+    *(
+        stage._replace(budget=stage.budget / 2, in_slot=True)
+        for stage in STAGES
+        if stage.number == 2
+    ),
+    Stage(3, runs=600, budget=1_000_000, needs_doubt=True, in_slot=True),
+    Stage(4, LogBounds(3, 3), runs=600, budget=3_600_000, progress=True),
+    Stage(4, LogBounds(5, 4), runs=60, budget=1_200_000, progress=True),
+    Stage(4, LogBounds(12, 2), runs=30, budget=900_000, progress=True),
 )
 
 Report: TypeAlias = Callable[[Stage, int, float], None]
@@ -143,16 +164,21 @@ class Grade:
         return "incomplete" if self.limit else "passed"
 
 
+def stages_of(program: Program) -> Sequence[Stage]:
+    """Return the stages of the exercise that a program solves."""
+    return LOG_STAGES if program.is_log else STAGES
+
+
 def grade(
     program: Program,
     report: Report = lambda *_: None,
-    stages: Sequence[Stage] = STAGES,
+    stages: Sequence[Stage] | None = None,
     model: FaultModel = ALL_FAULTS,
 ) -> Grade:
     """Search the user's code for a fault. The same file always gets the same result."""
-    nodes = NodeSearch(program, model)
+    nodes = NodeSearch(FirstSlot(program) if program.is_log else program, model)
     result = Grade(error=first_error(program), doubts=nodes.doubts.shortest)
-    for stage in stages:
+    for stage in stages_of(program) if stages is None else stages:
         if result.error or result.story:
             break
         if stage.needs_doubt and not result.doubts:
@@ -172,7 +198,8 @@ def first_error(program: Program) -> Step | None:
         if failing := [size for size, step in steps.items() if step.sent or step.error]:
             step = steps[failing[0]]
             if step.sent:
-                error = "the first __init__ calls node.learn, but nothing is chosen yet"
+                method = step.sent[0][0][0]
+                error = f"the first __init__ calls node.{method}, but nothing is chosen yet"
                 step = step._replace(error=error, error_line=step.sent[0][1])
             if len(failing) < len(steps):
                 sizes = listed([str(size) for size in sorted(failing)])
@@ -185,7 +212,7 @@ def _search(
     program: Program, stage: Stage, nodes: NodeSearch, report: Report, result: Grade
 ) -> None:
     bounds, budget, is_complete = stage.bounds, Budget(program, stage.budget), False
-    assert bounds is not None
+    assert isinstance(bounds, Bounds | NodeBounds)
     search: ExhaustiveSearch | NodeSearch = nodes
     if isinstance(bounds, NodeBounds):
         run = partial(nodes.run, bounds, budget)
@@ -201,7 +228,8 @@ def _search(
             run(partial(report, stage))
             is_complete = True
     except Found as found:
-        result.story = shortest(program, found.stories)
+        if stories := _real_stories(program, stage, found):
+            result.story = shortest(program, stories)
     except EndlessStates as endless:
         result.growing = str(endless)
     result.searched.append(Searched(stage, search.states, is_complete))
@@ -222,19 +250,46 @@ def _run_randomly(
             if runs % 10 == 0:  # mostly the budget ends the stage, and tells how far it has come
                 report(stage, runs, min(end, max(MIN_RUNS, runs / used)) if used else end)
             try:
-                if isinstance(stage.bounds, NodeBounds):
-                    nodes.walk(stage.bounds, random.Random(runs), budget)
-                elif stage.progress:
-                    progress_run(nodes, program, runs, budget)
-                else:
-                    nodes.doubts.stage_again(budget)
+                stories += _one_run(program, stage, nodes, runs, budget)
             except Found as found:
-                stories += found.stories
-                end = min(end, runs + 1 + EXTRA_RUNS)
+                stories += _real_stories(program, stage, found)
+            if stories:  # in stage 1, a leader is on its own, and no story gets plainer
+                end = min(end, runs + 1 + EXTRA_RUNS) if stage.number > 1 else 0
             runs += 1
     is_complete = not stories and runs >= min(MIN_RUNS, stage.runs)
     result.searched.append(Searched(stage, runs, is_complete))
     if stories:
-        result.story = shortest(program, stories)
+        # The runs of a log test both, and a bug in it often breaks both.
+        unsafe = [story for story in stories if program.is_log and story.fault.is_unsafe]
+        result.story = shortest(program, unsafe or stories)
     elif not is_complete:
         result.limit = f"the budget lasted for only {counted(runs, 'random run')} of this code"
+
+
+def _one_run(
+    program: Program, stage: Stage, nodes: NodeSearch, seed: int, budget: Budget
+) -> list[Story]:
+    """Make a random run. A fault of a log is returned, and any other raises `Found`."""
+    bounds, story = stage.bounds, None
+    if isinstance(bounds, NodeBounds):
+        nodes.walk(bounds, random.Random(seed), budget)
+    elif isinstance(bounds, LogBounds):
+        if stage.progress and not (seed or bounds.takeovers):
+            story = lone_fault(program)
+        rng = random.Random(seed)
+        story = story or log_run(program, bounds, nodes.model, rng, budget, progress=stage.progress)
+    elif stage.progress:
+        progress_run(nodes, program, seed, budget)
+    else:
+        run = nodes.doubts.stage_again(budget)
+        if stage.in_slot:
+            story = in_every_slot(program, run, nodes.model, settles=seed % 2 == 1).story()
+    return [story] if story else []
+
+
+def _real_stories(program: Program, stage: Stage, found: Found) -> list[Story]:
+    """Return the stories of a fault. One from the first slot has to hold in the whole log too."""
+    if not stage.in_slot:
+        return list(found.stories)
+    stories = (replace(story, moves=list(map(log_move, story.moves))) for story in found.stories)
+    return [real for story in stories if (real := confirm(program, story))]

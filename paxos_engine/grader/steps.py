@@ -7,7 +7,10 @@ import struct
 from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
 Message: TypeAlias = tuple[Any, ...]
-"""A kind, followed by the arguments of the `node` method of that name. A vote adds its value."""
+"""A kind, followed by the arguments of the `node` method of that name. A vote adds its value.
+
+The votes in the promise of a log are a tuple, each with its slot, number and command.
+"""
 
 Input: TypeAlias = tuple[Any, ...]
 """A kind, followed by the arguments of the user's method `on_KIND`."""
@@ -26,6 +29,10 @@ NONE: Final[Number] = (-2, -1)
 NO_NUMBER: Final = (0, 0)
 VALUES: Final = ("X", "Y", "Z")
 """The value that each proposer wants, by rank."""
+
+COMMANDS: Final = tuple("XYZWVUTSRQPON")
+NO_OP: Final = "no-op"
+"""What the slots of a log hold. The user's code writes `None` for the no-op."""
 
 RANKS: Final = (1, 2, 3)
 ACCEPTOR: Final = 0
@@ -141,7 +148,21 @@ def is_field_name(key: object) -> bool:
 
 def answer_input(acceptor: str, message: Message) -> Input:
     """Return the input of a proposer that gets `message`. A vote does not tell its value."""
-    return (message[0], acceptor, *(message[1:2] if message[0] == "accepted" else message[1:]))
+    has_value = message[0] == "accepted" and isinstance(message[-1], str)
+    return (message[0], acceptor, *(message[1:-1] if has_value else message[1:]))
+
+
+def arguments_of(given: Input) -> list[object]:
+    """Return the arguments of the user's method for an input."""
+
+    def written(part: Any) -> object:
+        return as_written(part) if type(part) is tuple else None if part == NO_OP else part
+
+    match given:
+        case ("promise", acceptor, number, votes):
+            reports = {slot: (written(voted), written(command)) for slot, voted, command in votes}
+            return [acceptor, written(number), reports]
+    return list(map(written, given[1:]))
 
 
 def method_name(given: Input) -> str:

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from enum import StrEnum
 from itertools import combinations
 from typing import Final, NamedTuple
 
+from paxos_engine.grader.outcomes import ChosenLog, Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import (
     ACCEPTOR,
+    COMMANDS,
     CRASH,
     RANKS,
     TIMEOUT,
     Input,
     Message,
+    Number,
     Step,
     acceptor_names,
     answer_input,
@@ -26,6 +28,11 @@ MAX_TIMEOUTS: Final = 10
 
 MAX_DELIVERIES: Final = 300
 """The messages after one timeout, for code that would exchange them for ever."""
+
+MIN_COMMANDS: Final = 3
+RECENT_TIMEOUTS: Final = 3
+"""A leader has to apply at least so many commands. It is slow, not stuck, if it has applied one
+within the last so many timeouts."""
 
 FEW_NUMBERS: Final = 2
 """After more proposal numbers, `MAX_TIMEOUTS` may be too few for a proposer to outbid them."""
@@ -41,17 +48,8 @@ class FaultModel(NamedTuple):
 ALL_FAULTS: Final = FaultModel()
 
 
-class Fault(StrEnum):
-    """The outcomes that fail a file."""
-
-    TWO_VALUES = "two values are chosen"
-    NOT_CHOSEN = "a proposer learns a value that is not chosen"
-    ERROR = "the code fails"
-    STUCK = "no value is learned"
-
-
 class Move(NamedTuple):
-    """A node gets a message; without a sender, it gets `TIMEOUT` or `CRASH`."""
+    """A node gets a message; without a sender, it gets `TIMEOUT`, `CRASH` or a request."""
 
     node: str
     sender: str
@@ -114,6 +112,7 @@ class Run:
     """A cluster of the user's nodes, with every message that was sent.
 
     `network` has the messages in the order of sending, each with its copies that have not arrived.
+    `chosen` is for one value, and `log` for a log. `learners` have made all the progress they must.
     """
 
     def __init__(
@@ -125,6 +124,7 @@ class Run:
         self.network: dict[Move, int] = {}
         self.played: list[Played] = []
         self.chosen: list[str] = []
+        self.log = ChosenLog()
         self.learners: set[str] = set()
         self.fault: Fault | None = None
         self.states: dict[str, int] = {}
@@ -137,6 +137,20 @@ class Run:
     def moves(self) -> list[Move]:
         """The moves that were made."""
         return [each.move for each in self.played]
+
+    @property
+    def slots(self) -> list[int]:
+        """The slots of a log that any message names, in ascending order."""
+        messages = [move.message for move in self.network]
+        reported = {vote[0] for each in messages if each[0] == "promise" for vote in each[2]}
+        return sorted(reported.union(each[2] for each in messages if each[0] == "accept"))
+
+    def waiting(self, leader: str) -> list[str]:
+        """Return the commands that were requested, and that a leader has not applied."""
+        wanted = {move.message[1] for move in self.moves if move.message[0] == "request"}
+        return [
+            each for each in COMMANDS if each in wanted and each not in self.log.applied[leader]
+        ]
 
     def story(self) -> Story | None:
         """Return the story of this run's fault, if it has one."""
@@ -160,13 +174,18 @@ class Run:
         return move in self.network and (self._model.duplicates or self.network[move] > 0)
 
     def _make(self, move: Move) -> list[Move]:
-        node, before, known = move.node, self.states[move.node], len(self.chosen)
+        node, before, chosen = move.node, self.states[move.node], ""
         step = self._program.step(before, move.input)
         self.states[node] = step.after
         sent: list[Move] = []
         if step.error:
             self.fault = Fault.ERROR
+        if move.message == CRASH:
+            self.log.applied.pop(node, None)
         for message, _ in step.sent:
+            if message[0] == "apply":
+                self.fault = self.fault or self.log.apply(node, message[1])
+                continue
             if message[0] == "learn":
                 self.learners.add(node)
                 if message[1] not in self.chosen:
@@ -174,21 +193,28 @@ class Run:
                 continue
             receivers = self.acceptors if node in self.proposers else (move.sender,)
             sent += [Move(receiver, node, message) for receiver in receivers]
-            if message[0] == "accepted":
-                self._count(node, message)
+            if message[0] == "accepted" and self._chooses(node, message):
+                chosen = message[-1]
         if move.sender:
             self.network[move] = max(0, self.network[move] - 1)
         for each in sent:
             self.network[each] = self.network.get(each, 0) + 1
-        self.played.append(Played(move, before, step, "".join(self.chosen[known:])))
+        self.played.append(Played(move, before, step, chosen))
         return sent
 
-    def _count(self, acceptor: str, vote: Message) -> None:
+    def _chooses(self, acceptor: str, vote: Message) -> bool:
+        """Count a vote, and return whether it chooses something new."""
         voters = self.voters[vote] = self.voters.get(vote, frozenset()) | {acceptor}
-        if len(voters) >= self.majority and vote[2] not in self.chosen:
-            self.chosen.append(vote[2])
-            if len(self.chosen) > 1:
-                self.fault = Fault.TWO_VALUES
+        if len(voters) < self.majority:
+            return False
+        is_log = self._program.is_log
+        chosen = self.log.chosen.setdefault(vote[2], []) if is_log else self.chosen
+        if vote[-1] in chosen:
+            return False
+        chosen.append(vote[-1])
+        if len(chosen) > 1:
+            self.fault = Fault.TWO_COMMANDS if is_log else Fault.TWO_VALUES
+        return True
 
 
 def play_alone(program: Program, acceptors: int, moves: Iterable[Move]) -> list[Played]:
@@ -230,11 +256,47 @@ def run_alone(program: Program, states: Mapping[str, int]) -> tuple[list[Move], 
     return moves, False
 
 
+def _serve_clients(run: Run, alone: tuple[str, ...]) -> None:
+    """Run the first node, a leader, with the others on a perfect network.
+
+    After each timeout, a client sends the commands one by one for as long as they are applied.
+    They are all that were ever requested, and a new one.
+    """
+    leader = alone[0]
+    requests = (move.message[1] for move in run.moves if move.message[0] == "request")
+    last = max(map(COMMANDS.index, requests), default=0)
+    commands = COMMANDS[: max(MIN_COMMANDS, last + 2)]
+
+    def exchange(cue: Input) -> None:
+        queue = [Move(leader, "", cue)]
+        for move in queue:
+            sent = run.play([move])
+            if len(queue) < MAX_DELIVERIES:
+                queue += [each for each in sent if each.node in alone]
+
+    counts = []
+    for _ in range(MAX_TIMEOUTS):
+        counts.append(len(run.log.applied[leader]))
+        exchange(TIMEOUT)
+        for command in commands:
+            if command not in run.log.applied[leader]:
+                exchange(("request", command))
+            if command not in run.log.applied[leader]:
+                break
+        else:
+            run.learners.add(leader)
+            return
+    if len(run.log.applied[leader]) > counts[-RECENT_TIMEOUTS]:
+        run.learners.add(leader)
+
+
 def replay(program: Program, story: Story) -> Run:
     """Play a story. If it is stuck, this includes the moves on the perfect network."""
     run = Run(program, story.acceptors, story.proposers, story.model)
     run.play(story.moves)
-    if story.alone:
+    if story.alone and program.is_log:
+        _serve_clients(run, story.alone)
+    elif story.alone:
         run.play(run_alone(program, {name: run.states[name] for name in story.alone})[0])
     return run
 
@@ -282,9 +344,14 @@ def _by_attempt(program: Program, story: Story) -> list[Move]:
         ready = [each for each in left if each in firsts and run.allows(each.move)]
         if not ready or run.fault:
             return run.moves
-        played = min(ready, key=lambda each: each.move.message[1:2] or tuple(_numbers([each])))
+        played = min(ready, key=_number_of)
         left.remove(played)
         run.play([played.move])
+
+
+def _number_of(played: Played) -> tuple[Number, ...]:
+    """Return the number that a step is about, if there is one."""
+    return played.move.message[1:2] if played.move.sender else tuple(_numbers([played]))
 
 
 def shorten(program: Program, story: Story) -> Story:
@@ -294,7 +361,8 @@ def shorten(program: Program, story: Story) -> Story:
     def without(story: Story, indexes: Collection[int]) -> Story:
         moves = [move for index, move in enumerate(story.moves) if index not in indexes]
         candidates = [moves]
-        if all(story.moves[index].message == TIMEOUT for index in indexes):
+        # In a log, any move may shift the slots and votes in later messages.
+        if program.is_log or all(story.moves[index].message == TIMEOUT for index in indexes):
             candidates.append(_renumbered(program, story, indexes))
         for candidate in candidates:
             other = confirm(program, replace(story, moves=candidate))
@@ -306,7 +374,13 @@ def shorten(program: Program, story: Story) -> Story:
     length = len(story.moves) + 1
     while len(story.moves) < length:
         length = len(story.moves)
-        for index in reversed(range(length)):
+        # A takeover that only passes commands on can go whole, but not move by move.
+        attempts = _numbers(replay(program, replace(story, alone=())).played)
+        for number in sorted(set(attempts), reverse=True) if program.is_log else ():
+            played = replay(program, replace(story, alone=())).played
+            if steps := [n for n, each in enumerate(played) if number in _number_of(each)]:
+                story = without(story, steps)
+        for index in reversed(range(len(story.moves))):
             pair = story.moves[index : index + 2]
             if pair and pair[:1] != pair[1:]:  # or an equal move has just been tried
                 story = without(story, [index])
@@ -326,7 +400,11 @@ def _renumbered(program: Program, story: Story, dropped: Collection[int]) -> lis
     for index, move in enumerate(story.moves):
         sent = old.play([move])
         if index not in dropped:
-            counterparts.update(zip(sent, new.play([counterparts.get(move, move)]), strict=False))
+            others = new.play([counterparts.get(move, move)])
+            counterparts.update(zip(sent, others, strict=False))
+            accepts = {(m.node, m.message[-1]): m for m in others if m.message[0] == "accept"}
+            if len(accepts) == len(others) != len(sent):  # a slot has gone, so go by the command
+                counterparts.update((m, accepts.get((m.node, m.message[-1]), m)) for m in sent)
     return new.moves
 
 

@@ -17,7 +17,7 @@ import click
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import console_options, pop_console_options
-from paxos_tui.commands.shared.user_code import grader_failures
+from paxos_tui.commands.shared.user_code import grader_failures, refuse_log
 
 if TYPE_CHECKING:
     from paxos_tui.marking.gradebook import Gradebook
@@ -53,8 +53,9 @@ class _ClassOptions:
     type=click.Path(path_type=Path, readable=False),
 )
 @click.option("--new", is_flag=True, help="Write a commented skeleton to FILE.")
+@click.option("--log", is_flag=True, help="With --new: the skeleton of a log of commands.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-@click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab.")
+@click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab; not for a log.")
 @click.option(
     "--csv",
     "table",
@@ -88,12 +89,15 @@ class _ClassOptions:
     help="For a class: how many files at once; by default, one for each processor.",
 )
 @console_options
-def grade(file: tuple[Path, ...], new: bool, as_json: bool, in_lab: bool, **more: Any) -> None:
+def grade(
+    file: tuple[Path, ...], new: bool, log: bool, as_json: bool, in_lab: bool, **more: Any
+) -> None:
     """Find the bugs in your own Paxos, or mark a class.
 
-    FILE is a Python file with an Acceptor and a Proposer for one value. Begin with --new, and see
-    "paxos-tui help grade". A folder, a zip, a notebook or several files are graded as a class,
-    with a row for each student. The files run with your permissions: this is no sandbox.
+    FILE is a Python file with an Acceptor and a Proposer for one value, or with an Acceptor and a
+    Leader for a log. Begin with --new, and see "paxos-tui help grade". A folder, a zip, a notebook
+    or several files are graded as a class, with a row for each student. The files run with your
+    permissions: this is no sandbox.
 
     The exit code is 0 if it passes, 1 if it is unsafe, is stuck or fails, 2 if it cannot be loaded,
     3 if nothing was found but the search is incomplete, and 70 if the grader itself fails. For a
@@ -101,6 +105,8 @@ def grade(file: tuple[Path, ...], new: bool, as_json: bool, in_lab: bool, **more
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
+    if log and not new:
+        fail("--log goes with --new. To grade a log, leave it out: its class Leader tells it")
     console = pop_console_options(more)
     path, options = file[0], _ClassOptions(**more)
     holds_files = os.path.isdir(path) or path.suffix.lower() in PACKED_SUFFIXES
@@ -112,7 +118,7 @@ def grade(file: tuple[Path, ...], new: bool, as_json: bool, in_lab: bool, **more
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
     if new:
-        _write_skeleton(path)
+        _write_skeleton(path, is_log=log)
         return
     with grader_failures(path, as_json=as_json):
         _grade_file(path, as_json, in_lab, console)
@@ -131,6 +137,8 @@ def _grade_file(file: Path, as_json: bool, in_lab: bool, console: dict[str, Any]
             click.echo(json.dumps({"file": str(file), "verdict": "invalid", "summary": str(error)}))
         fail(visible(f"{file}: {error}", full=True))
     with program:
+        if in_lab:
+            refuse_log(program, "--lab")
         report = grade_with_progress(program)
         if in_lab and report.narration is not None:
             from paxos_tui.timeline.graded import story_timeline
@@ -248,13 +256,13 @@ def _check_table(table: Path) -> None:
         fail(f"cannot write {name}: permission denied")
 
 
-def _write_skeleton(file: Path) -> None:
+def _write_skeleton(file: Path, *, is_log: bool) -> None:
     from paxos_engine.grader.source import write_skeleton
     from paxos_tui.text import visible
 
     name = visible(shlex.quote(str(file)), full=True)
     try:
-        write_skeleton(file)
+        write_skeleton(file, is_log=is_log)
     except FileExistsError:
         fail(f"{name} already exists, and --new replaces no file")
     except OSError as error:

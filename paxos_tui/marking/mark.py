@@ -28,6 +28,7 @@ class Mark(msgspec.Struct, frozen=True):
         level_cause: why it is not known to get further, unless `cause` is the reason.
         cut: the titles of the searches that were cut short or left out.
         doubts: each rule that a file breaks without a fault, with the steps that do so.
+        exercise: "value" or "log"; empty if the file does not load, or is only the skeleton.
         is_done: whether nothing more will be found out.
     """
 
@@ -40,6 +41,7 @@ class Mark(msgspec.Struct, frozen=True):
     level_cause: str = ""
     cut: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
+    exercise: str = ""
     is_done: bool = False
 
     @property

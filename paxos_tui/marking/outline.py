@@ -10,7 +10,12 @@ import warnings
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-CLASSES: Final = frozenset({"Acceptor", "Proposer"})
+CLASSES: Final = frozenset({"Acceptor", "Proposer", "Leader"})
+
+
+def are_both(classes: frozenset[str]) -> bool:
+    """Return whether some of `CLASSES` include the two of an exercise."""
+    return "Acceptor" in classes and len(classes) > 1
 
 
 class Outline(NamedTuple):
@@ -31,7 +36,7 @@ class Outline(NamedTuple):
     @property
     def has_both(self) -> bool:
         """Whether it defines or imports both classes."""
-        return self.defines | self.borrows == CLASSES
+        return are_both(self.defines | self.borrows)
 
     @property
     def is_solution(self) -> bool:
@@ -57,7 +62,11 @@ def outline_of(source: str) -> Outline:
     defines, borrows, imports, file_names = set[str](), set[str](), set[str](), set[str]()
     for node in ast.walk(tree):
         match node:
-            case ast.ClassDef(name=name) | ast.Name(id=name, ctx=ast.Store()):
+            case (
+                ast.ClassDef(name=name)
+                | ast.FunctionDef(name="on_request" as name)
+                | ast.Name(id=name, ctx=ast.Store())
+            ):
                 defines.add(name)
             case ast.Import() | ast.ImportFrom():
                 for alias, parts in _imported(node):
@@ -65,6 +74,8 @@ def outline_of(source: str) -> Outline:
                     borrows.add(alias)
             case ast.Constant(value=str(text)) if re.search(r"\.\w{1,8}\Z", text):
                 file_names.add(os.path.basename(text))
+    if "on_request" not in defines:  # a helper of the first exercise may be called Leader too
+        defines.discard("Leader")
     return Outline(
         CLASSES & defines,
         CLASSES if "*" in borrows else CLASSES & borrows,

@@ -12,7 +12,7 @@ from pathlib import Path, PurePosixPath
 from typing import Final
 
 from paxos_tui.marking.files import Entry, File, Folder, is_container, visible_entries
-from paxos_tui.marking.outline import CLASSES
+from paxos_tui.marking.outline import are_both
 from paxos_tui.marking.work import Item, Kind, imports_of, is_code, list_work, stem
 
 MAX_SOLUTIONS: Final = 10
@@ -105,12 +105,12 @@ def _without_tests(items: list[Item]) -> list[Item]:
 
 def _join(halves: Sequence[Item]) -> list[Item]:
     """Return one solution for two files that have a class each, and that nothing else joins."""
-    if len(halves) != 2 or halves[0].outline.defines | halves[1].outline.defines != CLASSES:
+    if len(halves) != 2 or not are_both(halves[0].outline.defines | halves[1].outline.defines):
         return []
     for main, other in (halves[::-1], halves):
         if other.module.isidentifier() and other.name.parent == main.name.parent:
-            (name,) = other.outline.defines
-            return [replace(main, appendix=f"\nfrom {other.module} import {name}\n")]
+            names = ", ".join(sorted(other.outline.defines))
+            return [replace(main, appendix=f"\nfrom {other.module} import {names}\n")]
     return []
 
 

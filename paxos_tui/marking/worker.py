@@ -11,7 +11,6 @@ import os
 import sys
 import threading
 from collections.abc import Iterator
-from importlib import resources
 from pathlib import Path
 
 import msgspec
@@ -20,6 +19,7 @@ from msgspec.structs import replace
 from paxos_engine.grader.levels import Level, grade_level, missed_level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
+from paxos_engine.grader.source import skeleton
 from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
@@ -56,11 +56,14 @@ def marks(path: Path) -> Iterator[Mark]:
         yield Mark("invalid", _sentence(str(error)), *place, missed=Level.LOADS)
         return
     with program:
-        yield Mark(level=Level.LOADS)
+        known = Mark(level=Level.LOADS, exercise=_exercise_of(program))
+        yield known
         first = _mark_of(program, grade_level(program, Level.DECIDES))
-    known = Mark(level=Level.DECIDES)
-    if first.missed:
-        known = Mark(level=Level.LOADS, missed=Level.DECIDES)
+    known = (
+        replace(known, missed=Level.DECIDES)
+        if first.missed
+        else replace(known, level=Level.DECIDES)
+    )
     yield known
     with Program(path) as program:
         mark = replace(_mark_of(program, grade(program)), level=known.level)
@@ -116,6 +119,7 @@ def _mark_of(program: Program, result: Grade) -> Mark:
         missed=missed,
         cut=cut,
         doubts=tuple(report.doubt_sentences()),
+        exercise=_exercise_of(program),
     )
     if (place := report.place) is None:
         return mark
@@ -126,13 +130,16 @@ def _other_file(graded: Path, file: Path) -> str:
     return "" if file == graded else os.path.relpath(file, graded.parent)
 
 
+def _exercise_of(program: Program) -> str:
+    return "" if _is_skeleton(program) else "log" if program.is_log else "value"
+
+
 def _is_skeleton(program: Program) -> bool:
     def classes(source: str) -> list[str]:
         body = ast.parse(source).body
         return [ast.dump(node) for node in body if isinstance(node, ast.ClassDef)]
 
-    skeleton = resources.files("paxos_engine.grader") / "skeleton.py.txt"
-    return classes("\n".join(program.source)) == classes(skeleton.read_text(encoding="utf-8"))
+    return classes("\n".join(program.source)) == classes(skeleton(is_log=program.is_log))
 
 
 def _sentence(text: str) -> str:

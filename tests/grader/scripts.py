@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import CRASH, TIMEOUT
-from paxos_engine.grader.story import Fault, Move, Run, Story, confirm
+from paxos_engine.grader.story import Move, Run, Story, confirm
 
 
 def asks(leader: str, *acceptors: str) -> str:

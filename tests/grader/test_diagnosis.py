@@ -8,7 +8,8 @@ import pytest
 
 from benchmarks.paxos_variants import ACCEPT_CHECK, Edits
 from paxos_engine.grader.narration import narrate
-from paxos_engine.grader.story import Fault, Story
+from paxos_engine.grader.outcomes import Fault
+from paxos_engine.grader.story import Story
 from tests.grader.files import loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")

@@ -7,6 +7,7 @@ import socket
 from pathlib import Path
 from unittest.mock import patch
 
+from benchmarks.log_variants import UNSAFE, log_variant
 from benchmarks.paxos_variants import USUAL_BUGS, variant
 from docs.tools.reference import DOCS
 from paxos_engine.lessons.catalog import read_course
@@ -58,6 +59,11 @@ def opens_lesson(name):
 def grade_the_filled_skeleton(shell, line):
     assert shell.run(line, 1).startswith("verdict  STUCK")
     Path("mine.py").write_text(variant(PROMISES_IN_A_LIST))
+    return shell.run(line, 1)
+
+
+def grade_a_log(shell, line):
+    Path("log.py").write_text(log_variant(UNSAFE["one tally for all slots"]))
     return shell.run(line, 1)
 
 
@@ -122,6 +128,7 @@ SPECIAL = {
     "paxos-tui lab --single --code mine.py": opens_timeline(
         lambda timeline: timeline.lab.wrong_rule == "your-code"
     ),
+    "paxos-tui grade log.py": grade_a_log,
     "paxos-tui grade class/ --csv marks.csv": grade_a_class,
     "paxos-tui serve --host 0.0.0.0 --data-dir autumn": serve_two_students,
     "paxos-tui learn ./week3 --check": check_the_example_lesson,
@@ -131,8 +138,14 @@ SPECIAL = {
 
 @each_part(
     "guide/teach.md",
-    cut_at=["Write your own Paxos", "Mark a class", "Publish a site", "A class in the browser"],
-    soak=["Mark a class"],  # a correct file goes through every search
+    cut_at=[
+        "Write your own Paxos",
+        "Write the log",
+        "Mark a class",
+        "Publish a site",
+        "A class in the browser",
+    ],
+    soak=["Write the log", "Mark a class"],  # these files go through the long searches
     special=SPECIAL,
 )
 def test_the_commands(part, tmp_path, monkeypatch):

@@ -9,8 +9,18 @@ from pathlib import Path
 
 import pytest
 
+from paxos_tui.marking.mark import Mark
 from paxos_tui.marking.submissions import FolderError, find_submissions
-from tests.marking.downloads import ACCEPTOR, BOTH, JOINS, PROPOSER, notebook, write, zipped
+from tests.marking.downloads import (
+    ACCEPTOR,
+    BOTH,
+    JOINS,
+    PROPOSER,
+    notebook,
+    report_of,
+    write,
+    zipped,
+)
 
 
 def _rows(*paths: Path) -> list[str]:
@@ -238,3 +248,25 @@ def test_a_folder_without_python_files_is_refused_with_what_it_has(tmp_path: Pat
     write(tmp_path, {"all.pdf": "", "empty": None})
     with pytest.raises(FolderError, match=r"no Python file in .*, only all\.pdf"):
         find_submissions([tmp_path])
+
+
+def test_a_log_is_found_in_one_file_or_two(tmp_path):
+    leader = "class Leader:\n    def on_request(self, command): pass\n"
+    write(tmp_path, {"a/log.py": ACCEPTOR + leader, "a/notes.py": "", "c/p.py": BOTH})
+    write(tmp_path, {"b/acceptor.py": ACCEPTOR, "b/leader.py": leader, "c/h.py": "class Leader: 0"})
+    a, b, c = (row.solutions for row in find_submissions([tmp_path]).graded)
+    assert [each.main.path.name for each in (*a, *b, *c)] == ["log.py", "leader.py", "p.py"]
+    assert b[0].main.appendix == "\nfrom acceptor import Acceptor\n"
+
+
+def test_a_log_counts_before_the_first_exercise_and_a_row_without_one_says_so():
+    value = Mark("passed", level=6, exercise="value")
+    log = Mark("unsafe", level=3, missed=4, exercise="log")
+    empty = Mark("stuck", level=1, missed=2)
+    rows = report_of([value, log], [empty, value]).as_data()["files"]
+    assert [(row["level"], row["final"], row["exercise"]) for row in rows] == [
+        (3, True, "log"),
+        (6, True, "value"),
+    ]
+    assert "is for one value and does not count" in rows[0]["note"]
+    assert "others have handed in a log" in rows[1]["note"]

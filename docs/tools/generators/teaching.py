@@ -4,12 +4,19 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 
 from docs.tools.markdown import table
 from paxos_engine.grader.alone.rules import Rule
-from paxos_engine.grader.interface import METHODS, AcceptorNode, ProposerNode
-from paxos_engine.grader.stages import STAGES
+from paxos_engine.grader.interface import (
+    LOG_METHODS,
+    METHODS,
+    AcceptorNode,
+    LeaderNode,
+    LogAcceptorNode,
+    ProposerNode,
+)
+from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios.model import Feature, Puzzle
 from paxos_tui.commands.reports.grade_class import LEVELS
@@ -46,16 +53,25 @@ def _names(entries: Iterable[Entry], feature: Feature) -> str:
 
 def interface() -> str:
     """Return the methods of both classes, each with the calls that its `node` offers."""
+    return _classes(METHODS, (AcceptorNode, ProposerNode))
+
+
+def log_interface() -> str:
+    """Return the same for a log."""
+    return _classes(LOG_METHODS, (LogAcceptorNode, LeaderNode))
+
+
+def _classes(roles: Mapping[str, Mapping[str, Sequence[str]]], nodes: Sequence[type]) -> str:
     parts = []
-    for role, node in (("Acceptor", AcceptorNode), ("Proposer", ProposerNode)):
+    for role, node in zip(roles, nodes, strict=True):
         methods = "".join(
             f"    def {name}({', '.join(('self', *parameters))})\n"
-            for name, parameters in METHODS[role].items()
+            for name, parameters in roles[role].items()
         )
         calls = "\n".join(
             f"- `node.{name}({', '.join(list(inspect.signature(call).parameters)[1:])})`:"
             f" {inspect.getdoc(call)}"
-            for name, call in {**vars(node), "save": node.save}.items()
+            for name, call in (item for kind in node.__mro__ for item in vars(kind).items())
             if not name.startswith("_")
         )
         parts += [f"```text\nclass {role}:\n{methods}```", inspect.getdoc(node) or "", calls]
@@ -69,8 +85,17 @@ def rules() -> str:
 
 def stages() -> str:
     """Return the grader's searches, in their order."""
+    return _stage_table(STAGES)
+
+
+def log_stages() -> str:
+    """Return the searches that only a log has."""
+    return _stage_table([stage for stage in LOG_STAGES if not stage.in_slot])
+
+
+def _stage_table(searches: Sequence[Stage]) -> str:
     rows = []
-    for stage in STAGES:
+    for stage in searches:
         extent = f"up to {stage.runs:,} random runs" if stage.runs else "every state"
         rows.append((str(stage.number), stage.title, extent))
     return table(("stage", "search", "it tries"), rows)

@@ -12,7 +12,7 @@ from paxos_engine.grader.alone.rules import History, Rule
 from paxos_engine.grader.alone.staging import Staging
 from paxos_engine.grader.budget import MOVE_COST, Budget
 from paxos_engine.grader.steps import Number
-from paxos_engine.grader.story import Found, Move
+from paxos_engine.grader.story import Found, Move, Run
 
 MAX_BREACHES: Final = 100
 MAX_STAGED: Final = 12
@@ -54,13 +54,14 @@ class Doubts:
         if first[0].node != moves[0].node and len(self._seen[budget, Rule.OWN_NUMBERS]) < 3:
             self._add(Doubt(peers, (*first, *moves)), Rule.OWN_NUMBERS, budget)
 
-    def stage_again(self, budget: Budget) -> None:
-        """Stage one more run of any doubt."""
+    def stage_again(self, budget: Budget) -> Run:
+        """Stage one more run of any doubt, and return it if it does no harm."""
         doubts = self._rng.choice([each for each in self._seen.values() if each])
         run = Staging(*self._rng.choice(doubts), self._rng).play()
         if story := run.story():
             raise Found(story)
         budget.charge(MOVE_COST * 2 * len(run.played))
+        return run
 
     def _add(self, doubt: Doubt, rule: Rule, budget: Budget) -> None:
         if len(doubt.moves) < len(self.shortest.setdefault(rule, doubt).moves):

@@ -84,6 +84,7 @@ class Peers:
         self.causes: dict[Message, tuple[Request, ...]] = {}
         self._own = [Move(node, "", CRASH)] if model.crashes else []
         self._own += self._requests() if bounds.is_acceptor else [Move(node, "", TIMEOUT)]
+        self._from_clients = [Move(node, "", each) for each in program.requests(max(1, rank))]
         self._answers = cache(self._answers_to)
         self._answers_of = cache(self._consistent_answers)
 
@@ -92,6 +93,8 @@ class Peers:
         moves = list(self._own)
         if self.bounds.is_acceptor:
             return moves
+        has_proposed = any(message[0] == "accept" for message in history.sent)
+        moves += self._from_clients if has_proposed else self._from_clients[:1]
         for name in acceptor_names(self.bounds.acceptors):
             said = frozenset(move.message for move in history.heard if move.sender == name)
             moves += self._answers_of(name, history.sent, said)

@@ -16,6 +16,8 @@ from paxos_engine.grader.story import Move, Played
 MAX_CACHED_INTEGER: Final = 256
 """Python has only one object for each integer up to this."""
 
+REQUESTS: Final = ("prepare", "accept")
+
 
 class Rule(StrEnum):
     """If every node keeps all of them, no two values are chosen and none is wrongly learned."""
@@ -55,10 +57,10 @@ class RuleChecker:
 
     def numbers(self, rank: int, timeouts: int) -> dict[Number, int]:
         """Return the numbers of a proposer that hears nothing, with the timeouts before each."""
-        state, found = self._program.start(rank, self.acceptors).after, dict[Number, int]()
+        state, found = self._start(rank), dict[Number, int]()
         for count in range(1, timeouts + 1):
             state, sent, *_ = self._program.step(state, TIMEOUT)
-            for number in (message[1] for message, _ in sent if message[0] != "learn"):
+            for number in (message[1] for message, _ in sent if message[0] in REQUESTS):
                 found.setdefault(number, count)
         return found
 
@@ -115,6 +117,9 @@ class RuleChecker:
         pairs = product(self.chosen(history), votes)
         return not any(a[1] != b[1] and self.is_below(a[0], b[0]) for a, b in pairs)
 
+    def _start(self, rank: int) -> int:
+        return self._program.start(rank, self.acceptors).after
+
     def _broken(self, history: History, move: Move, message: Message) -> Rule | None:
         match message:
             case ("promise", number, voted, value):
@@ -151,7 +156,13 @@ class RuleChecker:
         if len(backers) >= self.majority or any(v == value for _, v in self.chosen(history)):
             return True
         # The lowest number of all may skip phase 1.
-        firsts = [each for rank in RANKS for each in self.numbers(rank, 1)]
+        firsts = [
+            message[1]
+            for rank in RANKS
+            for given in (TIMEOUT, *self._program.requests(rank))
+            for message, _ in self._program.step(self._start(rank), given).sent
+            if message[0] in REQUESTS
+        ]
         is_lowest = number == min(firsts, key=self.order, default=None)
         return is_lowest and ("prepare", number) not in history.sent
 

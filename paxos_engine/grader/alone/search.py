@@ -14,11 +14,11 @@ from paxos_engine.grader.alone.peers import NodeBounds, Peers
 from paxos_engine.grader.alone.rules import History, RuleChecker
 from paxos_engine.grader.budget import MOVE_COST, TURN_COST, Budget
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import INTEGER, RANKS, TIMEOUT
+from paxos_engine.grader.steps import CRASH, INTEGER, RANKS, TIMEOUT
 from paxos_engine.grader.story import FaultModel, Move
 
 WALK_LENGTH: Final = 24
-WALK_WEIGHTS: Final = {"crash": 2, "promise": 12, "accepted": 8, "nack": 2}
+WALK_WEIGHTS: Final = {"crash": 2, "promise": 12, "accepted": 8, "nack": 2, "request": 10}
 """How likely each kind of move is in a random walk; 4 for the requests of proposers."""
 
 COMPARED_TIMEOUTS: Final = 12
@@ -108,6 +108,9 @@ class NodeSearch:
         step = self._program.step(visit.state, move.input)
         if step.after == visit.state and not (step.sent or step.error):
             return None
+        is_fresh = not visit.moves or visit.moves[-1].message == CRASH
+        if move.message[0] == "request" and not (is_fresh or step.sent or step.error):
+            return None  # it went to another slot or into a queue, of which there is no end
         history, breach = peers.rules.check(visit.history, move, step)
         if not peers.rules.is_possible(history):
             return None

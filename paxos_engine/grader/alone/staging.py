@@ -95,6 +95,11 @@ class Staging:
         names.sort(key=lambda name: (name not in asked, name in busy))
         promisers = names[: run.majority]
         self._scripts[owner] += [Move(owner, name, ("promise", number)) for name in promisers]
+        if owner not in self._subjects:
+            for request in self._peers.program.requests(rank_of(owner))[:1]:
+                self._scripts[owner].append(Move(owner, "", request))
+                if rng.random() < 0.3:  # for a leader that proposes only when it takes over
+                    self._scripts[owner].appendleft(Move(owner, "", request))
         promises = [move for move in self._moves if move.message[0] == "promise"]
         excused = busy | {m.sender for m in promises if self._rules.hides(m.message, number)}
         names = names if rng.random() < 0.5 else rng.sample(names, len(names))

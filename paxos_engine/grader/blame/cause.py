@@ -11,8 +11,9 @@ from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.idle import with_idle_statement
 from paxos_engine.grader.blame.stuck import stuck_cause
 from paxos_engine.grader.blame.unsafe import error_cause, unsafe_cause
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.steps import GraderError
-from paxos_engine.grader.story import Fault, Story
+from paxos_engine.grader.story import Story
 
 _IDENTITY: Final = re.compile(r"\bis (not )?(self\.[a-z_]|[a-z_]+\b(?<!not))")
 

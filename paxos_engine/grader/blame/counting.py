@@ -46,10 +46,10 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
     senders = [evidence.move(step).sender for step in answers]
     trail, test = evidence.trail(node), quorum_test(evidence.ran(action))
     counters = trail.inputs(test)
-    does = f"{'proposes' if kind == 'accept' else 'learns'} {action.message[-1]}"
+    does = f"{'proposes' if kind == 'accept' else evidence.learns} {action.message[-1]}"
     has = f"only {counted(len(set(senders)), noun)}" if senders else f"no {noun}"
     outcome = f"{does} with {has} for {number_text(number)}"
-    if evidence.move(action.step).message[0] != _ANSWERS[kind][0]:
+    if evidence.move(action.step).message[0] not in (_ANSWERS[kind][0], "request"):
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines_of(action), _RULES[kind])
     if cause := stale_answer(evidence, action, number, outcome):
         return cause

@@ -43,6 +43,8 @@ class Sent(NamedTuple):
 class Evidence:
     """The steps of a story, which count from 1."""
 
+    learn, learns = "learn", "learns"
+
     def __init__(self, program: Program, played: Sequence[Played], acceptors: int) -> None:
         self.program, self.played, self.acceptors = program, played, acceptors
         self.rules = RuleChecker(program, acceptors)

@@ -66,7 +66,7 @@ def _stall(evidence: Evidence, attempt: range) -> Cause:
     if len(senders) < len({evidence.move(n).node for n in attempt}) - 1:
         return Cause(attempt[0], "endless", f"{proposer} begins an exchange that does not end", ())
     stall = "no learn" if kind == "accept" else "no accept"
-    missing = "does not call node.learn" if kind == "accept" else "sends no accept"
+    missing = f"does not call node.{evidence.learn}" if kind == "accept" else "sends no accept"
     text = f"{proposer} has got {message_name(answer)} from {listed(senders)}, a majority"
     return Cause(max(heard), stall, f"{text}, but {missing}", ())
 

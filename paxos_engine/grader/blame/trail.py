@@ -23,7 +23,7 @@ _THRESHOLD: Final = re.compile(r"major|quorum|acceptors|half|need|thresh|require
 _AMOUNT: Final = re.compile(r"\d+(\.\d+)?")
 _ALIAS: Final = re.compile(r" \w+ self(\.\w+)+")
 _STARRED: Final = re.compile(r"\*\w+\)$")
-_FACT: Final = re.compile(r"(?<!\w)-?\d+|'(?:[XYZ]|A\d)'")
+_FACT: Final = re.compile(r"(?<!\w)-?\d+|'(?:[W-Z]|A\d)'")
 _AT_ZERO: Final = re.compile(r" (==|!=|<=|>) 0\b")
 _COUNT: Final = re.compile(r"len\(|sum\(|count", re.IGNORECASE)
 

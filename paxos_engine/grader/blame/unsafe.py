@@ -106,7 +106,7 @@ def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
     requests = [s for s in evidence.sent("prepare", "accept", node=node) if s.step <= last]
     own = [each for each in requests if each.message[::2] == ("accept", value)]
     if not requests:
-        text = f"{node} learns {value} before it has asked anybody"
+        text = f"{node} {evidence.learns} {value} before it has asked anybody"
         return Cause(last, "no votes", text, lines_of(learn), Rule.LEARNS_CHOSEN)
     number = (own or requests)[-1].message[1]
     _, _, trigger = evidence.move(last)
@@ -127,7 +127,8 @@ def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
     point = evidence.trail(node).choice(last, learn.message, right, proposal.step)
     if point and point.step < last and not point.changed:
         point = None  # the rules were kept until the last step, so an earlier test was right
-    text = f"{node} learns {value}, but the votes for {number_text(number)} were for {right}"
+    text = f"{node} {evidence.learns} {value},"
+    text += f" but the votes for {number_text(number)} were for {right}"
     step = point.step if point else last
     return Cause(step, "wrong value learned", text, lines_of(point, learn), Rule.LEARNS_CHOSEN)
 

@@ -19,12 +19,15 @@ from rich.text import Text
 
 from paxos_engine.grader.alone.doubts import Doubt
 from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.log.causes import LOG_RULES
+from paxos_engine.grader.log.first_slot import log_move
 from paxos_engine.grader.narration import Focus, Narration, StepText, narrate, step_texts
+from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.source import Place, Sources
-from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
+from paxos_engine.grader.stages import Grade, Searched, Stage, grade, stages_of
 from paxos_engine.grader.steps import TIMEOUT
-from paxos_engine.grader.story import MAX_TIMEOUTS, Fault, play_alone, replay
+from paxos_engine.grader.story import MAX_TIMEOUTS, play_alone, replay
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.text import visible
 
@@ -40,6 +43,8 @@ HEADLINES: Final = {
 
 MAX_WIDTH: Final = 80
 MIN_EVENT_WIDTH: Final = 20
+MAX_SENDS_WIDTH: Final = 36
+"""A longer message, such as a promise with many votes, does not widen its column."""
 
 MAX_TIMEOUTS_IN_ROW: Final = 4
 MAX_STEPS_OF_ATTEMPT: Final = 20
@@ -54,15 +59,16 @@ OnProgress: TypeAlias = Callable[[float, str], None]
 
 def grade_with_progress(program: Program, on_progress: OnProgress | None = None) -> GradeReport:
     """Grade a program. Without `on_progress`, a terminal gets a progress bar."""
-    share = 0.0
+    share, stages = 0.0, stages_of(program)
+    budgets = [stage.budget for stage in stages if not stage.needs_doubt]
 
     def report(stage: Stage, done: int, known: float) -> None:
         nonlocal share
         if show is None:
             return
         # A search finds more states as it goes, so its share is an estimate.
-        completed = STAGES.index(stage) + (done / known) ** (1 if stage.runs else 2)
-        share = max(share, completed / len(STAGES))
+        part = stage.budget * (done / known) ** (1 if stage.runs else 2)
+        share = max(share, min(1, (sum(budgets[: stages.index(stage)]) + part) / sum(budgets)))
         show(share, f"{stage.title} ({done:,})")
 
     with contextlib.nullcontext(on_progress) if on_progress else _progress_bar() as show:
@@ -110,8 +116,11 @@ class GradeReport:
             step = replay(self.program, story).played[-1].step
             return (step._replace(error=focus.detail) if focus.kind == "error" else step).error_text
         if story.fault is Fault.STUCK:
+            leader, lacks = story.alone[0], "learns nothing"
+            if self.program.is_log:
+                lacks = f"does not apply {replay(self.program, story).waiting(leader)[0]}"
             return (
-                f"{story.alone[0]} learns nothing in {MAX_TIMEOUTS} timeouts,"
+                f"{leader} {lacks} in {MAX_TIMEOUTS} timeouts,"
                 f" alone with {listed(story.alone[1:])} on a perfect network"
             )
         return f"{story.fault}, after {counted(len(story.moves), 'step')}"
@@ -124,13 +133,23 @@ class GradeReport:
         return self.program.sources.place(self.grade.error.error_line if self.grade.error else 0)
 
     @property
-    def doubts(self) -> dict[Rule, Doubt]:
+    def doubts(self) -> dict[str, Doubt]:
         """The rules that a node breaks, unless a fault is the better news about them."""
-        return {} if self.grade.story or self.grade.error else self.grade.doubts
+        doubts = {} if self.grade.story or self.grade.error else self.grade.doubts
+        return {self._rule_text(rule): doubt for rule, doubt in doubts.items()}
+
+    @property
+    def opens_in_lab(self) -> bool:
+        """Whether there is a story that the lab can show. It plays only the first exercise."""
+        return self.narration is not None and not self.program.is_log
+
+    def _rule_text(self, rule: Rule) -> str:
+        return LOG_RULES[rule] if self.program.is_log else rule
 
     def steps_of(self, doubt: Doubt) -> list[StepText]:
         """Return the steps of a doubt in words."""
-        played = play_alone(self.program, doubt.peers.bounds.acceptors, doubt.moves)
+        moves = map(log_move, doubt.moves) if self.program.is_log else doubt.moves
+        played = play_alone(self.program, doubt.peers.bounds.acceptors, moves)
         return list(step_texts(self.program, played))
 
     def doubt_sentences(self) -> Iterator[str]:
@@ -147,6 +166,7 @@ class GradeReport:
         narration, place = self.narration, self.place
         return {
             "file": str(self.program.path),
+            "exercise": "log" if self.program.is_log else "value",
             "verdict": self.grade.verdict,
             "summary": self.summary,
             "line": place and place.line,
@@ -154,7 +174,7 @@ class GradeReport:
             "searched": [_search_data(each) for each in self.grade.searched],
             "cut": [stage.title for stage in self.grade.cut],
             "left_out": None,  # scripts for earlier versions read it
-            "rules_kept": self.grade.rules_kept,
+            "rules_kept": list(map(self._rule_text, self.grade.rules_kept)),
             "doubts": [
                 {
                     "rule": rule,
@@ -172,7 +192,7 @@ class GradeReport:
         """Yield the text report. Whatever comes from the user's code is escaped."""
         yield from wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
-            yield from _story_lines(self.narration, self.program.sources)
+            yield from _story_lines(self.narration, self.program)
             yield from self._focus_lines(self.narration)
         elif self.grade.error:
             yield from self._source_line(self.grade.error.error_line)
@@ -191,8 +211,10 @@ class GradeReport:
                 "That did no harm in the clusters that were tried, so another node may make up for"
                 " it. Check that one does.",
             )
-        for index, rule in enumerate(self.grade.rules_kept):
-            yield from wrapped(f"{'' if index else 'kept':9}", rule)
+        kept = list(map(self._rule_text, self.grade.rules_kept))
+        heading = ["in slot 1:"] if kept and self.program.is_log else []
+        for index, text in enumerate(heading + kept):
+            yield from wrapped(f"{'' if index else 'kept':9}", text)
 
     def _search_lines(self) -> Iterator[str]:
         result = self.grade
@@ -207,12 +229,20 @@ class GradeReport:
             advice = "A pass needs more runs. Does the code send many messages in one call?"
             yield from wrapped("", advice)
             return
+        is_log = self.program.is_log
+        nodes = "In slot 1, an acceptor and a leader" if is_log else "An acceptor and a proposer"
         yield from wrapped(
             "",
-            "An acceptor and a proposer are each tried alone against all that correct peers could"
+            f"{nodes} are each tried alone against all that correct peers could"
             " send, with crashes and with lost, late and repeated messages. Numbers are proposal"
             " numbers, and rivals are other proposals that a promise may report.",
         )
+        if is_log:
+            yield from wrapped(
+                "",
+                "The runs of the log add more slots, up to 3 leaders, and clients that retry. Each"
+                " ends on a perfect network, where a leader has to apply every command.",
+            )
         if result.cut:
             cause = "Your nodes have more states than the budget allows for"
             if result.growing:
@@ -240,6 +270,8 @@ class GradeReport:
             yield "These lines have a part in it too:"
         for other in focus.related:
             yield from self._source_line(other)
+        if not self.opens_in_lab:
+            return
         name = visible(shlex.quote(str(self.program.path)), full=True)
         label, command = "To step through it:", f"paxos-tui grade {name} --lab"
         # A command that is wrapped cannot be copied.
@@ -256,18 +288,22 @@ class GradeReport:
                 yield from wrapped("    ", visible(code))
 
 
-def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
-    story, steps = narration.story, narration.steps
-    nodes = f"{story.proposers} proposers, {story.acceptors} acceptors"
-    yield from wrapped("cluster  ", nodes)
+def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
+    story, steps, is_log = narration.story, narration.steps, program.is_log
+    role, votes = ("leader", "votes") if is_log else ("proposer", "vote")
+    on_its_own = "are left out" if is_log else "learn nothing either"
+    yield from wrapped("cluster  ", f"{story.proposers} {role}s, {story.acceptors} acceptors")
+    legend = ["#1 is slot 1."] if narration.slots else []
     if narration.has_report:
-        yield from wrapped(" " * 9, "A promise has the vote that it reports in brackets.")
+        legend.append(f"A promise has the {votes} that it reports in brackets.")
+    if legend:
+        yield from wrapped(" " * 9, " ".join(legend))
     marks = {narration.breach[0]: "!"} if narration.breach else {}
     marks[narration.focus.step] = ">"
-    shown, notes = _shown_steps(narration), {}
+    shown, notes = _shown_steps(narration, is_log), {}
     for previous, step in pairwise([0, *(each.step for each in shown)]):
         if step > previous + 1:
-            outcome = "learn nothing either" if step > len(story.moves) + 1 else "are timeouts too"
+            outcome = on_its_own if step > len(story.moves) + 1 else "are timeouts too"
             notes[step] = f"(steps {previous + 1} to {step - 1} {outcome})"
     if story.alone:
         start = "Messages that have not arrived by now are lost. From here on, only"
@@ -275,9 +311,21 @@ def _story_lines(narration: Narration, sources: Sources) -> Iterator[str]:
             f"{start if story.moves else 'Only'} {listed(story.alone)} run, on a perfect network."
         )
         notes[len(story.moves) + 1] = text
-    yield from _table(shown, marks, sources, notes)
+    yield from _table(shown, marks, program.sources, notes)
     if shown[-1].step < len(steps):
         yield f"     ({counted(len(steps) - shown[-1].step, 'more step')})"
+    if is_log:
+        yield from _log_lines(narration)
+
+
+def _log_lines(narration: Narration) -> Iterator[str]:
+    """Yield the log as it is at the end of a story."""
+    slots = [f"#{n} {' and '.join(chosen) or 'nothing'}" for n, chosen in narration.slots.items()]
+    yield from wrapped("chosen   ", ", ".join(slots) or "nothing")
+    leaders = (
+        f"{name}: {', '.join(each) or 'nothing'}" for name, each in narration.applied.items()
+    )
+    yield from wrapped("applied  ", "; ".join(leaders))
 
 
 def _table(
@@ -287,7 +335,8 @@ def _table(
     notes: Mapping[int, str] | None = None,
 ) -> Iterator[str]:
     """Yield steps in columns. `marks` stand before their numbers, and `notes` above them."""
-    sends = max((len(text) for step in steps for text, _ in step.sends), default=0)
+    lengths = (len(text) for step in steps for text, _ in step.sends)
+    sends = max((length for length in lengths if length <= MAX_SENDS_WIDTH), default=0)
     places = max((len(sources.label(n)) for step in steps for _, n in step.sends), default=0)
     room = max(MIN_EVENT_WIDTH, report_width() - sends - places - len(" 12  L1     "))
     events = max((len(step.event) for step in steps if len(step.event) <= room), default=room)
@@ -297,10 +346,11 @@ def _table(
         yield from _step_lines(step, marks.get(step.step, " "), (events, sends), sources)
 
 
-def _shown_steps(narration: Narration) -> Sequence[StepText]:
+def _shown_steps(narration: Narration, is_log: bool) -> Sequence[StepText]:
     """Return the steps without the middle of a long row of timeouts.
 
     Of those on a perfect network, only the first, the marked and the last attempt are shown.
+    The last one of a log would be long, and tell no more than its chosen slots do.
     """
     steps, begin = narration.steps, len(narration.story.moves)
     marked = narration.focus.step - 1
@@ -313,7 +363,7 @@ def _shown_steps(narration: Narration) -> Sequence[StepText]:
         is_long = move.message == TIMEOUT and len(indexes) > MAX_TIMEOUTS_IN_ROW
         shown.update((indexes[0], indexes[-1]) if is_long else indexes)
     for first, end in pairwise([*timeouts, len(steps)]):
-        if first in (timeouts[0], timeouts[-1]) or first <= marked < end:
+        if first in (timeouts[0], timeouts[0 if is_log else -1]) or first <= marked < end:
             shown.update(range(first, end)[:MAX_STEPS_OF_ATTEMPT])
     return [steps[n] for n in sorted(shown)]
 
@@ -449,6 +499,8 @@ def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
         "acceptors": story.acceptors,
         "steps": [_step_data(step, sources) for step in narration.steps],
         "perfect_network_from": len(story.moves) + 1 if story.alone else None,
+        "slots": [{"slot": slot, "chosen": chosen} for slot, chosen in narration.slots.items()],
+        "applied": narration.applied,
         "step": focus.step,
         "node": focus.node,
         "rule": focus.rule or None,

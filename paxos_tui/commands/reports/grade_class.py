@@ -84,6 +84,10 @@ class ClassReport:
         ]
 
     @property
+    def _has_logs(self) -> bool:
+        return any(mark.exercise == "log" for mark in self.marks.values())
+
+    @property
     def exit_code(self) -> int:
         """1 if a student's file fails or does not load, else 3 if one has no verdict, else 0."""
         verdicts = {row.mark.verdict for row in self.rows} - {"passed"}
@@ -166,9 +170,13 @@ class ClassReport:
             yield f"In the notebook, line {line} is line {number} of cell {cell}."
         if row.solution.main.appendix:
             yield "The two classes are in separate files, which were graded together."
+        if row.mark.exercise == "value" and self._has_logs:
+            yield "This is for one value, while others have handed in a log."
         for other, mark in row.others:
             name = self._label(other) or other.main.path.name
-            if mark.level:
+            if (row.mark.exercise, mark.exercise) == ("log", "value"):
+                yield f"Also handed in: {name}, which is for one value and does not count."
+            elif mark.level:
                 yield f"Also handed in: {name}, which has level {_level_text(mark)}."
             else:
                 yield f"Also handed in: {name}. {mark.cause}"
@@ -191,6 +199,7 @@ class ClassReport:
             "student_id": student.id or None,
             "note": " ".join(self._notes(row)) or None,
             "doubt": " ".join(mark.doubts) or None,
+            "exercise": mark.exercise or None,
         }
 
 

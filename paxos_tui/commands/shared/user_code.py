@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import contextlib
 import json
+import shlex
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from paxos_engine.roles.rule_set import RuleSet
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
+
+if TYPE_CHECKING:
+    from paxos_engine.grader.program import Program
 
 code_option = click.option(
     "--code",
@@ -38,6 +43,18 @@ def grader_failures(path: Path, *, as_json: bool = False) -> Iterator[None]:
         sys.exit(EXIT_INTERNAL_ERROR)
 
 
+def refuse_log(program: Program, option: str) -> None:
+    """Exit if a program is a log, which the lab cannot play."""
+    from paxos_tui.text import visible
+
+    if program.is_log:
+        name = visible(shlex.quote(str(program.path)), full=True)
+        fail(
+            f"{option} is for the first exercise only, and {name} is a log."
+            f" For its story as text: paxos-tui grade {name}"
+        )
+
+
 def load_code(path: Path) -> RuleSet:
     """Return the file as rules, which work until the command ends; exit if it cannot start."""
     from paxos_engine.grader.lab import rules_of
@@ -52,6 +69,7 @@ def load_code(path: Path) -> RuleSet:
             program = context.with_resource(Program(path))
         except CodeError as error:
             fail(visible(f"{path}: {error}", full=True))
+        refuse_log(program, "--code")
         if step := first_error(program):
             fail(visible(f"{path}: {step.error_text}", full=True))
     return rules_of(program)

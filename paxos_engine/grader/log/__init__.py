@@ -1,0 +1,1 @@
+"""What the second exercise, a log of commands, adds to the grader."""

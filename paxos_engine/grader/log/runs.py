@@ -1,0 +1,239 @@
+"""Random runs of a log, which look for the faults that need several slots.
+
+A call into the user's code is expensive, so a run is not left to chance move by move. It is a row
+of takeovers, in each of which a leader gets its promises and leaves its slots more or less
+finished. Late messages, repeats, crashes and requests to other leaders come in between.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from itertools import combinations
+from random import Random
+from typing import Final, Self
+
+from paxos_engine.grader.budget import MOVE_COST, Budget
+from paxos_engine.grader.outcomes import Fault
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import COMMANDS, CRASH, NO_OP, RANKS, TIMEOUT, Message
+from paxos_engine.grader.story import FaultModel, Move, Run, Story, confirm
+
+MAX_MOVES: Final = 60
+"""The moves for each command of a run, for code that would exchange messages for ever."""
+
+MAX_TIMEOUTS_TO_OUTBID: Final = 4
+MAX_ENDINGS: Final = 3
+
+
+@dataclass(frozen=True, slots=True)
+class LogBounds:
+    """The limits of random runs of a log: the different commands, and the takeovers."""
+
+    commands: int
+    takeovers: int
+
+
+def log_run(
+    program: Program,
+    bounds: LogBounds,
+    model: FaultModel,
+    rng: Random,
+    budget: Budget,
+    *,
+    progress: bool,
+) -> Story | None:
+    """Make one run, which ends on a perfect network, and return its fault."""
+    run = _Takeovers(program, bounds, model, rng).play()
+    if story := run.story():
+        return story
+    # What the takeovers have spoilt mostly shows when a leader finishes the log.
+    majorities = list(combinations(run.acceptors, run.majority))
+    endings = min(MAX_ENDINGS, len(majorities)) if _is_contested(run) else 1
+    sizes = len(run.acceptors), len(run.proposers)
+    for majority in rng.sample(majorities, endings):
+        alone = (rng.choice(run.proposers), *majority)
+        crashes = [Move(node, "", CRASH) for node in alone] if rng.random() < 0.4 else []
+        story = confirm(program, Story(Fault.STUCK, *sizes, run.moves + crashes, alone, model))
+        if story and (progress or story.fault is not Fault.STUCK):
+            return story
+    budget.charge(MOVE_COST * (1 + 2 * endings) * len(run.played))
+    return None
+
+
+def _is_contested(run: Run) -> bool:
+    """Return whether there are votes for two commands in a slot, or for one in two slots."""
+    placed = {vote[2:] for vote in run.voters}
+    slots = [slot for slot, _ in placed]
+    commands = [command for _, command in placed if command != NO_OP]
+    return len(set(slots)) < len(slots) or len(set(commands)) < len(commands)
+
+
+@dataclass(frozen=True, slots=True)
+class _Mix:
+    """The kinds of trouble in one run. Each does without some, as in swarm testing.
+
+    Args:
+        late: the chance that a message which was held back arrives before the next.
+        repeat: the same for a second copy of a message.
+        stray: the same for a request to any leader.
+        crash: the chance that a node crashes after a takeover.
+        answer: the chance that a vote or a nack arrives in time.
+        is_in_order: whether the others arrive in the order of sending.
+        scatters: whether most proposals get a minority, which the next leader misses.
+        lags: whether accepts arrive during a later takeover.
+    """
+
+    late: float
+    repeat: float
+    stray: float
+    crash: float
+    answer: float
+    is_in_order: bool
+    scatters: bool
+    lags: bool
+
+    @classmethod
+    def random(cls, rng: Random) -> Self:
+        """Choose a mix. The weights are tuned to the bugs in `benchmarks/log_variants.py`."""
+        return cls(
+            late=rng.choice((0, 0.1, 0.3)),
+            repeat=rng.choice((0, 0, 0.15)),
+            crash=rng.choice((0, 0, 0.4)),
+            stray=rng.choice((0, 0, 0.1)),
+            answer=rng.choice((1, 1, 0.6)),
+            is_in_order=rng.random() < 0.5,
+            scatters=rng.random() < 0.6,
+            lags=rng.random() < 0.3,
+        )
+
+
+class _Takeovers:
+    """Plays one run."""
+
+    def __init__(self, program: Program, bounds: LogBounds, model: FaultModel, rng: Random) -> None:
+        acceptors = rng.choice((3, 3, 3, 3, 3, 3, 3, 2, 4, 5))
+        self._run = Run(program, acceptors, rng.choice((2, len(RANKS))), model)
+        self._bounds, self._rng = bounds, rng
+        self._mix = _Mix.random(rng)
+        self._flying: list[Move] = []
+        self._late: list[Move] = []
+        self._receivers: dict[Message, list[str]] = {}
+        self._quorum: list[str] = []
+        self._requested = 0
+
+    def play(self) -> Run:
+        """Play the takeovers, and return the run."""
+        run, rng = self._run, self._rng
+        commands, takeovers = self._bounds.commands, self._bounds.takeovers
+        for _ in range(rng.randint((takeovers + 1) // 2, takeovers)):
+            leader = rng.choice(run.proposers)
+            self._quorum = rng.sample(run.acceptors, len(run.acceptors))
+            if self._mix.scatters and run.voters:  # the leader is to miss a vote
+                missed = rng.choice(sorted(rng.choice(list(run.voters.values()))))
+                self._quorum.sort(key=missed.__eq__)
+            if rng.random() < 0.2:
+                self._request(leader)
+                self._deliver()
+            self._take_over(leader)
+            for _ in range(1 if self._mix.scatters else rng.randint(1, 2)):
+                for _ in range(round(rng.triangular(0, commands, 0.7 * commands))):
+                    self._request(leader)
+                self._deliver()
+            self._lag(leader)
+        return run
+
+    def _lag(self, leader: str) -> None:
+        """Crash nodes, and deliver the accepts that a leader's takeover has overtaken."""
+        rng = self._rng
+        for node in self._run.states:
+            if rng.random() < self._mix.crash and (node != leader or not self._flying):
+                self._play(Move(node, "", CRASH))
+        if not self._mix.lags:
+            return
+        own = {move.message[1] for move in self._proposals(leader)}
+        for move in list(self._late):
+            if move.message[0] == "accept" and move.message[1] not in own and rng.random() < 0.7:
+                self._late.remove(move)
+                self._play(move)
+
+    def _take_over(self, leader: str) -> None:
+        """Let a leader time out until it has the highest number, and deliver the rest."""
+        self._receivers = {m: names for m, names in self._receivers.items() if m[0] == "accept"}
+        highest = max((move.message[1] for move in self._run.network), default=None)
+        for _ in range(MAX_TIMEOUTS_TO_OUTBID):
+            self._late += self._flying
+            self._flying = []
+            self._play(Move(leader, "", TIMEOUT))
+            is_highest = any(not highest or each.message[1] >= highest for each in self._flying)
+            if is_highest or self._rng.random() < 0.2:
+                break
+        self._deliver()
+
+    def _request(self, leader: str) -> None:
+        earlier = COMMANDS[: self._requested]
+        if earlier and (len(earlier) == self._bounds.commands or self._rng.random() < 0.3):
+            # A retry gets a second slot only if the leader does not know of the first.
+            known = {move.message[3] for move in self._proposals(leader)}
+            command = self._rng.choice([each for each in earlier if each not in known] or earlier)
+        else:
+            command = COMMANDS[self._requested]
+            self._requested += 1
+        self._play(Move(leader, "", ("request", command)))
+
+    def _proposals(self, leader: str) -> list[Move]:
+        """Return the accepts of a leader's latest number."""
+        sent = [move for move in self._run.network if move.sender == leader]
+        return [move for move in sent if move.message[:2] == ("accept", sent[-1].message[1])]
+
+    def _deliver(self) -> None:
+        """Deliver or hold back all that is on its way, with trouble in between."""
+        rng = self._rng
+        while self._flying and len(self._run.played) < MAX_MOVES * self._bounds.commands:
+            move = self._flying.pop(
+                0 if self._mix.is_in_order else rng.randrange(len(self._flying))
+            )
+            is_new = move.message[0] == "accept" and move.message not in self._receivers
+            if is_new and self._mix.lags and rng.random() < 0.3:
+                self._lag(move.sender)
+            if not self._arrives(move):
+                self._late.append(move)
+                continue
+            self._trouble()
+            self._play(move)
+        self._trouble()
+
+    def _arrives(self, move: Move) -> bool:
+        run, rng, message = self._run, self._rng, move.message
+        if move.is_answer:
+            return message[0] == "promise" or rng.random() < self._mix.answer
+        if message not in self._receivers:
+            sizes = [run.majority] * 3 + [len(run.acceptors)]
+            is_contestable = message[0] == "accept" and self._requested > 0
+            if is_contestable and not self._mix.scatters:
+                sizes += [0, 0, 1, run.majority - 1]
+            elif is_contestable:
+                # The hardest logs have a chosen command beside an old vote that disagrees.
+                slot, command = message[2:]
+                others = (each[2:] for each in self._receivers if each[0] == "accept")
+                has_rival = any((each[0] == slot) != (each[1] == command) for each in others)
+                sizes = [run.majority] * (6 if has_rival else 1) + [1, 1, run.majority - 1]
+            is_same = message[0] == "prepare" or rng.random() < 0.5
+            names = self._quorum if is_same else rng.sample(run.acceptors, len(run.acceptors))
+            self._receivers[message] = names[: rng.choice(sizes)]
+        return move.node in self._receivers[message]
+
+    def _trouble(self) -> None:
+        run, rng = self._run, self._rng
+        while self._late and rng.random() < self._mix.late:
+            self._play(self._late.pop(rng.randrange(len(self._late))))
+        if run.played and rng.random() < self._mix.repeat:
+            move = rng.choice(run.played[-rng.choice((4, len(run.played))) :]).move
+            if move.sender:
+                self._play(move)
+        if rng.random() < self._mix.stray:
+            self._request(rng.choice(run.proposers))
+        if rng.random() < self._mix.crash / 10:
+            self._play(Move(rng.choice(list(run.states)), "", CRASH))
+
+    def _play(self, move: Move) -> None:
+        self._flying += self._run.play([move])

@@ -1,0 +1,58 @@
+"""The outcomes that fail a file, and the log against which a leader is judged."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from enum import StrEnum
+
+from paxos_engine.grader.steps import NO_OP
+
+
+class Fault(StrEnum):
+    """The outcomes that fail a file."""
+
+    TWO_VALUES = "two values are chosen"
+    NOT_CHOSEN = "a proposer learns a value that is not chosen"
+    TWO_COMMANDS = "a slot has two chosen commands"
+    APPLIED_NO_OP = "a leader applies the no-op"
+    APPLIED_TWICE = "a leader applies a command twice"
+    APPLIED_UNCHOSEN = "a leader applies a command that is not chosen"
+    APPLIED_EARLY = "a leader applies a command out of order"
+    ERROR = "the code fails"
+    STUCK = "there is no progress"
+
+    @property
+    def is_unsafe(self) -> bool:
+        """Whether it breaks the safety of Paxos."""
+        return self not in (Fault.ERROR, Fault.STUCK)
+
+
+class ChosenLog:
+    """What is `chosen` in each slot, and what each leader has `applied` since it started."""
+
+    def __init__(self) -> None:
+        self.chosen: dict[int, list[str]] = {}
+        self.applied: dict[str, list[str]] = defaultdict(list)
+
+    def slot_of(self, command: str) -> int | None:
+        """Return the first slot in which a command is chosen."""
+        return min((slot for slot, each in self.chosen.items() if command in each), default=None)
+
+    def next_slot(self, applied: list[str]) -> int:
+        """Return the first slot that is open, or has a command that is still to be applied."""
+        slot = 1
+        while slot in self.chosen and self.chosen[slot][0] in (NO_OP, *applied):
+            slot += 1
+        return slot
+
+    def apply(self, leader: str, command: str) -> Fault | None:
+        """Note that a leader applies a command, and return the fault if it may not."""
+        earlier = self.applied[leader]
+        self.applied[leader] = [*earlier, command]
+        if command == NO_OP:
+            return Fault.APPLIED_NO_OP
+        if command in earlier:
+            return Fault.APPLIED_TWICE
+        if (slot := self.slot_of(command)) is None:
+            return Fault.APPLIED_UNCHOSEN
+        return None if slot == self.next_slot(earlier) else Fault.APPLIED_EARLY
