@@ -127,6 +127,7 @@ def test_the_course_ends_by_offering_the_grader() -> None:
     while not session.is_finished:
         session.proceed()
     assert "paxos-tui grade --new mine.py" in said(session)
+    assert "paxos-tui grade --new --log" in said(session)
 
 
 def test_a_feature_is_hidden_until_its_step() -> None:
