@@ -28,7 +28,7 @@ from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers
 from paxos_tui.web.protocol import Download, Start, View
 
-PAST_BYTES: Final = 8 << 20
+PAST_BYTES: Final = 4 << 20
 """The limit of the journal, whose temporary file is in memory here."""
 
 LINKED: Final = "This branch came with the link. Backspace undoes a move, and ? lists all keys."
@@ -85,7 +85,9 @@ class SiteApp(VisitorApp):
         if timeline is not None:
             pass
         elif view == "live":
-            cluster = Cluster(ClusterConfig(past_bytes=PAST_BYTES), runner=runner)
+            cluster = Cluster(
+                ClusterConfig(past_bytes=PAST_BYTES), clock=runner.node_clock, runner=runner
+            )
         elif view == "lesson":
             start.lesson = course.find(argument).scenario.id
         elif view in ("course", "lab", "single") and not argument:

@@ -41,13 +41,13 @@ class BuildError(Exception):
 
 
 def run(purpose: str, *command: str | Path) -> None:
-    """Run a tool, and raise BuildError with the end of its output if it fails."""
+    """Run a tool, and raise BuildError with both ends of its output if it fails."""
     done = subprocess.run(
         command, stdin=subprocess.DEVNULL, capture_output=True, errors="replace", check=False
     )
     if done.returncode:
         lines = (done.stderr or done.stdout).strip().splitlines()
-        raise BuildError("\n".join([f"cannot {purpose}:", *lines[-8:]]))
+        raise BuildError("\n".join([f"cannot {purpose}:", *lines[:4], *lines[4:][-4:]]))
 
 
 def fetch(folder: Path) -> None:
@@ -58,7 +58,11 @@ def fetch(folder: Path) -> None:
         )
     packages = (f"{name}@{version}" for name, version in NPM.items())
     options = ("--ignore-scripts", "--no-package-lock", "--no-audit", "--prefer-offline")
-    run("fetch from npm", "npm", "install", *options, "--prefix", folder, *packages)
+    retries = (
+        "--fetch-retries=1",
+        "--fetch-retry-mintimeout=1000",
+    )  # or, offline, it takes minutes
+    run("fetch from npm", "npm", "install", *options, *retries, "--prefix", folder, *packages)
     pip = (
         sys.executable,
         "-m",

@@ -25,6 +25,8 @@ JOB_SLICE_SECONDS: Final = 0.05
 PAUSE_SECONDS: Final = 0.004
 """The length of that turn. Pyodide does not wait at all for a timer of up to 2 ms."""
 
+MAX_STALL_SECONDS: Final = 0.1
+
 
 class LoopRunner(Runner):
     """Steps the workers between the console's messages, and keeps their datagrams in memory."""
@@ -36,13 +38,20 @@ class LoopRunner(Runner):
         self._workers: list[Worker] = []
         self._has_input = asyncio.Event()
         self._tasks: dict[str, asyncio.Task[None]] = {}  # the loop does not keep them alive
-        self._job_pauses_at = 0.0
+        self._job_pauses_at = self._node_time = 0.0
+        self._read_at = self.clock()
         self._resumed, self._resumes_at = threading.Event(), 0.0
         network = MemoryNetwork(self._has_input.set)
         self.new_socket, self.socket_pair = network.new_socket, network.socket_pair
         self.new_selector = cast("Any", MemorySelector)
         # Pyodide does not count its blocks.
         self.heap_size = lambda: len(gc.get_objects()) + gc.get_freeze_count()
+
+    def node_clock(self) -> float:
+        """Return the time without stalls of the tab, which the nodes would take for failures."""
+        last, self._read_at = self._read_at, self.clock()
+        self._node_time += min(self._read_at - last, MAX_STALL_SECONDS)
+        return self._node_time
 
     def start(self, worker: Worker) -> Callable[[], None]:
         """Step `worker` from now on."""
