@@ -74,6 +74,6 @@ def grade(source: str, send: Send) -> GradeReport | None:
         text = f"The grader has failed, which says nothing about the code: {error}"
         send("verdict", {"text": text})
     else:
-        send("verdict", {"text": text, "line": line, "hasStory": report.narration is not None})
+        send("verdict", {"text": text, "line": line, "hasStory": report.opens_in_lab})
         return report
     return None

@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import sys
+from contextlib import contextmanager
 from importlib.metadata import packages_distributions
 from importlib.util import find_spec
 from pathlib import Path
@@ -15,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from benchmarks.paxos_variants import variant
+from paxos_engine.grader.source import skeleton
 from paxos_tui.site.build import LEFT_OUT
 from paxos_tui.site.parts import WHEELS
 from tests.grader.files import REPEATED_PROMISE
@@ -65,27 +67,35 @@ class Page:
         return self.take("address")
 
 
-@pytest.fixture(scope="module")
-def page(tmp_path_factory):
+@contextmanager
+def worker(folder):
     """Yield the page of one worker. Afterwards, check that the site has all that it imported."""
     with subprocess.Popen(
         [sys.executable, "-m", "tests.site.worker"],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
-        cwd=tmp_path_factory.mktemp("worker"),
+        cwd=folder,
         env={**os.environ, "PYTHONPATH": str(ROOT), "ESCDELAY": "1"},
     ) as process:
         page = Page(process)
         page.send("resize", [120, 32])
-        yield page
-        process.kill()
+        try:
+            yield page
+        finally:
+            process.kill()
     wheels = {wheel.partition("==")[0] for wheel in WHEELS} | {"paxos-tui", "backports.zstd"}
     providers = packages_distributions()
     for module in page.modules:
         assert set(providers.get(module.partition(".")[0], ())) <= wheels, module
         path = module.replace(".", "/")
         assert not (LEFT_OUT.search(f"{path}.py") and find_spec(module)), module
+
+
+@pytest.fixture(scope="module")
+def page(tmp_path_factory):
+    with worker(tmp_path_factory.mktemp("worker")) as page:
+        yield page
 
 
 def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page, tmp_path):
@@ -174,3 +184,11 @@ def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page
     assert (watched[0], watched[-1]) == ("running", "returned")
     assert page.open("story") == ""
     page.see("is the cause")
+
+
+def test_a_log_is_graded_but_its_story_is_not_offered(tmp_path):
+    with worker(tmp_path) as page:
+        page.send("grade", skeleton(is_log=True))
+        verdict = page.take("verdict")
+    assert verdict["text"].startswith("verdict  STUCK")
+    assert not verdict["hasStory"]

@@ -1,0 +1,28 @@
+"""The runner of the site, on a clock that the test moves."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from paxos_tui.site.runner import MAX_STALL_SECONDS, LoopRunner
+
+
+def test_the_nodes_do_not_see_a_stall_of_the_tab():
+    runner = LoopRunner()
+    runner.clock = iter([10**9, 10**9 + 0.0625, 10**9 + 60]).__next__
+    first, second, third = (runner.node_clock() for _ in range(3))
+    assert (second - first, third - second) == pytest.approx((0.0625, MAX_STALL_SECONDS))
+
+
+async def test_a_long_job_goes_on_in_the_background_and_lets_others_run():
+    runner, done = LoopRunner(), []
+    runner.clock = lambda: len(done)
+    runner.call_in_steps("job", (done.append(step) for step in range(10)), timeout=2)
+    seen = {len(done)}
+    while len(done) < 10:
+        await asyncio.sleep(0.001)
+        seen.add(len(done))
+    assert min(seen) == 3
+    assert len(seen) > 2
