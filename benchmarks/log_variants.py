@@ -23,6 +23,7 @@ UNSAFE: Final[dict[str, Edits]] = {
     "a promise is not saved": {"= number\n        self.persist()": "= number"},
     "a vote is not saved": {"command)\n        self.persist()": "command)"},
     "the round is not saved": {"        self.node.save(self.round)\n": ""},
+    "a nack lowers the round": {"max(self.round": "min(self.round"},
     "half is a quorum": {" // 2 + 1": " // 2"},
     "a repeated vote counts twice": {"add(acceptor)": "add(len(self.voters[slot]))"},
     "an old vote counts": {"number != self.number or slot": "slot"},

@@ -98,8 +98,8 @@ STAGES: Final = (
 
 LOG_STAGES: Final = (
     Stage(1, LogBounds(3, 0), runs=40, budget=300_000, progress=True),
-    *(
-        stage._replace(budget=stage.budget / 2, in_slot=True)
+    *(  # the longest searches leave some of their time to the runs
+        stage._replace(budget=min(stage.budget, 400_000), in_slot=True)
         for stage in STAGES
         if stage.number == 2
     ),

@@ -234,7 +234,7 @@ FAULTY = {
     "slots are compared as text": ("", "unsafe", NEEDS_TEN_SLOTS),
     **{
         f"{name}, behind a no-op": ("", "unsafe", BARRIER | edits)
-        for name, edits in list(UNSAFE.items())[:7]
+        for name, edits in list(UNSAFE.items())[:8]
     },
     "a vote is no promise, behind a no-op": (
         "",
