@@ -25,7 +25,8 @@ JOB_SLICE_SECONDS: Final = 0.05
 PAUSE_SECONDS: Final = 0.004
 """The length of that turn. Pyodide does not wait at all for a timer of up to 2 ms."""
 
-MAX_STALL_SECONDS: Final = 0.1
+MAX_STALL_SECONDS: Final = 0.2
+"""Longer than the workers ever sleep, and too short to cause a takeover."""
 
 
 class LoopRunner(Runner):

@@ -116,9 +116,9 @@ async def test_every_lesson_is_solved_and_progress_survives_a_reload(site, tmp_p
 async def test_a_failover_its_lab_and_a_search_that_is_cancelled(site, tmp_path, copy):
     async with visit(tmp_path, site.replace("paxos", copy)) as page:
         await opened(page, "#live")
-        await see(page, "L2 is primary")
+        first = (await see(page, r"(L\d) is primary"))[1]
         await press(page, "w p")
-        await see(page, "L1 is primary")
+        await see(page, rf"(?!{first})L\d is primary")
         await see(page, r"[1-9]\d* answers/s")
         await press(page, "r w O")
         await see(page, "time stands still")

@@ -64,7 +64,6 @@ class Grader {
     $("select").value = exercise;
     this.editor.setSession(this.#sessions.get(exercise));
     this.editor.resize();
-    this.editor.focus();
   }
 
   #grade() {

@@ -91,6 +91,11 @@ function showFailure(text, details = text) {
   else showNotice(text, { canContinue: true });
 }
 
+// In an iframe, taking the focus unasked would scroll the page around it, and take its keys.
+function offerFocus(control) {
+  if (window === top || document.hasFocus() || navigator.userActivation?.hasBeenActive) control.focus();
+}
+
 function markMenu(name) {
   for (const link of document.querySelectorAll("nav a")) {
     link.ariaCurrent = link.hash === `#${MENU_ENTRIES[name] ?? name}` ? "page" : null;
@@ -107,8 +112,7 @@ function showAddress(shown) {
   if (!isFirst) return showHint(view === "live" && address !== "live" ? RETURN : HINTS[view]);
   notice.hidden = bar.hidden = true;
   frame.inert = false;
-  // In an iframe, taking the focus would scroll the page around it.
-  if (window === top || document.hasFocus()) terminal.focus();
+  offerFocus(terminal);
 }
 
 async function open(name, argument = "", files = []) {
@@ -136,6 +140,7 @@ async function open(name, argument = "", files = []) {
     if (!grader || view !== "grade") return;
     notice.hidden = true;
     grader.show(argument || "value");
+    offerFocus(grader.editor);
   } else {
     showNotice(`The grader has only the exercises ${Object.keys(built.skeletons).join(" and ")}.`);
   }
