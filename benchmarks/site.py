@@ -40,7 +40,7 @@ SECONDS: Final = {"quick": 10.0, "usual": 1_800.0, "long": 7_200.0}
 
 NOTES: Final = (
     "the download is all files of the site; a visitor who never grades fetches no editor",
-    "the first screen counts all of Chromium's processes, with an empty cache",
+    "the first screen counts all threads of the tab's process, with an empty cache",
     "a key is painted when the terminal has drawn its effect, without a GPU",
     "the keys deliver a message and undo that in the lab, and go back in time and return when live",
 )
@@ -147,28 +147,39 @@ async def see(page: Page, pattern: str, seconds: float = 120) -> re.Match[str]:
 async def _open(browser: Browser[Page], link: str) -> Page:
     profile = await browser.new_profile(Path(tempfile.gettempdir()))
     page = await browser.open(profile, link, (1366, 768), KEEP_TERMINAL)
-    await see(page, "SAFE")
+    await see(page, r"(?s)\A(?!.*Loading).*SAFE")  # only then does it take keys
     return page
+
+
+async def _start_load(page: Page) -> None:
+    await page.press("w")
+    await see(page, "load 20/s")
+
+
+def _tab_process(browser: Browser[Page]) -> psutil.Process:
+    """Return the largest renderer, which runs the page and its worker."""
+    family = psutil.Process(browser.pid).children(recursive=True)
+    renderers = (each for each in family if "--type=renderer" in " ".join(each.cmdline()))
+    return max(renderers, key=lambda each: each.memory_info().rss)
 
 
 async def _visit(link: str, view: str, is_loaded: bool, pairs: int) -> Sample:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         async with chromium(Path(folder), Page) as browser:
             await asyncio.sleep(3)  # until the browser itself has started
-            before = _cpu_seconds(browser.pid)
             page = await _open(browser, f"{link}#{view}")
-            start = _cpu_seconds(browser.pid) - before
+            start = sum((tab := _tab_process(browser)).cpu_times()[:2])
             await see(page, "is primary|you are the network")
             if is_loaded:
-                await page.press("w")
+                await _start_load(page)
             await asyncio.sleep(3)
-            delays, before = [], _cpu_seconds(browser.pid)
+            delays, before = [], sum(tab.cpu_times()[:2])
             for key, text, is_shown in KEYS[view] * pairs:
                 await page.evaluate(f"timeKey({text!r}, {is_shown})")
                 await page.press(key)
                 delays.append(await page.evaluate("keyTime"))
                 await asyncio.sleep(0.4)
-            cpu = (_cpu_seconds(browser.pid) - before) / len(delays)
+            cpu = (sum(tab.cpu_times()[:2]) - before) / len(delays)
     return {
         MEDIAN: percentile(delays, 0.5),
         "key, p95 ms": percentile(delays, 0.95),
@@ -177,21 +188,13 @@ async def _visit(link: str, view: str, is_loaded: bool, pairs: int) -> Sample:
     }
 
 
-def _cpu_seconds(pid: int) -> float:
-    browser = psutil.Process(pid)
-    return float(sum(sum(each.cpu_times()[:4]) for each in [browser, *browser.children(True)]))
-
-
 async def watch_memory(link: str, seconds: float) -> Sample:
     """Return the memory of a tab whose cluster runs under load for so long."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         async with chromium(Path(folder), Page) as browser:
             page = await _open(browser, link)
-            await page.press("w")
-            family = psutil.Process(browser.pid).children(True)
-            renderers = (each for each in family if "--type=renderer" in " ".join(each.cmdline()))
-            tab = max(renderers, key=lambda each: each.memory_info().rss)
-            sizes = []
+            await _start_load(page)
+            tab, sizes = _tab_process(browser), []
             for _ in range(READINGS):
                 await asyncio.sleep(seconds / READINGS)
                 sizes.append(tab.memory_info().rss / 1e6)

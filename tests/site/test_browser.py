@@ -175,6 +175,9 @@ async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
         assert await page.evaluate("ace.edit('editor').getValue()") == variant(REPEATED_PROMISE)
         await page.evaluate("location.hash = 'grade=log'")
         await see(page, r"My Paxos, for a .*log")
+        await click(page, "#grade")
+        await see(page, "verdict  STUCK")
+        assert await page.evaluate("document.querySelector('#story').hidden")
 
 
 async def test_code_that_misbehaves_is_stopped_at_its_line_even_without_storage(site, tmp_path):

@@ -7,6 +7,7 @@ import { download } from "./terminal.js";
 const WELCOME = `Fill in the methods, and press Grade or Ctrl-Enter. The grader searches for a run in which your code goes wrong, tells its story and marks the line.
 
 Your code stays in this browser. Escape leaves the editor.`;
+const SEARCHING = "Most bugs show within seconds. A correct file goes through every search, which can take minutes.";
 
 const $ = (selector) => document.querySelector(selector);
 
@@ -67,7 +68,7 @@ class Grader {
   }
 
   #grade() {
-    this.showVerdict({ text: "" }); // the grader changes its Python, so each file gets a new one
+    this.showVerdict({ text: SEARCHING }); // the grader changes its Python, so each file gets a new one
     this.showProgress(0, "Loading Python");
     this.#gradedText = this.editor.getValue();
     this.python.send("grade", this.#gradedText);
