@@ -103,7 +103,7 @@ LOG_STAGES: Final = (
         for stage in STAGES
         if stage.number == 2
     ),
-    Stage(3, runs=600, budget=1_000_000, needs_doubt=True, in_slot=True),
+    Stage(3, runs=1_000, budget=2_500_000, needs_doubt=True, in_slot=True),
     Stage(4, LogBounds(3, 3), runs=600, budget=3_600_000, progress=True),
     Stage(4, LogBounds(5, 4), runs=60, budget=1_200_000, progress=True),
     Stage(4, LogBounds(12, 2), runs=30, budget=900_000, progress=True),
@@ -282,8 +282,8 @@ def _one_run(
         progress_run(nodes, program, seed, budget)
     else:
         run = nodes.doubts.stage_again(budget)
-        if stage.in_slot:
-            story = in_every_slot(program, run, nodes.model, settles=seed % 2 == 1).story()
+        for settles in (True, False) if stage.in_slot else ():
+            story = story or in_every_slot(program, run, nodes.model, settles=settles).story()
     return [story] if story else []
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from functools import partial
+from pathlib import Path
 
 import pytest
 from rich.cells import cell_len
@@ -39,11 +40,12 @@ QUICK = (ALONE, ACCEPTOR, LEADER, TAKEOVERS)
 def report_on(tmp_path, monkeypatch):
     """Grade a source; in some `stages`, without the runs that look for a shorter story."""
     programs = []
+    monkeypatch.chdir(tmp_path)
 
     def report(source, stages=None):
         if stages:
             monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
-        (path := tmp_path / "mine.py").write_text(source)
+        (path := Path("mine.py")).write_text(source)
         programs.append(program := Program(path))
         result = grade(program, stages=stages)
         return GradeReport(program, result, result.story and narrate(program, result.story))
@@ -228,19 +230,23 @@ def test_a_correct_log_passes_without_a_doubt(report_on, style):
     assert (report.grade.verdict, report.doubts) == ("passed", {})
 
 
+IN_ONE_SLOT = (
+    "a promise is not saved",
+    "a vote is not saved",
+    "the round is not saved",
+    "half is a quorum",
+    "a repeated vote counts twice",
+    "an old vote counts",
+    "it takes the lowest report",
+    "a vote is no promise",
+)
+"""Behind a no-op, "a nack lowers the round" is not found: see the reference of the grader."""
+
 FAULTY = {
     **{name: ("", "unsafe", edits) for name, edits in UNSAFE.items()},
     **{name: ("", "stuck", edits) for name, edits in STUCK.items()},
     "slots are compared as text": ("", "unsafe", NEEDS_TEN_SLOTS),
-    **{
-        f"{name}, behind a no-op": ("", "unsafe", BARRIER | edits)
-        for name, edits in list(UNSAFE.items())[:8]
-    },
-    "a vote is no promise, behind a no-op": (
-        "",
-        "unsafe",
-        BARRIER | UNSAFE["a vote is no promise"],
-    ),
+    **{f"{name}, behind a no-op": ("", "unsafe", BARRIER | UNSAFE[name]) for name in IN_ONE_SLOT},
     **BUGS_IN_STYLES,
 }
 
