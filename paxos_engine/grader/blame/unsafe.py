@@ -84,7 +84,8 @@ def error_cause(evidence: Evidence) -> Cause:
     if prepares[-1].message[1] != message[1]:
         return failure._replace(text=f"{step.error}. This answer is for an earlier number, {name}")
     first, again = next(s for s in prepares if s.message[1] == message[1]), prepares[-1]
-    is_old = evidence.origin(last).step < again.step
+    has_asked = any(each.step >= again.step for each in evidence.sent("accept", node=node))
+    is_old = evidence.origin(last).step < again.step or (message[0] == "accepted" and not has_asked)
     if is_old and (crashes := evidence.crashes_that_matter(first, again)):
         effect = f"uses {name} again, and gets an old answer"
         return _then_fails(evidence, forgotten(evidence, first, crashes[0], again, effect))
