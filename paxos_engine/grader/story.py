@@ -256,7 +256,7 @@ def run_alone(program: Program, states: Mapping[str, int]) -> tuple[list[Move], 
     return moves, False
 
 
-def _serve_clients(run: Run, alone: tuple[str, ...]) -> None:
+def serve_clients(run: Run, alone: tuple[str, ...], timeouts: int = MAX_TIMEOUTS) -> None:
     """Run the first node, a leader, with the others on a perfect network.
 
     After each timeout, a client sends the commands one by one for as long as they are applied.
@@ -275,7 +275,7 @@ def _serve_clients(run: Run, alone: tuple[str, ...]) -> None:
                 queue += [each for each in sent if each.node in alone]
 
     counts = []
-    for _ in range(MAX_TIMEOUTS):
+    for _ in range(timeouts):
         counts.append(len(run.log.applied[leader]))
         exchange(TIMEOUT)
         for command in commands:
@@ -286,7 +286,7 @@ def _serve_clients(run: Run, alone: tuple[str, ...]) -> None:
         else:
             run.learners.add(leader)
             return
-    if len(run.log.applied[leader]) > counts[-RECENT_TIMEOUTS]:
+    if len(run.log.applied[leader]) > counts[-RECENT_TIMEOUTS:][0]:
         run.learners.add(leader)
 
 
@@ -295,7 +295,7 @@ def replay(program: Program, story: Story) -> Run:
     run = Run(program, story.acceptors, story.proposers, story.model)
     run.play(story.moves)
     if story.alone and program.is_log:
-        _serve_clients(run, story.alone)
+        serve_clients(run, story.alone)
     elif story.alone:
         run.play(run_alone(program, {name: run.states[name] for name in story.alone})[0])
     return run

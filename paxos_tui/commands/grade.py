@@ -53,7 +53,9 @@ class _ClassOptions:
     type=click.Path(path_type=Path, readable=False),
 )
 @click.option("--new", is_flag=True, help="Write a commented skeleton to FILE.")
-@click.option("--log", is_flag=True, help="With --new: the skeleton of a log of commands.")
+@click.option(
+    "--log", is_flag=True, help="The second exercise: write its skeleton, or accept no other."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 @click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab; not for a log.")
 @click.option(
@@ -105,15 +107,13 @@ def grade(
     """
     if new + as_json + in_lab > 1:
         fail("choose one of --new, --json and --lab")
-    if log and not new:
-        fail("--log goes with --new. To grade a log, leave it out: its class Leader tells it")
     console = pop_console_options(more)
     path, options = file[0], _ClassOptions(**more)
     holds_files = os.path.isdir(path) or path.suffix.lower() in PACKED_SUFFIXES
     if options != _ClassOptions() or len(file) > 1 or (holds_files and not new):
         if new or in_lab:
             fail(f"--{'new' if new else 'lab'} takes one file of Python, and no option for a class")
-        _grade_class(file, as_json, options)
+        _grade_class(file, as_json, options, only_logs=log)
         return
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
@@ -121,10 +121,12 @@ def grade(
         _write_skeleton(path, is_log=log)
         return
     with grader_failures(path, as_json=as_json):
-        _grade_file(path, as_json, in_lab, console)
+        _grade_file(path, as_json, in_lab, console, only_logs=log)
 
 
-def _grade_file(file: Path, as_json: bool, in_lab: bool, console: dict[str, Any]) -> None:
+def _grade_file(
+    file: Path, as_json: bool, in_lab: bool, console: dict[str, Any], *, only_logs: bool
+) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
     from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
@@ -132,6 +134,9 @@ def _grade_file(file: Path, as_json: bool, in_lab: bool, console: dict[str, Any]
 
     try:
         program = Program(file)
+        if only_logs and not program.is_log:
+            program.close()
+            raise CodeError("this is for one value, and --log asks for a log")
     except CodeError as error:
         if as_json:
             click.echo(json.dumps({"file": str(file), "verdict": "invalid", "summary": str(error)}))
@@ -154,7 +159,9 @@ def _grade_file(file: Path, as_json: bool, in_lab: bool, console: dict[str, Any]
     sys.exit(EXIT_CODES[report.grade.verdict])
 
 
-def _grade_class(paths: Sequence[Path], as_json: bool, options: _ClassOptions) -> None:
+def _grade_class(
+    paths: Sequence[Path], as_json: bool, options: _ClassOptions, *, only_logs: bool
+) -> None:
     from paxos_engine.simulation.executors import processors
     from paxos_tui.commands.reports.grade_class import ClassReport
     from paxos_tui.commands.reports.gradebook import GradebookReport
@@ -167,9 +174,10 @@ def _grade_class(paths: Sequence[Path], as_json: bool, options: _ClassOptions) -
     _check_options(options, as_json)
     table, gradebook = options.table, _read_gradebook(options)
     try:
-        report = ClassReport(find_submissions(paths, () if options.no_layout else LAYOUTS))
+        submissions = find_submissions(paths, () if options.no_layout else LAYOUTS)
     except FolderError as error:
         fail(visible(str(error), full=True))
+    report = ClassReport(submissions, only_logs=only_logs)
     try:
         with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
             report.grade(options.jobs or processors(), options.time_limit or TIME_LIMIT)

@@ -28,7 +28,7 @@ class Mark(msgspec.Struct, frozen=True):
         level_cause: why it is not known to get further, unless `cause` is the reason.
         cut: the titles of the searches that were cut short or left out.
         doubts: each rule that a file breaks without a fault, with the steps that do so.
-        exercise: "value" or "log"; empty if the file does not load, or is only the skeleton.
+        exercise: "value" or "log"; empty for a skeleton, and where that is not known.
         is_done: whether nothing more will be found out.
     """
 

@@ -19,12 +19,13 @@ from msgspec.structs import replace
 from paxos_engine.grader.levels import Level, grade_level, missed_level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.source import skeleton
+from paxos_engine.grader.source import read_source, skeleton
 from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
 from paxos_tui.marking.mark import Mark, as_sentence
+from paxos_tui.marking.outline import outline_of
 
 
 def main(path: Path) -> None:
@@ -53,7 +54,8 @@ def marks(path: Path) -> Iterator[Mark]:
         program = Program(path)
     except CodeError as error:
         place = error.line or None, _other_file(path, Path(error.file or path))
-        yield Mark("invalid", _sentence(str(error)), *place, missed=Level.LOADS)
+        mark = Mark("invalid", _sentence(str(error)), *place, missed=Level.LOADS)
+        yield replace(mark, exercise="log") if _looks_like_log(path) else mark
         return
     with program:
         known = Mark(level=Level.LOADS, exercise=_exercise_of(program))
@@ -128,6 +130,14 @@ def _mark_of(program: Program, result: Grade) -> Mark:
 
 def _other_file(graded: Path, file: Path) -> str:
     return "" if file == graded else os.path.relpath(file, graded.parent)
+
+
+def _looks_like_log(path: Path) -> bool:
+    try:
+        outline = outline_of(read_source(path))
+    except CodeError:
+        return False
+    return (outline.defines | outline.borrows) - {"Acceptor"} == {"Leader"}
 
 
 def _exercise_of(program: Program) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -19,11 +20,13 @@ from paxos_engine.grader.outcomes import ChosenLog, Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import skeleton
 from paxos_engine.grader.stages import LOG_STAGES, Stage, grade
-from paxos_engine.grader.steps import NO_OP, CodeError
-from paxos_engine.grader.story import Move, Story, confirm
+from paxos_engine.grader.steps import CRASH, NO_OP, TIMEOUT, CodeError
+from paxos_engine.grader.story import Move, Run, Story, confirm
 from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.marking.mark import Mark
 from paxos_tui.marking.worker import marks
 from tests.grader.log_bugs import BUGS_IN_STYLES
+from tests.marking.downloads import report_of
 from tests.tui.command import call
 from tests.work_budget import one_in
 
@@ -136,6 +139,17 @@ def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(re
     assert len(report.narration.slots[2]) == 2
 
 
+def test_a_failure_after_a_number_was_used_again_names_the_missing_save(report_on):
+    source = log_variant(UNSAFE["the round is not saved"] | {" or slot not in self.voters": ""})
+    program = report_on(source, [ACCEPTOR._replace(budget=0)]).program
+    run, timeout = Run(program, 2, 2), Move("L1", "", TIMEOUT)
+    run.play(run.play(run.play([timeout])))
+    accepts = run.play([Move("L1", "", ("request", "X"))])
+    run.play([Move("L1", "", CRASH), timeout])
+    run.play(run.play(accepts))
+    assert narrate(program, run.story()).focus.kind == "not saved"
+
+
 def test_a_leader_that_needs_a_timeout_for_each_command_is_not_stuck(report_on):
     slow = {
         "self.free_slot += 1": "self.free_slot += 1\n            self.is_leading = None",
@@ -190,7 +204,8 @@ def test_the_command_writes_the_skeleton_and_keeps_it_out_of_the_lab(tmp_path, m
     assert call("grade", "--new", "--log", path).returncode == 0
     done = call("grade", "--json", path)
     assert (done.returncode, json.loads(done.stdout)["story"]["kind"]) == (1, "silent")
-    assert "--log goes with --new" in call("grade", "--log", path).stderr
+    (tmp_path / "value.py").write_text(skeleton())
+    assert "--log asks for a log" in call("grade", "--log", str(tmp_path / "value.py")).stderr
     for command in ("grade", "lab"):
         monkeypatch.setattr(f"paxos_tui.commands.{command}.require_terminal", lambda instead: None)
     for arguments in (("grade", path, "--lab"), ("lab", "--single", "--code", path)):
@@ -221,6 +236,34 @@ def test_a_log_gets_the_same_levels(tmp_path, monkeypatch, source, verdict, leve
     *_, mark = marks(path)
     assert (mark.verdict, mark.level, mark.is_final) == (verdict, level, True)
     assert mark.exercise == ("" if level is Level.LOADS else "log")
+
+
+def test_a_log_that_does_not_load_is_still_a_log(tmp_path):
+    (path := tmp_path / "mine.py").write_text(log_variant({"(self):": "(self)"}))
+    assert [(mark.verdict, mark.exercise) for mark in marks(path)] == [("invalid", "log")]
+
+
+def test_only_logs_earn_marks_if_the_class_is_marked_for_them(monkeypatch):
+    found = [Mark("passed", level=6, exercise=exercise) for exercise in ("value", "log")]
+    report = replace(report_of(*found), only_logs=True)
+    graded = (each for each in enumerate(found))
+    monkeypatch.setattr("paxos_tui.commands.reports.grade_class.mark_all", lambda *_: graded)
+    report.grade(1, 1)
+    assert [(row.mark.level, row.mark.is_final) for row in report.rows] == [(0, True), (6, True)]
+
+
+def test_a_search_for_safety_spends_little_on_a_log_that_is_stuck(report_on):
+    stage = TAKEOVERS._replace(runs=4, progress=False)
+    stuck = report_on(log_variant({"self.node.apply(command)": "pass"}), [stage])
+    assert stuck.grade.verdict == "passed"
+    assert stuck.program.step_count < 2 * report_on(log_variant({}), [stage]).program.step_count
+
+
+@pytest.mark.soak
+def test_a_log_without_no_ops_gets_its_final_level(tmp_path):
+    (path := tmp_path / "mine.py").write_text(log_variant(STUCK["a gap gets no no-op"]))
+    *_, mark = marks(path)
+    assert (mark.verdict, mark.level, mark.is_final) == ("stuck", Level.CRASHES, True)
 
 
 @pytest.mark.soak

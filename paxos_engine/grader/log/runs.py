@@ -16,13 +16,16 @@ from paxos_engine.grader.budget import MOVE_COST, Budget
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import COMMANDS, CRASH, NO_OP, RANKS, TIMEOUT, Message
-from paxos_engine.grader.story import FaultModel, Move, Run, Story, confirm
+from paxos_engine.grader.story import FaultModel, Move, Run, Story, confirm, serve_clients
 
 MAX_MOVES: Final = 60
 """The moves for each command of a run, for code that would exchange messages for ever."""
 
 MAX_TIMEOUTS_TO_OUTBID: Final = 4
 MAX_ENDINGS: Final = 3
+
+TIMEOUTS_FOR_SAFETY: Final = 2
+"""Those of an ending that tests no progress. Code that is stuck would spend the budget on ten."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,8 +56,14 @@ def log_run(
     for majority in rng.sample(majorities, endings):
         alone = (rng.choice(run.proposers), *majority)
         crashes = [Move(node, "", CRASH) for node in alone] if rng.random() < 0.4 else []
-        story = confirm(program, Story(Fault.STUCK, *sizes, run.moves + crashes, alone, model))
-        if story and (progress or story.fault is not Fault.STUCK):
+        if progress:
+            story = confirm(program, Story(Fault.STUCK, *sizes, run.moves + crashes, alone, model))
+        else:
+            ending = Run(program, *sizes, model)
+            ending.play(run.moves + crashes)
+            serve_clients(ending, alone, TIMEOUTS_FOR_SAFETY)
+            story = ending.story()
+        if story:
             return story
     budget.charge(MOVE_COST * (1 + 2 * endings) * len(run.played))
     return None

@@ -47,6 +47,13 @@ LEVELS: Final = {
     Level.PROGRESS: "makes progress",
 }
 
+NO_LOG: Final = Mark(
+    "invalid",
+    "This is for one value, and --log asks for a log.",
+    missed=Level.LOADS,
+    exercise="value",
+)
+
 MAX_FILES_NAMED: Final = 6
 
 MAX_WIDTHS: Final = {"student": 22, "id": 12}
@@ -57,10 +64,11 @@ _GAP: Final = "  "
 
 @dataclass(frozen=True, slots=True)
 class ClassReport:
-    """The marks of a class, for each solution that is done."""
+    """The marks of a class, for each solution that is done. With `only_logs`, others get none."""
 
     submissions: Submissions
     marks: dict[Solution, Mark] = field(default_factory=dict)
+    only_logs: bool = False
 
     def grade(self, jobs: int, time_limit: float) -> None:
         """Grade all solutions, with a progress bar on a terminal."""
@@ -71,8 +79,11 @@ class ClassReport:
             contextlib.closing(mark_all(solutions, jobs, time_limit)) as results,
         ):
             for index, mark in results:
-                self.marks[solutions[index]] = mark
-                advance(f"{owners[solutions[index]].name}: {VERDICTS[mark.verdict]}")
+                solution = solutions[index]
+                self.marks[solution] = (
+                    NO_LOG if self.only_logs and mark.exercise == "value" else mark
+                )
+                advance(f"{owners[solution].name}: {VERDICTS[self.marks[solution].verdict]}")
 
     @property
     def rows(self) -> list[Result]:
@@ -170,8 +181,8 @@ class ClassReport:
             yield f"In the notebook, line {line} is line {number} of cell {cell}."
         if row.solution.main.appendix:
             yield "The two classes are in separate files, which were graded together."
-        if row.mark.exercise == "value" and self._has_logs:
-            yield "This is for one value, while others have handed in a log."
+        if row.mark.exercise == "value" and self._has_logs and not self.only_logs:
+            yield "This is for one value, while others have handed in a log: see --log."
         for other, mark in row.others:
             name = self._label(other) or other.main.path.name
             if (row.mark.exercise, mark.exercise) == ("log", "value"):
