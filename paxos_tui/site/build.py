@@ -17,7 +17,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.grader.source import skeleton
+from paxos_engine.grader.source import MAX_FILE_BYTES, skeleton
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_tui.site import parts
@@ -134,6 +134,7 @@ def _add_page(work: Path, assets: Path, course_path: str) -> None:
     site = {
         "course": course_path,
         "bytes": sum((assets / name).stat().st_size for name in large),
+        "maxCodeBytes": MAX_FILE_BYTES,
         "skeletons": {"value": skeleton(), "log": skeleton(is_log=True)},
     }
     (assets / "built.js").write_text(f"export default {json.dumps(site)};\n", encoding="utf-8")

@@ -38,6 +38,7 @@ class SiteBranches(VisitorBranches):
     """Lets a search take its time, and also saves a branch that needs a recording."""
 
     max_search_seconds = math.inf
+    how_to_open = '"Open a file" shows it.'
 
     def save(self) -> None:
         """Download the branch, with the recording of its past if it has one."""
@@ -142,9 +143,11 @@ def _timeline(opening: Opening) -> Timeline:
         if (scenario := shipped_scenario(argument or "S01")) is None:
             raise ValueError(f"there is no scenario {visible(argument, 40)}")
         return ScenarioTimeline(NarratedScenario(perform(scenario, view == "wrong")))
-    if not opening.file:
-        raise ValueError(f"this site has no view called {visible(view, 40)}")
-    path = Path(opening.file)
+    raise ValueError(f"this site has no view called {visible(view, 40)}")
+
+
+def file_timeline(path: Path) -> Timeline:
+    """Return the timeline of a scenario or a recording. Raises ValueError or OSError."""
     if path.suffix.lower() == ".toml":
         return ScenarioTimeline(NarratedScenario(perform(read_scenario(path))))
     return RecordedTimeline(TraceFile(path), f"paxos-tui replay {visible(path.name, 40)}")

@@ -25,6 +25,7 @@ with importing():
 if TYPE_CHECKING:
     from paxos_tui.commands.reports.grade import GradeReport
     from paxos_tui.site.console import SiteApp
+    from paxos_tui.timeline.timeline import Timeline
 
 
 class Tab:
@@ -36,7 +37,7 @@ class Tab:
         self._size = (80, 24)
         self._app: SiteApp | None = None
         self._report: GradeReport | None = None
-        self._next: Opening | None = None
+        self._next: tuple[Opening, Timeline | None] | None = None
         self._showing: asyncio.Task[None] | None = None
 
     def send(self, kind: str, content: object) -> None:
@@ -54,22 +55,34 @@ class Tab:
                 if page:
                     page.resize(columns, rows)
             case ["open", opening]:
-                self._next = msgspec.convert(opening, Opening)
-                if self._app is not None:
-                    self._app.request_exit(0)
-                if self._showing is None or self._showing.done():
-                    self._showing = asyncio.ensure_future(self._show_views())
+                self._open(msgspec.convert(opening, Opening))
             case ["grade", source]:
                 from paxos_tui.site.grading import grade
 
                 gc.set_threshold(50_000)
                 self._report = grade(source, self.send)
 
+    def _open(self, opening: Opening) -> None:
+        timeline = None
+        if opening.file:  # it is read first, so that a wrong one does not end the console
+            with importing():
+                from paxos_tui.site.console import file_timeline
+            try:
+                timeline = file_timeline(Path(opening.file))
+            except (ValueError, OSError) as error:
+                self.send("unreadable", [visible(str(error), 300), self._app is not None])
+                return
+        self._next = opening, timeline
+        if self._app is not None:
+            self._app.request_exit(0)
+        if self._showing is None or self._showing.done():
+            self._showing = asyncio.ensure_future(self._show_views())
+
     async def _show_views(self) -> None:
         try:
-            while (opening := self._next) is not None:
+            while (view := self._next) is not None:
                 self._next = None
-                self._app = self._console(opening)
+                self._app = self._console(*view)
                 if self._app is not None:
                     await self._app.run_async(size=self._size)
                     self._app = None
@@ -80,20 +93,20 @@ class Tab:
         except Exception:
             self.send("failed", traceback.format_exc())
 
-    def _console(self, opening: Opening) -> SiteApp | None:
+    def _console(self, opening: Opening, timeline: Timeline | None) -> SiteApp | None:
         with importing():
             from paxos_tui.console.garbage import configure_process
             from paxos_tui.console.textual_private.compositor import paint_without_delay
             from paxos_tui.site.console import SiteApp
         configure_process()
         paint_without_delay()
-        story, report = None, self._report
+        report = self._report
         try:
             if opening.view == "story" and report and report.narration:
                 from paxos_tui.timeline.graded import story_timeline
 
-                story = story_timeline(report.program, report.narration, report.summary)
-            return SiteApp(opening, read_course(self._course), self.send, story)
+                timeline = story_timeline(report.program, report.narration, report.summary)
+            return SiteApp(opening, read_course(self._course), self.send, timeline)
         except (ValueError, OSError) as error:
             self.send("refused", visible(sentence(error), 400))
             return None

@@ -100,6 +100,7 @@ class VisitorBranches(BranchHandler):
     """Downloads a branch without asking for a path, and limits the time of a search."""
 
     max_search_seconds: float = MAX_SEARCH_SECONDS
+    how_to_open = "paxos-tui play {} shows it."
     send: Callable[[ConsoleEvent], None]
 
     def save(self) -> None:
@@ -109,7 +110,7 @@ class VisitorBranches(BranchHandler):
         def download(exported: tuple[str, str]) -> None:
             text, needed = exported
             self.send(Download(name, text))
-            how = f"It needs {needed} beside it." if needed else f"paxos-tui play {name} shows it."
+            how = f"It needs {needed} beside it." if needed else self.how_to_open.format(name)
             self.dialogs.show_status(f"Downloading {name}. {how}")
 
         self.run(Job("Saving the branch.", lambda _: lab.export(name)), download)

@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from benchmarks.chromium import CHROMIUM, Page, chromium
+from benchmarks.log_variants import log_variant
 from benchmarks.paxos_variants import variant
 from benchmarks.site import KEEP_TERMINAL, hosted, see
 from tests.grader.files import FIRST_LINE, REPEATED_PROMISE, TIMEOUT_BODY
@@ -64,6 +65,19 @@ async def press(page, keys):
 
 async def click(page, selector):
     await page.evaluate(f"document.querySelector({selector!r}).click()")
+
+
+async def choose(page, path):
+    field = await page.call("Runtime.evaluate", expression="document.querySelector('#files')")
+    await page.call(
+        "DOM.setFileInputFiles", files=[str(path)], objectId=field["result"]["objectId"]
+    )
+
+
+async def see_hint(page, text):
+    async with asyncio.timeout(120):
+        while text not in await page.evaluate("document.querySelector('#hint').textContent"):
+            await asyncio.sleep(0.1)
 
 
 async def opened(page, address):
@@ -149,13 +163,19 @@ async def test_a_link_brings_a_branch_and_a_bad_one_a_sentence(site, tmp_path):
         await see(page, "There is no lesson '<b>x</b>'")
 
 
-async def test_a_recording_is_opened_from_a_file(site, tmp_path):
+async def test_a_wrong_file_a_recording_and_code_are_opened(site, tmp_path):
     async with visit(tmp_path, f"{site}#scenario=S04") as page:
         await opened(page, "#scenario=S04")
-        field = await page.call("Runtime.evaluate", expression="document.querySelector('#files')")
-        files = [str(ROOT / "tests/tui/traces/gap.jsonl")]
-        await page.call("DOM.setFileInputFiles", files=files, objectId=field["result"]["objectId"])
+        await choose(page, ROOT / "LICENSE")
+        await see_hint(page, "The file cannot be opened: LICENSE")
+        await opened(page, "#scenario=S04")
+        await choose(page, ROOT / "tests/tui/traces/gap.jsonl")
         await see(page, "replay gap.jsonl")
+        (code := tmp_path / "Log.PY").write_text(log_variant({}), encoding="utf-16")
+        await choose(page, code)
+        await see_hint(page, "Log.PY has replaced the text")
+        await opened(page, "#grade=log")
+        assert await page.evaluate("ace.edit('editor').getValue()") == log_variant({})
 
 
 async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
@@ -170,6 +190,13 @@ async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
         assert "self.reports[len(" in await marked_line(page)
         await click(page, "#story")
         await see(page, "is the cause: ")
+        await page.evaluate("history.back()")
+        assert "--lab" not in (await see(page, r"(?s)Open the story.*"))[0]
+        await click(page, "#story")
+        await see_hint(page, "Press q")
+        await opened(page, "#grade")
+        await press(page, "q")
+        await see(page, "Open the story")
         await reload(page)
         await opened(page, "#grade")
         assert await page.evaluate("ace.edit('editor').getValue()") == variant(REPEATED_PROMISE)

@@ -104,6 +104,9 @@ def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page,
     page.press("p", f"{'L1' if 'L2 is primary' in page.screen else 'L2'} is primary")
     page.press("shello\r", "hello")
     page.see("CHOSEN")
+    page.send("open", {"view": "file", "file": __file__})
+    reason, is_still_open = page.take("unreadable")
+    assert (Path(__file__).name in reason, is_still_open) == (True, True)
     page.press("O", "time stands still")
     assert page.take("address") == ""
     page.send("keys", "S")
@@ -163,7 +166,6 @@ def test_a_search_can_be_cancelled_and_quitting_tells_the_page(page):
         ({"view": "wrong", "argument": "S01"}, "S01 has no wrong rule."),
         ({"view": "lab", "argument": "abc"}, "The link is damaged"),
         ({"view": "story"}, "This site has no view called story."),
-        ({"view": "file", "file": __file__}, Path(__file__).name),
     ],
 )
 def test_what_cannot_be_opened_gets_a_sentence(page, opening, reason):
@@ -178,7 +180,7 @@ def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page
     verdict = page.take("verdict")
     assert verdict["text"].startswith("verdict  NOT SAFE")
     assert "self.reports[len(" in source.splitlines()[verdict["line"] - 1]
-    assert verdict["hasStory"]
+    assert (verdict["hasStory"], "--lab" in verdict["text"]) == (True, False)
     assert 0 <= page.take("progress")[0] < 1
     watched = [kind for kind, _ in page.messages if kind in ("running", "returned")]
     assert (watched[0], watched[-1]) == ("running", "returned")

@@ -188,12 +188,14 @@ class GradeReport:
             "story": narration and _story_data(narration, self.program.sources),
         }
 
-    def lines(self) -> Iterator[str]:
+    def lines(self, *, with_command: bool = True) -> Iterator[str]:
         """Yield the text report. Whatever comes from the user's code is escaped."""
         yield from wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
             yield from _story_lines(self.narration, self.program)
             yield from self._focus_lines(self.narration)
+            if with_command and self.opens_in_lab:
+                yield from self._command_lines()
         elif self.grade.error:
             yield from self._source_line(self.grade.error.error_line)
             yield from _printed(self.grade.error.printed.splitlines())
@@ -270,8 +272,8 @@ class GradeReport:
             yield "These lines have a part in it too:"
         for other in focus.related:
             yield from self._source_line(other)
-        if not self.opens_in_lab:
-            return
+
+    def _command_lines(self) -> Iterator[str]:
         name = visible(shlex.quote(str(self.program.path)), full=True)
         label, command = "To step through it:", f"paxos-tui grade {name} --lab"
         # A command that is wrapped cannot be copied.

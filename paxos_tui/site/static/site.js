@@ -16,6 +16,7 @@ const HINTS = {
 const IN_THIS_TAB = "The nodes run in this tab, with datagrams in memory.";
 const RETURN = "The cluster keeps running. Escape returns to it.";
 const NO_LINK = "No link can hold this view, since it needs a recording, a file or your code.";
+const FILE_KINDS = "Choose a recording, a scenario, a saved branch or a Python file.";
 const MISSING = "A part of the site could not be loaded. Check the connection, and reload the page.";
 const MENU_ENTRIES = { lesson: "course", scenario: "scenarios", wrong: "scenarios", story: "grade" };
 
@@ -30,6 +31,7 @@ const terminal = await openTerminal(frame, xterm, $("nav a"));
 const showReading = readingView($("#reading"), $("#announcer"));
 let view = ""; // the one that was opened
 let address = ""; // of what is shown now, if it has one
+let beforeFile = {}; // the same, for the console that goes on if a file cannot be opened
 let grader = null;
 let graderLoading = null;
 let hasSaidWhere = false;
@@ -57,8 +59,15 @@ const python = new Python({
     grader.showVerdict(verdict);
     route();
   },
-  closed: () => (view === "story" ? route() : showNotice("The console has closed.", { canContinue: true })),
+  closed: () => (view === "story" ? history.back() : showNotice("The console has closed.", { canContinue: true })),
   refused: (reason) => showNotice(`This cannot be opened. ${reason}`),
+  unreadable([reason, isStillOpen]) {
+    const text = `The file cannot be opened: ${reason}. ${FILE_KINDS}`;
+    if (!isStillOpen) return showNotice(text, { canContinue: true });
+    view = beforeFile.view;
+    showAddress(beforeFile.address);
+    showHint(text);
+  },
   missing: () => showFailure(MISSING),
   failed: (details) => showFailure(`Python has stopped in this browser: ${details.trim().split("\n").at(-1)}`, details),
 });
@@ -159,18 +168,40 @@ async function copyLink({ target }) {
   terminal.focus();
 }
 
-function openFiles({ target }) {
-  if (target.files.length) open("file", "", [...target.files]);
+async function openFiles({ target }) {
+  const files = [...target.files];
   target.value = ""; // so that the same file can be chosen again
+  const code = files.find((each) => /\.py(\.txt)?$/i.test(each.name));
+  if (code) return openCode(code);
+  beforeFile = { view, address };
+  if (files.length) open("file", "", files);
+}
+
+async function openCode(file) {
+  if (file.size > built.maxCodeBytes) return showHint(`${file.name} is too large to be graded.`);
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const text = new TextDecoder({ 255: "utf-16le", 254: "utf-16be" }[bytes[0]] ?? "utf-8").decode(bytes);
+  const exercise = /\bon_request\b/.test(text) ? "log" : "value";
+  history.pushState(null, "", `#grade=${exercise}`);
+  await open("grade", exercise);
+  grader?.editor.setValue(text, -1);
+  showHint(`${file.name} has replaced the text. Ctrl-Z in the editor brings that back.`);
+}
+
+// The story has no address of its own, but Back has to lead to the editor.
+function openStory() {
+  history.pushState(null, "", location.hash);
+  open("story");
 }
 
 terminal.onData((keys) => python.isRunning && python.send("keys", keys));
 terminal.onResize(({ cols, rows }) => python.isRunning && python.send("resize", [cols, rows]));
 mirrorScreen(terminal, $("#mirror"));
 addEventListener("hashchange", route);
+addEventListener("popstate", () => view === "story" && location.hash.startsWith("#grade") && route());
 $("nav").onclick = ({ target }) => { if (target.hash === location.hash) route(); };
 again.onclick = route;
-$("#story").onclick = () => open("story");
+$("#story").onclick = openStory;
 $("#copy").onclick = copyLink;
 $("#choose").onclick = () => $("#files").click();
 $("#files").onchange = openFiles;
