@@ -33,8 +33,8 @@ LIVE: Final = "live, idle"
 LOADED: Final = f"live, {WORKLOAD}"
 
 DOWNLOAD: Final = "MB with gzip"
-START: Final = "first screen, CPU s"
-MEDIAN: Final = "key, median ms"
+START: Final = "CPU s to first screen"
+MEDIAN: Final = "ms to paint, median"
 
 SECONDS: Final = {"quick": 10.0, "usual": 1_800.0, "long": 7_200.0}
 
@@ -182,7 +182,7 @@ async def _visit(link: str, view: str, is_loaded: bool, pairs: int) -> Sample:
             cpu = (sum(tab.cpu_times()[:2]) - before) / len(delays)
     return {
         MEDIAN: percentile(delays, 0.5),
-        "key, p95 ms": percentile(delays, 0.95),
+        "ms to paint, p95": percentile(delays, 0.95),
         "CPU ms from key to key": 1e3 * cpu,
         START: start,
     }
