@@ -36,7 +36,8 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
         CORRECT: {CORRECT: variant({})},
         STYLE: {style: variant({}, style) for style in STYLES},
         LOG_BUG: {n: logs.log_variant(edits) for n, edits in (logs.UNSAFE | logs.STUCK).items()},
-        LOG: {style or "example": logs.log_variant({}, style) for style in ("", *logs.STYLES)},
+        LOG: {style or "example": logs.log_variant({}, style) for style in ("", *logs.STYLES)}
+        | {"a no-op first": logs.log_variant(logs.BARRIER)},
     }
     if scale.is_long:
         groups[RARE] = {name: variant(edits) for name, edits in RARE_BUGS.items()}

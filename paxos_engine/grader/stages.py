@@ -7,7 +7,7 @@ import math
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cache, partial
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.grader.alone.doubts import Doubt
@@ -16,7 +16,7 @@ from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.budget import Budget, BudgetSpent
 from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch
-from paxos_engine.grader.log.first_slot import FirstSlot, in_every_slot, log_move
+from paxos_engine.grader.log.first_slot import FirstSlot, first_command_slot, in_every_slot
 from paxos_engine.grader.log.runs import LogBounds, log_run
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
@@ -48,7 +48,8 @@ class Stage(NamedTuple):
         budget: the work after which it is cut short (see `grader/budget.py`).
         progress: whether the random runs of a cluster test progress instead of safety.
         needs_doubt: whether it runs only if a node has broken a rule.
-        in_slot: whether it searches the first slot of a log.
+        slot: the one slot of a log that it searches, or 0. It searches slot 2 only if a new leader
+            puts its first command there.
     """
 
     number: int
@@ -57,12 +58,15 @@ class Stage(NamedTuple):
     budget: float = math.inf
     progress: bool = False
     needs_doubt: bool = False
-    in_slot: bool = False
+    slot: int = 0
 
     @property
     def title(self) -> str:
         """What it searches, in a few words."""
-        bounds, role = self.bounds, "leader" if self.in_slot else "proposer"
+        if self.slot > 1:
+            subject, _, limits = self._replace(slot=1).title.partition(": ")
+            return f"slot {self.slot}: {limits if self.bounds else subject}"
+        bounds, role = self.bounds, "leader" if self.slot else "proposer"
         if bounds is None:
             goal = "progress" if self.progress else "the broken rules"
             return f"{goal}: 2 to 5 acceptors, 3 {role}s"
@@ -99,11 +103,14 @@ STAGES: Final = (
 LOG_STAGES: Final = (
     Stage(1, LogBounds(3, 0), runs=40, budget=300_000, progress=True),
     *(  # the longest searches leave some of their time to the runs
-        stage._replace(budget=min(stage.budget, 400_000), in_slot=True)
+        stage._replace(budget=min(stage.budget, 400_000), slot=1)
         for stage in STAGES
         if stage.number == 2
     ),
-    Stage(3, runs=1_000, budget=2_500_000, needs_doubt=True, in_slot=True),
+    Stage(3, runs=1_000, budget=2_500_000, needs_doubt=True, slot=1),
+    Stage(2, NodeBounds("L2", 2, acceptors=2), budget=400_000, slot=2),
+    Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=400_000, slot=2),
+    Stage(3, runs=1_000, budget=1_000_000, needs_doubt=True, slot=2),
     Stage(4, LogBounds(3, 3), runs=600, budget=3_600_000, progress=True),
     Stage(4, LogBounds(5, 4), runs=60, budget=1_200_000, progress=True),
     Stage(4, LogBounds(12, 2), runs=30, budget=900_000, progress=True),
@@ -176,17 +183,21 @@ def grade(
     model: FaultModel = ALL_FAULTS,
 ) -> Grade:
     """Search the user's code for a fault. The same file always gets the same result."""
-    nodes = NodeSearch(FirstSlot(program) if program.is_log else program, model)
-    result = Grade(error=first_error(program), doubts=nodes.doubts.shortest)
+    searches = cache(lambda slot: NodeSearch(FirstSlot(program, slot) if slot else program, model))
+    result = Grade(error=first_error(program))
     for stage in stages_of(program) if stages is None else stages:
         if result.error or result.story:
             break
-        if stage.needs_doubt and not result.doubts:
+        nodes = searches(stage.slot)
+        if stage.needs_doubt and not nodes.doubts.shortest:
+            continue
+        if stage.slot > 1 and stage.slot != first_command_slot(program):
             continue
         if stage.runs:
             _run_randomly(program, stage, nodes, report, result)
         else:
             _search(program, stage, nodes, report, result)
+        result.doubts |= nodes.doubts.shortest
         result.error = None if result.story else program.fatal
     return result
 
@@ -282,14 +293,15 @@ def _one_run(
         progress_run(nodes, program, seed, budget)
     else:
         run = nodes.doubts.stage_again(budget)
-        for settles in (True, False) if stage.in_slot else ():
+        for settles in (True, False) if stage.slot else ():
             story = story or in_every_slot(program, run, nodes.model, settles=settles).story()
     return [story] if story else []
 
 
 def _real_stories(program: Program, stage: Stage, found: Found) -> list[Story]:
     """Return the stories of a fault. One from the first slot has to hold in the whole log too."""
-    if not stage.in_slot:
+    if not stage.slot:
         return list(found.stories)
+    log_move = FirstSlot(program, stage.slot).log_move
     stories = (replace(story, moves=list(map(log_move, story.moves))) for story in found.stories)
     return [real for story in stories if (real := confirm(program, story))]

@@ -33,8 +33,8 @@ from tests.work_budget import one_in
 pytestmark = pytest.mark.usefixtures("forked_children")
 
 ALONE = LOG_STAGES[0]._replace(runs=1)
-ACCEPTOR = Stage(2, NodeBounds("A1", 2), in_slot=True)
-LEADER = Stage(2, NodeBounds("L2", 1, rivals=1), in_slot=True)
+ACCEPTOR = Stage(2, NodeBounds("A1", 2), slot=1)
+LEADER = Stage(2, NodeBounds("L2", 1, rivals=1), slot=1)
 TAKEOVERS = Stage(4, LogBounds(3, 3), runs=20, progress=True)
 QUICK = (ALONE, ACCEPTOR, LEADER, TAKEOVERS)
 
@@ -135,8 +135,16 @@ def test_a_fault_between_slots_gets_its_step_and_rule_but_no_line(report_on, bug
 
 def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(report_on):
     source = log_variant(BARRIER | UNSAFE["a promise is not saved"])
-    report = report_on(source, [ACCEPTOR, Stage(3, runs=100, needs_doubt=True, in_slot=True)])
+    report = report_on(source, [ACCEPTOR, Stage(3, runs=100, needs_doubt=True, slot=1)])
     assert len(report.narration.slots[2]) == 2
+
+
+def test_a_leader_that_begins_with_a_no_op_is_checked_in_slot_2(report_on):
+    stage = next(each for each in LOG_STAGES if each.slot == 2)
+    report = report_on(log_variant(BARRIER | UNSAFE["a nack lowers the round"]), [stage])
+    assert len(report.narration.slots[2]) == 2
+    assert "it has proposed another command there under that number" in text_of(report)
+    assert report_on(log_variant({}), [stage]).grade.searched == []
 
 
 def test_a_failure_after_a_number_was_used_again_names_the_missing_save(report_on):
@@ -267,9 +275,9 @@ def test_a_log_without_no_ops_gets_its_final_level(tmp_path):
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("style", ["", *STYLES])
-def test_a_correct_log_passes_without_a_doubt(report_on, style):
-    report = report_on(log_variant({}, style))
+@pytest.mark.parametrize(("edits", "style"), [(BARRIER, ""), *(({}, s) for s in ("", *STYLES))])
+def test_a_correct_log_passes_without_a_doubt(report_on, edits, style):
+    report = report_on(log_variant(edits, style))
     assert (report.grade.verdict, report.doubts) == ("passed", {})
 
 
@@ -277,13 +285,13 @@ IN_ONE_SLOT = (
     "a promise is not saved",
     "a vote is not saved",
     "the round is not saved",
+    "a nack lowers the round",
     "half is a quorum",
     "a repeated vote counts twice",
     "an old vote counts",
     "it takes the lowest report",
     "a vote is no promise",
 )
-"""Behind a no-op, "a nack lowers the round" is not found: see the reference of the grader."""
 
 FAULTY = {
     **{name: ("", "unsafe", edits) for name, edits in UNSAFE.items()},

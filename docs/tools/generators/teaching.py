@@ -90,7 +90,7 @@ def stages() -> str:
 
 def log_stages() -> str:
     """Return the searches that only a log has."""
-    return _stage_table([stage for stage in LOG_STAGES if not stage.in_slot])
+    return _stage_table([stage for stage in LOG_STAGES if not stage.slot])
 
 
 def _stage_table(searches: Sequence[Stage]) -> str:

@@ -11,6 +11,7 @@ from paxos_engine.grader.steps import (
     COMMANDS,
     NO_NUMBER,
     NO_OP,
+    TIMEOUT,
     VALUES,
     Input,
     Message,
@@ -24,12 +25,13 @@ class FirstSlot(Program):
     """A view of a log's program, with the same states. Messages for other slots are lost.
 
     Each step is one call of the user's code, so a story in it has the steps of a real one.
+    `slot` is 2 for the first command of a leader that begins with a no-op of its own.
     """
 
     is_log = False
 
-    def __init__(self, log: Program) -> None:
-        self._log = log
+    def __init__(self, log: Program, slot: int = 1) -> None:
+        self._log, self.slot = log, slot
         self._in_slot = cache(_step_in_slot)
 
     def __getattr__(self, name: str) -> Any:
@@ -45,12 +47,16 @@ class FirstSlot(Program):
 
     def step(self, state: int, given: Input) -> Step:
         """Return what a node does in the first slot."""
-        return self._in_slot(self._log.step(state, _log_input(given)), 1)
+        return self._in_slot(self._log.step(state, _log_input(given, self.slot)), self.slot)
 
     def steps(self, states: Sequence[int], inputs: Sequence[Input]) -> list[list[Step]]:
         """Return each state's step for each input."""
-        rows = self._log.steps(states, list(map(_log_input, inputs)))
-        return [[self._in_slot(step, 1) for step in row] for row in rows]
+        rows = self._log.steps(states, [_log_input(given, self.slot) for given in inputs])
+        return [[self._in_slot(step, self.slot) for step in row] for row in rows]
+
+    def log_move(self, move: Move) -> Move:
+        """Return the real move for one in the view."""
+        return move._replace(message=_log_message(move.message, self.slot))
 
     def describe(self, state: int) -> NodeText | None:
         """Return a state as text."""
@@ -58,18 +64,27 @@ class FirstSlot(Program):
 
     def moments(self, state: int, given: Input) -> list[Moment]:
         """Make a call again, line by line."""
-        return self._log.moments(state, _log_input(given))
+        return self._log.moments(state, _log_input(given, self.slot))
 
     def returned(self, state: int, given: Input) -> str:
         """Return what a call returns as text."""
-        return self._log.returned(state, _log_input(given))
+        return self._log.returned(state, _log_input(given, self.slot))
+
+
+def first_command_slot(log: Program) -> int:
+    """Return the slot in which a new leader proposes a command before any vote, or else 1."""
+    run = Run(log, 3, 2)
+    prepares = run.play([Move("L2", "", TIMEOUT)])
+    run.play([*run.play(prepares), Move("L2", "", ("request", VALUES[1]))])
+    accepts = (move.message for move in run.network if move.message[0] == "accept")
+    return min((slot for *_, slot, command in accepts if command != NO_OP), default=1)
 
 
 def in_every_slot(program: Program, run: Run, model: FaultModel, *, settles: bool) -> Run:
     """Play a run of the first slot in the log, with each accept and vote for all slots.
 
-    Slot 1 shows no harm if it is always the no-op, as for leaders that begin with one. Some of
-    them wait until it is chosen, which `settles` lets happen to the first that is proposed.
+    A leader may begin with a no-op of its own, and propose no command until that is chosen.
+    `settles` lets this happen to the first that is proposed.
     """
     real = Run(program, len(run.acceptors), len(run.proposers), model)
     for move in run.moves:
@@ -83,26 +98,21 @@ def in_every_slot(program: Program, run: Run, model: FaultModel, *, settles: boo
     return real
 
 
-def log_move(move: Move) -> Move:
-    """Return the real move for one in the first slot."""
-    return move._replace(message=_log_message(move.message))
-
-
-def _log_message(message: Message) -> Message:
+def _log_message(message: Message, slot: int) -> Message:
     match message:
         case ("accept" | "accepted" as kind, number, *value):
-            return (kind, number, 1, *value)
+            return (kind, number, slot, *value)
         case ("promise", number, voted, value):
-            return ("promise", number, () if value is None else ((1, voted, value),))
+            return ("promise", number, () if value is None else ((slot, voted, value),))
     return message
 
 
 @cache
-def _log_input(given: Input) -> Input:
+def _log_input(given: Input, slot: int) -> Input:
     if given[0] in ("promise", "accepted"):
         kind, acceptor, *arguments = given
-        return (kind, acceptor, *_log_message((kind, *arguments))[1:])
-    return _log_message(given)
+        return (kind, acceptor, *_log_message((kind, *arguments), slot)[1:])
+    return _log_message(given, slot)
 
 
 def _in_slot(message: Message, slot: int) -> Message | None:

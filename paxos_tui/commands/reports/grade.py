@@ -20,7 +20,7 @@ from rich.text import Text
 from paxos_engine.grader.alone.doubts import Doubt
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.log.causes import LOG_RULES
-from paxos_engine.grader.log.first_slot import log_move
+from paxos_engine.grader.log.first_slot import FirstSlot
 from paxos_engine.grader.narration import Focus, Narration, StepText, narrate, step_texts
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import NodeText, Program
@@ -60,15 +60,16 @@ OnProgress: TypeAlias = Callable[[float, str], None]
 def grade_with_progress(program: Program, on_progress: OnProgress | None = None) -> GradeReport:
     """Grade a program. Without `on_progress`, a terminal gets a progress bar."""
     share, stages = 0.0, stages_of(program)
-    budgets = [stage.budget for stage in stages if not stage.needs_doubt]
+    budgets = [0 if stage.needs_doubt or stage.slot > 1 else stage.budget for stage in stages]
 
     def report(stage: Stage, done: int, known: float) -> None:
         nonlocal share
         if show is None:
             return
         # A search finds more states as it goes, so its share is an estimate.
-        part = stage.budget * (done / known) ** (1 if stage.runs else 2)
-        share = max(share, min(1, (sum(budgets[: stages.index(stage)]) + part) / sum(budgets)))
+        index = stages.index(stage)
+        part = budgets[index] * (done / known) ** (1 if stage.runs else 2)
+        share = max(share, min(1, (sum(budgets[:index]) + part) / sum(budgets)))
         show(share, f"{stage.title} ({done:,})")
 
     with contextlib.nullcontext(on_progress) if on_progress else _progress_bar() as show:
@@ -148,7 +149,8 @@ class GradeReport:
 
     def steps_of(self, doubt: Doubt) -> list[StepText]:
         """Return the steps of a doubt in words."""
-        moves = map(log_move, doubt.moves) if self.program.is_log else doubt.moves
+        view = doubt.peers.program
+        moves = map(view.log_move, doubt.moves) if isinstance(view, FirstSlot) else doubt.moves
         played = play_alone(self.program, doubt.peers.bounds.acceptors, moves)
         return list(step_texts(self.program, played))
 
