@@ -116,6 +116,7 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
         ("it applies out of order", "on_accepted", "nothing is chosen in slot 1 yet"),
         ("the no-op is applied", "on_accepted", "passes None to node.apply"),
         ("a promise reports only the last slot", "on_prepare", "its highest vote in slot 1"),
+        ("only the latest vote is saved", "on_prepare", "does not report its highest vote"),
         ("a gap gets no no-op", "on_promise", "so the log has a gap"),
     ],
 )
@@ -133,8 +134,19 @@ def test_a_fault_between_slots_gets_its_step_and_rule_but_no_line(report_on, bug
         assert f"{leader}: {', '.join(commands) or 'nothing'}" in text
 
 
-def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(report_on):
-    source = log_variant(BARRIER | UNSAFE["a promise is not saved"])
+def test_a_doubt_shows_the_calls_of_the_log_and_outlasts_its_stage(report_on):
+    report = report_on(log_variant(BARRIER | UNSAFE["a promise is not saved"]), [ACCEPTOR, ALONE])
+    text = text_of(report)
+    assert "These steps break the rule that an acceptor casts no new vote below a promise" in text
+    assert "accepted (1, 1) #1" in text
+
+
+WAITS = {"not self.is_leading:": "not self.is_leading or self.applied + 1 < self.free_slot:"}
+
+
+@pytest.mark.parametrize("style", [BARRIER, BARRIER | WAITS], ids=["at once", "it waits"])
+def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(report_on, style):
+    source = log_variant(style | UNSAFE["a promise is not saved"])
     report = report_on(source, [ACCEPTOR, Stage(3, runs=100, needs_doubt=True, slot=1)])
     assert len(report.narration.slots[2]) == 2
 
