@@ -182,9 +182,9 @@ def _way_out(spec: ClusterSpec, advice: Advice, rescue: Rescue | None) -> list[S
         text = f"{accept}: unless a backup reaches further, {stop}{gather} and run"
         return [Step(text, f"{successor} --accept-loss")]
     return [
-        Step(f"{accept}: {stop}{gather} and run", successor),
+        Step(f"{stop}{gather} and run", successor),
         Step("if that succeeds, nothing is missing and you are done"),
-        Step("if it refuses, see how far the disks reach in its message"),
+        Step(f"if it refuses, {accept}, and see how far the disks reach in its message"),
         Step("if they reach further than the backup, run", f"{successor} --accept-loss"),
         Step("if they do not, run", restore),
     ]

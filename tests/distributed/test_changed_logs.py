@@ -69,6 +69,7 @@ def advised_commands(cluster: LocalCluster) -> list[list[str]]:
     assert result.exit_code == 1
     assert found["warnings"][0]["kind"] == "disk_lost"
     assert found["advice"].startswith("right now, before you stop anything")
+    assert not re.search("may be missing.*nothing is missing", found["advice"])
     return [shlex.split(command) for command in re.findall(r"paxos-tui ([^;]+)", found["advice"])]
 
 
