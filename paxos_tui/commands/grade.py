@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import shlex
+import shutil
 import signal
 import sys
 from collections.abc import Sequence
@@ -212,8 +214,10 @@ def _grade_class(
             _write(table, report.as_csv())
         if gradebook and options.gradebook:
             transfer = transfer_marks(report.rows, gradebook, keep_marks=options.keep_marks)
-            filled = GradebookReport(_marked_copy(options.gradebook), transfer)
-            _write(filled.path, transfer.gradebook.filled(transfer.scores))
+            copy = _marked_copy(options.gradebook)
+            contents = transfer.gradebook.filled(transfer.scores)
+            filled = GradebookReport(copy, transfer, _keep_earlier_copy(copy, contents))
+            _write(copy, contents)
             data["gradebook"] = filled.as_data()
             gradebook_lines = ["", *filled.lines()]
     finally:
@@ -265,6 +269,22 @@ def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
 
 def _marked_copy(gradebook: Path) -> Path:
     return gradebook.with_name(f"{gradebook.stem}-marked.csv")
+
+
+def _keep_earlier_copy(path: Path, contents: bytes) -> Path | None:
+    """Copy a file with other contents to a free name, since marks may have been typed into it."""
+    from paxos_tui.text import visible
+
+    names = (path.with_stem(f"{path.stem}-old-{number}") for number in itertools.count(1))
+    try:
+        if not path.is_file() or path.read_bytes() == contents:
+            return None
+        kept = next(name for name in names if not os.path.lexists(name))
+        shutil.copy2(path, kept)
+    except OSError as error:
+        problem = f"cannot keep a copy of {path}, so it is unchanged: {error.strerror or error}"
+        fail(visible(problem, full=True))
+    return kept
 
 
 def _write(path: Path, data: bytes) -> None:

@@ -24,10 +24,14 @@ NOT_UTF8: Final = (
 
 @dataclass(frozen=True, slots=True)
 class GradebookReport:
-    """The marks that were written to the copy of a gradebook at `path`."""
+    """The marks that were written to the copy of a gradebook at `path`.
+
+    `earlier_copy` has what was at `path` before, if that differed.
+    """
 
     path: Path
     transfer: Transfer
+    earlier_copy: Path | None = None
 
     def as_data(self) -> dict[str, Any]:
         """Return the report for `json.dumps`."""
@@ -90,7 +94,13 @@ class GradebookReport:
         return lists
 
     def _warnings(self) -> list[str]:
-        return [] if self.transfer.gradebook.table.source.is_utf8 else [NOT_UTF8]
+        warnings = [] if self.transfer.gradebook.table.source.is_utf8 else [NOT_UTF8]
+        if self.earlier_copy:
+            warnings.append(
+                f"The earlier {self.path.name} differed, and is kept as {self.earlier_copy}."
+                " If you typed marks into it, enter them again before the import."
+            )
+        return warnings
 
 
 def _student_data(student: Student | Enrolled) -> dict[str, Any]:

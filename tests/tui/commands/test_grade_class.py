@@ -127,6 +127,22 @@ def test_a_zipped_download_is_marked_into_the_gradebook(tmp_path: Path) -> None:
     assert len(list(tmp_path.iterdir())) == 4
 
 
+@pytest.mark.real_time
+def test_a_rerun_keeps_the_marks_that_were_typed_into_the_copy(tmp_path: Path) -> None:
+    write(tmp_path, {"all.zip": zipped({"brownben_102_9003_p.pdf": ""}), "g.csv": GRADEBOOK})
+    command = ["grade", str(tmp_path / "all.zip"), "--gradebook", str(tmp_path / "g.csv")]
+    copy = tmp_path / "g-marked.csv"
+    typed = [GRADEBOOK.replace("bb2,S,", f"bb2,S,{mark}") for mark in (7, 8)]
+    copy.write_text(typed[0])
+    assert "g-marked-old-1.csv" in "".join(call(*command).stdout.split())
+    copy.write_text(typed[1])
+    (warning,) = json.loads(call(*command, "--json").stdout)["gradebook"]["warnings"]
+    assert "g-marked-old-2.csv" in warning
+    assert json.loads(call(*command, "--json").stdout)["gradebook"]["warnings"] == []
+    assert [path.read_text() for path in sorted(tmp_path.glob("*-old-*"))] == typed
+    assert copy.read_text() == GRADEBOOK
+
+
 @pytest.mark.slow
 @pytest.mark.real_time
 @pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only there")
