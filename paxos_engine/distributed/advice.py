@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Literal, NamedTuple, TypeAlias
 
 from paxos_engine.distributed.control import NodeStatus
@@ -27,6 +28,14 @@ class Obstacle(NamedTuple):
     found: int = 0
 
 
+class SavedMemory(NamedTuple):
+    """A file from which a node can start, once it is renamed to `target`."""
+
+    node: NodeStatus
+    path: Path
+    target: Path
+
+
 @dataclass(frozen=True, slots=True)
 class Advice:
     """What helps.
@@ -41,6 +50,7 @@ class Advice:
         otherwise: what helps if the nodes to start have lost their disks too.
         clients: the client nodes to start with them.
         rescue: how to take a backup before anything else, if that is advisable and possible.
+        saved: the files to rename, which may make the rest unnecessary.
     """
 
     kind: Kind
@@ -51,6 +61,7 @@ class Advice:
     otherwise: Advice | None = None
     clients: Nodes = ()
     rescue: Rescue | None = None
+    saved: Sequence[SavedMemory] = ()
 
     @property
     def way_out(self) -> Advice | None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import shlex
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue
+from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue, SavedMemory
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.spec import ClusterSpec
 
@@ -70,7 +70,28 @@ def advice_steps(spec: ClusterSpec, advice: Advice, *, put_back: bool = True) ->
     """Return what to do, in order. Without `put_back`, the lost disks are no option."""
     may_come_back = any(node.log_state != "lost" for node in advice.lost)
     steps = _repair(spec, advice, put_back=put_back and may_come_back)
+    if advice.saved and put_back:
+        if steps:
+            steps[0] = steps[0].after("go on only if that is not enough:")
+        steps = [*renaming_steps(spec, advice.saved), *steps]
     return [_rescue_step(spec, advice.rescue), *steps] if advice.rescue else steps
+
+
+def renaming_steps(spec: ClusterSpec, saved: Sequence[SavedMemory]) -> list[Step]:
+    """Return the steps that start nodes from the memory that they have saved."""
+    nodes = [memory.node for memory in saved]
+    moves = (shlex.join(["mv", str(memory.path), str(memory.target)]) for memory in saved)
+    subject = "that node has" if len(nodes) == 1 else "those nodes have"
+    text = (
+        f"the memory of {_names(nodes)} was saved at the last stop: unless {subject} run"
+        " elsewhere since, rename it with"
+    )
+    steps = [Step(text, " && ".join(moves))]
+    if held := [node for node in nodes if node.status != "unreachable"]:
+        steps.append(Step("then run", restart_command(spec, held)))
+    if len(held) < len(nodes):
+        steps.append(Step("then run up again"))
+    return steps
 
 
 def _rescue_step(spec: ClusterSpec, rescue: Rescue) -> Step:

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+import dataclasses
+from collections.abc import Collection, Iterator
+from contextlib import suppress
 
 from msgspec.structs import replace
 
 from paxos_engine.distributed.address import is_local
-from paxos_engine.distributed.advice import Advice, Nodes, advise
+from paxos_engine.distributed.advice import Advice, Nodes, SavedMemory, advise
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import known_disk
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
 from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.wal import next_log_file
 
 
 def find_advice(spec: ClusterSpec, nodes: Nodes, lost: Collection[str] = ()) -> Advice:
@@ -21,6 +24,22 @@ def find_advice(spec: ClusterSpec, nodes: Nodes, lost: Collection[str] = ()) -> 
 
     The logs of stopped nodes may be large, so they are read only if the running ones are too few.
     """
+    advice = _advise_from_logs(spec, nodes, lost)
+    return dataclasses.replace(advice, saved=tuple(_saved_memories(spec, nodes)))
+
+
+def _saved_memories(spec: ClusterSpec, nodes: Nodes) -> Iterator[SavedMemory]:
+    for node in nodes:
+        with suppress(StorageError, OSError):  # no node could start from such a file
+            if _is_stopped_here(spec, node) and (
+                saved := NodeStore(spec, node.name).saved_memory()
+            ):
+                path, disk = saved
+                if is_sound(node.name, disk, nodes):
+                    yield SavedMemory(node, path, next_log_file(path.parent))
+
+
+def _advise_from_logs(spec: ClusterSpec, nodes: Nodes, lost: Collection[str]) -> Advice:
     here = {node.name for node in nodes if _is_stopped_here(spec, node)}
     lost = {*lost, *(name for name in here if NodeStore(spec, name).is_missing)}
     nodes = [replace(node, disk_lost=True) if node.name in lost else node for node in nodes]

@@ -33,7 +33,7 @@ from paxos_engine.storage.disk import DamagedLog, Disk, InUse, StorageError
 from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
 from paxos_engine.storage.memory import MemoryDisk
-from paxos_engine.storage.wal import DurableDisk, log_files, unpack_records
+from paxos_engine.storage.wal import DurableDisk, log_files, saved_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
 
 INCARNATION_STRIDE: Final = 1_000_001
@@ -333,6 +333,25 @@ class NodeStore:
                     return disk
         raise InUse(f"{self.name} still runs and writes to its disk: leave it out")
 
+    def saved_memory(self) -> tuple[Path, StoredDisk] | None:
+        """Return the file and the disk that the node saved when it last ran, if it needs them."""
+        with storage_errors(self._data_dir):
+            if not (files := saved_files(self._data_dir)):
+                return None
+            path = max(files, key=lambda file: file.stat().st_mtime_ns)
+            # Each start that gets as far as voting writes the mark.
+            if (self._state_dir / REACHED).stat().st_mtime_ns > path.stat().st_mtime_ns:
+                return None
+            wal = self._read_file(path)
+        # Without a mark, nothing shows that the file has every vote.
+        if not 0 < self._high_water_mark() <= wal.mark or self.inspect().sound:
+            return None
+        state = self.require_state()
+        self.check_number(state, wal.record.disks)
+        own = known_disk(self.name, state.seen, state.disks)
+        number = disk_of(state.disks, self.name)
+        return path, StoredDisk(number, own, wal.record.is_joining, wal.extent)
+
     def file_versions(self) -> dict[Path, tuple[int, int]]:
         """Return the size and modification time of each of the node's files that can be seen."""
         versions = {}
@@ -425,7 +444,9 @@ class NodeStore:
         return None
 
     def _read_wal(self, accept_damaged_tail: bool = False) -> _Wal:
-        path = log_files(self._data_dir)[-1]
+        return self._read_file(log_files(self._data_dir)[-1], accept_damaged_tail)
+
+    def _read_file(self, path: Path, accept_damaged_tail: bool = False) -> _Wal:
         log = read_log(path.read_bytes(), str(path), accept_damaged_tail=accept_damaged_tail)
         header = log.header
         if (header.cluster, header.node) != (self._spec.id, self.name):

@@ -49,6 +49,8 @@ _LOG_NAME: Final = re.compile(r"log-\d{8}")
 
 _TEMP_NAME: Final = re.compile(r"log-\d{8}\.new")
 
+_SAVED_NAME: Final = re.compile(r"saved-\d+\.log-\d{8}")
+
 
 def log_files(directory: Path) -> list[Path]:
     """Return a node's WAL files, oldest first; copies under other names are ignored."""
@@ -58,6 +60,17 @@ def log_files(directory: Path) -> list[Path]:
 def temp_files(directory: Path) -> list[Path]:
     """Return the temporary files left by an interrupted WAL creation or compaction."""
     return [path for path in directory.glob("log-*.new") if _TEMP_NAME.fullmatch(path.name)]
+
+
+def saved_files(directory: Path) -> list[Path]:
+    """Return the files that `DurableDisk.save_aside` has completed."""
+    return [path for path in directory.glob("saved-*") if _SAVED_NAME.fullmatch(path.name)]
+
+
+def next_log_file(directory: Path) -> Path:
+    """Return a free name, under which a file is the one that the next start reads."""
+    number = max(map(_number_of, log_files(directory)), default=0) + 1
+    return directory / f"log-{number:08}"
 
 
 def unpack_records(bodies: Iterable[bytes | memoryview], path: Path) -> list[Record]:

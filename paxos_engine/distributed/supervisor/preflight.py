@@ -8,10 +8,16 @@ import ipaddress
 import logging
 import shlex
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
-from paxos_engine.distributed.advice_text import advice_steps, one_line, restart_command
+from paxos_engine.distributed.advice_text import (
+    advice_steps,
+    one_line,
+    renaming_steps,
+    restart_command,
+)
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice
@@ -45,8 +51,11 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         # One of them may still run without its disk. With a disk, it runs from another directory.
         known = {node.name: node for node in answers if node.name not in lost or node.disk_lost}
         nodes = [known.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
-        steps = advice_steps(spec, find_advice(spec, nodes, lost))
-        raise StorageError(f"{error}: {one_line(steps)}") from error
+        advice = find_advice(spec, nodes, lost)
+        message = f"{error}: {one_line(advice_steps(spec, replace(advice, saved=())))}"
+        if advice.saved:  # before the error, which may itself suggest a new disk
+            message = f"{one_line(renaming_steps(spec, advice.saved))}. As it is, {message}"
+        raise StorageError(message) from error
 
 
 def _may_run(spec: ClusterSpec, name: str) -> bool:
