@@ -285,6 +285,9 @@ class NodeStore:
             marks = HighWaterMarks(self._state_dir, [self.name])
             self._resources.callback(marks.close)
             expected = marks.get(self.name) or 0
+            if saved_files(self._data_dir) and not accept_damaged_tail:
+                # Opening may renumber an old copy, which would then hide the renamed file.
+                self._check_mark(self._read_wal().mark, expected)
             disk = DurableDisk(
                 self._data_dir,
                 self._spec.id,
@@ -295,12 +298,15 @@ class NodeStore:
                 on_copied=partial(marks.update_copy, self.name),
             )
             self._resources.callback(disk.close)
-            if disk.mark < expected and not disk.accepts_loss:
-                location = str(self._data_dir)
-                raise DamagedLog(stale_log_message(location, self.name, disk.mark, expected))
+            if not disk.accepts_loss:
+                self._check_mark(disk.mark, expected)
         marks.update(self.name, disk.mark)
         self.note = disk.notice
         return disk
+
+    def _check_mark(self, found: int, expected: int) -> None:
+        if found < expected:
+            raise DamagedLog(stale_log_message(str(self._data_dir), self.name, found, expected))
 
     def check_number(self, state: NodeState, table: DiskTable) -> None:
         """Raise DamagedLog unless the WAL with this `table` is from the node's present disk."""

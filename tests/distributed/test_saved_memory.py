@@ -15,6 +15,7 @@ from paxos_engine.distributed.local_disks import find_advice
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.spec import ClusterSpec, load_spec
 from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.storage.disk import DamagedLog
 from tests.distributed.commands import mistake, run
 from tests.distributed.disks import votes
 from tests.storage import tampering
@@ -100,3 +101,17 @@ def test_a_file_is_not_named_if_a_peer_knows_a_newer_disk(spec) -> None:
     saved = lose_log(spec)
     peer = NodeStatus("L1", "up", pid=1, seen={"A1": b"other"}, disks=(("A1", 2),))
     assert saved.name not in advice(spec, peer)
+
+
+def test_a_refused_start_does_not_take_the_name_of_the_saved_file(spec) -> None:
+    with NodeStore(spec, "A1") as store:
+        disk = store.open_disk()
+        disk.append(votes())
+        disk.sync()
+        (log,) = tampering.logs_in(spec.data_dir("A1"))
+        older_copy = log.read_bytes()
+    lose_log(spec)
+    log.write_bytes(older_copy)
+    with NodeStore(spec, "A1") as store, pytest.raises(DamagedLog, match="older copy"):
+        store.open_disk()
+    assert tampering.logs_in(log.parent) == [log]
