@@ -106,6 +106,7 @@ def test_a_stop_without_a_backup_starts_no_older_copy_and_loses_nothing(cluster)
 def test_the_others_go_on_while_one_emptied_log_is_replaced(cluster) -> None:
     with loaded(cluster) as load:
         tampering.empty(cluster.spec.data_dir("A1"))
+        wait_for(lambda: cluster.status("A1").log_state == "lost")
         save, replace = advised_commands(cluster)
         assert run(*save).exit_code == 0
         assert "its memory may be the last copy" in mistake("restart", cluster.directory, "A1")
