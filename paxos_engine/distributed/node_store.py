@@ -31,7 +31,7 @@ from paxos_engine.storage.device import (
 )
 from paxos_engine.storage.disk import DamagedLog, Disk, InUse, StorageError
 from paxos_engine.storage.high_water import NAME as REACHED
-from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
+from paxos_engine.storage.high_water import HighWaterMarks
 from paxos_engine.storage.memory import MemoryDisk
 from paxos_engine.storage.wal import DurableDisk, log_files, saved_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
@@ -284,29 +284,20 @@ class NodeStore:
                 self.check_number(state, self._read_wal(accept_damaged_tail).record.disks)
             marks = HighWaterMarks(self._state_dir, [self.name])
             self._resources.callback(marks.close)
-            expected = marks.get(self.name) or 0
-            if saved_files(self._data_dir) and not accept_damaged_tail:
-                # Opening may renumber an old copy, which would then hide the renamed file.
-                self._check_mark(self._read_wal().mark, expected)
             disk = DurableDisk(
                 self._data_dir,
                 self._spec.id,
                 self.name,
+                min_mark=marks.get(self.name),
                 accept_damaged_tail=accept_damaged_tail,
                 device=device,
                 on_synced=partial(marks.update, self.name),
                 on_copied=partial(marks.update_copy, self.name),
             )
             self._resources.callback(disk.close)
-            if not disk.accepts_loss:
-                self._check_mark(disk.mark, expected)
         marks.update(self.name, disk.mark)
         self.note = disk.notice
         return disk
-
-    def _check_mark(self, found: int, expected: int) -> None:
-        if found < expected:
-            raise DamagedLog(stale_log_message(str(self._data_dir), self.name, found, expected))
 
     def check_number(self, state: NodeState, table: DiskTable) -> None:
         """Raise DamagedLog unless the WAL with this `table` is from the node's present disk."""

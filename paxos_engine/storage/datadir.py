@@ -11,7 +11,6 @@ from pathlib import Path
 
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
-from paxos_engine.roles.new_disks.recovery import RecoveryCheck
 from paxos_engine.roles.quorum import majority
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.device import (
@@ -30,7 +29,7 @@ from paxos_engine.storage.disk import (
     empty_disk_records,
 )
 from paxos_engine.storage.high_water import NAME as REACHED
-from paxos_engine.storage.high_water import HighWaterMarks, stale_log_message
+from paxos_engine.storage.high_water import HighWaterMarks
 from paxos_engine.storage.manifest import (
     NAME,
     RETIRED_NAME,
@@ -314,7 +313,7 @@ class DataDir:
             disk = self._disk(node)
             self._notes[node] = disk.notice
             with _closing_on_error(disk):
-                self._check_high_water(node, disk)
+                self._note_recovery(node, disk)
             if is_joining:
                 self._joining.append(node)
         return disk
@@ -338,16 +337,10 @@ class DataDir:
             )
         return record.is_joining
 
-    def _check_high_water(self, node: str, disk: DurableDisk) -> None:
-        """Refuse a WAL that ends below its high-water mark.
-
-        Raises:
-            DamagedLog: records are missing, and the user has not accepted the loss.
-        """
+    def _note_recovery(self, node: str, disk: DurableDisk) -> None:
+        """Record the mark of a WAL that has opened, and whether its dropped tail is harmless."""
         assert self._high_water is not None
         expected = self._high_water.get(node)
-        if not RecoveryCheck().is_whole(disk.mark, expected) and not disk.accepts_loss:
-            raise DamagedLog(stale_log_message(f"{disk.directory}", node, disk.mark, expected or 0))
         if expected is not None and disk.notice and not disk.accepts_loss:
             self._notes[node] += "; no answer that rests on it had left"
         self._update_high_water(node, disk.mark)
@@ -364,6 +357,7 @@ class DataDir:
             node,
             create=create,
             blank_at=blank_at,
+            min_mark=None if create else self._high_water.get(node),
             accept_damaged_tail=self._accept_damaged_tail,
             device=self._injected_device,
             on_synced=partial(self._update_high_water, node),

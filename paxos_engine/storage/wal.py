@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.roles.effects import Record
+from paxos_engine.roles.new_disks.recovery import RecoveryCheck
 from paxos_engine.storage.block_checksums import BlockChecksums
 from paxos_engine.storage.device import Device, SystemDevice, lock_directory, unlock_directory
 from paxos_engine.storage.disk import (
@@ -22,6 +23,7 @@ from paxos_engine.storage.disk import (
     LostLog,
     StorageError,
 )
+from paxos_engine.storage.high_water import stale_log_message
 from paxos_engine.storage.log_faults import find_loss, find_misplacement, is_log_of
 from paxos_engine.storage.record_codec import pack_lazily, unpack
 from paxos_engine.storage.wal_format import (
@@ -102,6 +104,7 @@ class DurableDisk(BufferedDisk):
         node: the id of the node.
         create: create a WAL if there is none; otherwise an empty directory is an error.
         blank_at: begin as a wiped disk with this mark, in a directory without a WAL.
+        min_mark: the high-water mark that an existing WAL must reach, if it is known.
         accept_damaged_tail: see `read_log`.
         device: replaces the system calls, for fault injection.
         on_synced: called with the new mark after each sync.
@@ -109,7 +112,7 @@ class DurableDisk(BufferedDisk):
 
     Raises:
         StorageError: the WAL is in use, foreign, of a later version, or missing.
-        DamagedLog: the WAL is corrupt; the message names the file and offset.
+        DamagedLog: the WAL is corrupt, or ends below `min_mark`.
     """
 
     kind = "disk"
@@ -122,6 +125,7 @@ class DurableDisk(BufferedDisk):
         *,
         create: bool = False,
         blank_at: int | None = None,
+        min_mark: int | None = None,
         accept_damaged_tail: bool = False,
         device: Device | None = None,
         on_synced: Callable[[int], None] = lambda mark: None,
@@ -148,7 +152,7 @@ class DurableDisk(BufferedDisk):
         try:
             files = log_files(directory)
             if files:
-                self._open(files[-1], accept_damaged_tail)
+                self._open(files[-1], min_mark, accept_damaged_tail)
             elif blank_at is not None:
                 self.mark = blank_at
                 self.wiped = True
@@ -365,7 +369,7 @@ class DurableDisk(BufferedDisk):
     def _path(self, number: int) -> Path:
         return self.directory / f"log-{number:08}"
 
-    def _open(self, path: Path, accept_damaged_tail: bool) -> None:
+    def _open(self, path: Path, min_mark: int | None, accept_damaged_tail: bool) -> None:
         """Recover from the newest WAL file, and remove leftovers of an interrupted compaction."""
         data = path.read_bytes()
         contents = read_log(data, str(path), accept_damaged_tail=accept_damaged_tail)
@@ -375,6 +379,11 @@ class DurableDisk(BufferedDisk):
                 f"{path} belongs to {header.node} of cluster {header.cluster}, and not to"
                 f" {self._node} of {self._cluster}: give the right --data-dir"
             )
+        # Refuse before any write: under a new number, an old copy would hide the right log.
+        mark = _mark_of(contents)
+        if not RecoveryCheck().is_whole(mark, min_mark) and not contents.corrupt:
+            location = str(self.directory)
+            raise DamagedLog(stale_log_message(location, self._node, mark, min_mark or 0))
         self._number = _number_of(path)
         self.notice = contents.notice(str(path))
         self.accepts_loss = contents.corrupt

@@ -52,6 +52,20 @@ def test_no_answered_command_is_lost_with_the_logs(data: Path, tamper, caplog) -
         assert statuses(cluster) == {"up"}
 
 
+def test_a_refused_start_leaves_the_name_for_the_saved_memory_free(data: Path) -> None:
+    with start(data) as cluster:
+        submit_all(cluster, ["incr n"])
+        (log,) = tampering.logs_in(data / "A1")
+        older_copy = log.read_bytes()
+        submit_all(cluster, ["incr n"] * 3)
+        log.unlink()
+        log.write_bytes(older_copy)
+    with start(data) as cluster:
+        assert cluster.status("A1") == "broken"
+    assert tampering.logs_in(data / "A1") == [log]
+    assert log.read_bytes() == older_copy
+
+
 def test_a_loss_just_before_the_stop_is_found_too(data: Path) -> None:
     with start(data) as cluster:
         submit_all(cluster, ["incr n"])
