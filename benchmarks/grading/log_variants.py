@@ -24,6 +24,12 @@ UNSAFE: Final[dict[str, Edits]] = {
     "a vote is not saved": {"command)\n        self.persist()": "command)"},
     "the round is not saved": {"        self.node.save(self.round)\n": ""},
     "a nack lowers the round": {"max(self.round": "min(self.round"},
+    "the jump after a nack is not saved": {
+        "self.round = saved or 0": "self.round = saved or 0\n        self.rival = 0",
+        "self.round = max(self.round, promised[0])": "self.rival = max(self.rival, promised[0])",
+        "self.node.save(self.round)": """self.node.save(self.round)
+        self.round = max(self.round, self.rival + 1)""",
+    },
     "half is a quorum": {" // 2 + 1": " // 2"},
     "a repeated vote counts twice": {"add(acceptor)": "add(len(self.voters[slot]))"},
     "an old vote counts": {"number != self.number or slot": "slot"},

@@ -44,6 +44,16 @@ RARE_BUGS: Final[dict[str, Edits]] = {
             "self.node.promise(number, self.voted, self.vote)\n        self.persist()"
         )
     },
+    "the jump after a nack is not saved": {
+        "self.round = saved or 0": "self.round = saved or 0\n        self.rival = 0",
+        "self.node.save(self.round)": """self.node.save(self.round)
+        self.round = max(self.round, self.rival + 1)
+        self.begin((self.round, self.node.rank))""",
+        "def on_timeout(self):": """def on_nack(self, acceptor, number, promised):
+        self.rival = max(self.rival, promised[0])
+
+    def on_timeout(self):""",
+    },
     "the quorum is always two": {"len(node.acceptors) // 2 + 1": "2"},
     "half of an even number is a quorum": {
         "len(node.acceptors) // 2 + 1": "(len(node.acceptors) + 1) // 2"

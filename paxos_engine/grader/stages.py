@@ -88,10 +88,13 @@ class Stage(NamedTuple):
             return f"{goal}: {bounds.acceptors} acceptors, {numbers}"
         if bounds.is_acceptor:
             return f"an acceptor: {numbers}"
-        parts = [numbers, counted(bounds.rivals, "rival")]
+        parts = ["after a nack" if bounds.is_outbid else numbers, counted(bounds.rivals, "rival")]
         parts.append("2 to 5 acceptors" if self.runs else f"{bounds.acceptors} acceptors")
         return f"{f'a {role}' if bounds.votes else 'its phase 1'}: {', '.join(parts)}"
 
+
+_OUTBID: Final = NodeBounds("L3", 2, rivals=1, votes=False, is_outbid=True)
+"""Only a later round outbids the highest rank, so its own round has to jump."""
 
 STAGES: Final = (
     Stage(1, Bounds(3, 1, progress=True), budget=600_000),
@@ -103,6 +106,7 @@ STAGES: Final = (
     Stage(2, NodeBounds("L2", 2, rivals=2), budget=1_000_000),
     Stage(2, NodeBounds("L2", 2, acceptors=2), budget=400_000),
     Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=750_000),
+    Stage(2, _OUTBID, budget=400_000),
     Stage(3, Bounds(2, 2, progress=True), budget=300_000),
     Stage(3, runs=500, budget=700_000, progress=True),
     Stage(4, Bounds(3, 2), budget=2_400_000, needs_doubt=True),
@@ -129,6 +133,7 @@ LOG_STAGES: Final = (
     Stage(3, runs=1_000, budget=2_500_000, needs_doubt=True, slot=1),
     Stage(2, NodeBounds("L2", 2, acceptors=2), budget=400_000, slot=2),
     Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=400_000, slot=2),
+    Stage(2, _OUTBID, budget=400_000, slot=2),
     Stage(3, runs=1_000, budget=1_000_000, needs_doubt=True, slot=2),
     Stage(4, LogBounds(12, 4), runs=1_000, budget=2_400_000, progress=True),
     Stage(4, LogBounds(4, 6), runs=1_500, budget=1_900_000, progress=True),

@@ -83,7 +83,9 @@ ALONE = {
     "proposer": [
         stage
         for stage in STAGES
-        if isinstance(stage.bounds, NodeBounds) and not stage.bounds.is_acceptor
+        if isinstance(stage.bounds, NodeBounds)
+        and not stage.bounds.is_acceptor
+        and not stage.bounds.is_outbid
     ],
 }
 FIRST = STAGES[0]

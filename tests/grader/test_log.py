@@ -91,6 +91,15 @@ def test_what_is_applied_is_a_prefix_without_no_ops_and_repeats(applied, fault):
     assert (any(right), last) == (False, fault)
 
 
+def test_a_round_that_jumps_after_a_nack_has_to_be_saved(report_on):
+    stages = [stage for stage in LOG_STAGES if "after a nack" in stage.title]
+    report = report_on(log_variant(UNSAFE["the jump after a nack is not saved"]), stages)
+    assert report.grade.verdict == "unsafe"
+    assert {"nack", "crash"} <= {move.message.kind for move in report.grade.story.moves}
+    assert false_claims(report.as_data()["story"]) == []
+    assert report_on(log_variant({}), stages).grade.verdict == "passed"
+
+
 def test_a_pass_says_what_was_searched(report_on):
     report = report_on(log_variant({}), [*QUICK[:3], TAKEOVERS._replace(runs=5)])
     text = text_of(report)
@@ -318,6 +327,7 @@ IN_ONE_SLOT = (
     "a vote is not saved",
     "the round is not saved",
     "a nack lowers the round",
+    "the jump after a nack is not saved",
     "half is a quorum",
     "a repeated vote counts twice",
     "an old vote counts",

@@ -52,6 +52,7 @@ class NodeBounds:
         rivals: how many proposals of other proposers a promise may report.
         lost: the timeouts at the start whose messages are all lost, which raise the numbers.
         votes: whether a proposer gets answers to its accepts.
+        is_outbid: whether a proposer's lowest number gets only nacks, and the others get none.
     """
 
     node: str
@@ -60,6 +61,7 @@ class NodeBounds:
     rivals: int = 0
     lost: int = 0
     votes: bool = True
+    is_outbid: bool = False
 
     @property
     def is_acceptor(self) -> bool:
@@ -174,6 +176,9 @@ class Peers:
                 for answer in self._last_answers(requests):
                     self.causes.setdefault(answer, requests)
                     answers.append(answer)
+        if self.bounds.is_outbid and sent:
+            lowest = min(message.number for message in sent)
+            answers = [answer for answer in answers if _fits_outbid(answer, lowest)]
         return list(dict.fromkeys(answers))
 
     def _pasts(self, request: Message, proposals: list[Request]) -> list[tuple[Request, ...]]:
@@ -199,3 +204,10 @@ class Peers:
         for request in requests:
             step = self.program.step(step.after, request.message)
         return [answer for answer in step.messages if self.program.reads(answer)]
+
+
+def _fits_outbid(answer: Message, refused: Number) -> bool:
+    """Return whether an answer is a nack for `refused`, or a success for another number."""
+    if answer.kind == "nack":
+        return answer.number == refused
+    return answer.number != refused
