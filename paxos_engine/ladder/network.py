@@ -39,7 +39,8 @@ def describe_change(
     parts = []
     if after.get("groups") != before.get("groups"):
         sides_text = " | ".join(" ".join(side) for side in sides(after, nodes))
-        parts.append(f"{split}{sides_text}" if sides_text else "network is whole again")
+        healed = "split ends" if after.get("cuts") else "network is whole again"
+        parts.append(f"{split}{sides_text}" if sides_text else healed)
     if after.get("profile") != before.get("profile"):
         parts.append(f"network is {after.get('profile', 'calm')}")
     cuts = list(map(tuple, after.get("cuts") or ()))

@@ -136,6 +136,8 @@ def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[Lab
             text = f"some {fate}"
         elif brevity is Brevity.FULL:
             text = f"{format_nodes(senders)} {fate}"
+        elif senders == everyone and fate == "lost" and row.kind == "accepted":
+            text = f"{replies.leader} got none"  # "all lost" means that no leader has a copy
         elif senders == everyone:
             text = f"all {fate}" if len(senders) > 1 and brevity is Brevity.SHORT else fate
         else:

@@ -65,6 +65,14 @@ class ActivityWindow:
         start = ms - ms % width
         return series.resample(start, start + width, width)[0]
 
+    def hide_after(self, seconds: float) -> None:
+        """Empty the later intervals and drop the later marks. The time axis stays."""
+        for index, interval in enumerate(self.intervals):
+            if interval.start > seconds:
+                self.intervals[index] = Interval(interval.start_ms, interval.width_ms)
+            else:
+                interval.marks = tuple(mark for mark in interval.marks if mark.t <= seconds)
+
     @cached_property
     def total(self) -> Interval:
         """All intervals as one."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from typing import TYPE_CHECKING
 
 from paxos_engine import Violation
@@ -42,6 +43,13 @@ class ScenarioTimeline(Timeline):
     def revealed_seq(self) -> int:
         """The furthest event that the cursor has reached. Later rows would give the answer away."""
         return max(self._progress.furthest_seq, self.seq)
+
+    @property
+    def revealed_seconds(self) -> float:
+        """The time of the event `revealed_seq`."""
+        entries = self.story.performance.entries
+        count = bisect_right(entries, self.revealed_seq, key=lambda entry: entry.seq)
+        return entries[count - 1].t if count else 0.0
 
     @property
     def shows_answer(self) -> bool:

@@ -17,6 +17,7 @@ from paxos_engine.roles.events import (
     Duplicated,
     Entry,
     Failed,
+    GapFilled,
     Lost,
     Paused,
     Sent,
@@ -66,7 +67,7 @@ class NarratedScenario:
         next_seqs = [*(line.seq for line in lines), self.performance.entries[-1].seq + 1][1:]
         placed = []
         for line, following in zip(lines, next_seqs, strict=True):
-            complete = max(line.done, self._sent_seq(line.seq))
+            complete = max(line.done, self._sent_seq(line.seq), self._gap_filled_seq(line.seq))
             placed.append((max(line.seq, min(complete, following - 1)), line.text))
         return Narration(placed)
 
@@ -78,6 +79,13 @@ class NarratedScenario:
             *((line.seq, line.text) for line in self.narration.lines),
             (self.performance.entries[-1].seq, f"The answer: {self.scenario.answer}"),
         ]
+
+    def _gap_filled_seq(self, seq: int) -> int:
+        """Return the `seq` of the event that closes a gap right after event `seq`, or else 0."""
+        entries = self.performance.entries
+        at = bisect_left(entries, seq + 1, key=lambda entry: entry.seq)
+        is_filled = at < len(entries) and isinstance(entries[at].event, GapFilled)
+        return entries[at].seq if is_filled else 0
 
     def _sent_seq(self, seq: int) -> int:
         """Return the `seq` by which the first message caused by event `seq` is sent to all."""

@@ -302,6 +302,11 @@ class Timeline:
         return False
 
     @property
+    def revealed_seconds(self) -> float | None:
+        """The time after which the activity strip shows nothing, if it holds anything back."""
+        return None
+
+    @property
     def has_all_rows(self) -> bool:
         """Whether `ladder` returns the rows of the whole run."""
         ladder = self.ladder()

@@ -61,10 +61,13 @@ class ActivityStrip(DrawnLines):
         end = min(timeline.latest.now, MAX_SECONDS)
         is_recent = timeline.is_live and timeline.view.now >= int(end) - cells
         is_final = not (timeline.is_live or timeline.is_growing) and timeline.is_indexed
-        key = (series, int(end), is_final, cells, is_recent)
+        revealed = timeline.revealed_seconds
+        key = (series, int(end), is_final, cells, is_recent, revealed)
         if self._window is None or key != self._window_key:
             choose = ActivityWindow.recent if is_recent else ActivityWindow.whole_run
             self._window = choose(series, end, cells)
+            if revealed is not None:
+                self._window.hide_after(revealed)
             self._window_key = key
         return self._window
 

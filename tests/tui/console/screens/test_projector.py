@@ -153,6 +153,36 @@ async def test_later_rows_are_only_those_that_the_cursor_has_reached():
         assert "promise" in picture(console).partition("── later")[2]
 
 
+async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it():
+    def takeovers():
+        return re.search(".*T chart", picture(console))[0].count("★")
+
+    async with open_story("S16c") as console:
+        await click_to(console, "the links change")
+        assert "split ends, 7 links are cut" in console.cursor_row()
+        assert takeovers() == 1
+        await click_to(console, "L1 has taken over")
+        assert takeovers() == 2
+        await console.press("pageup")
+        assert takeovers() == 2
+
+
+@pytest.mark.parametrize(
+    ("name", "words", "shown", "not_shown"),
+    [
+        ("S05b", "answers L3 first", "A1, A2 in flight", "beats X"),
+        ("S05b", "L3 learns", "#3 found Y", "#3 open"),
+        ("S08", "d and e are chosen", "L1 got none", "all lost"),
+        ("S26", "L2 takes over", "promised #4", "promised #3"),
+    ],
+)
+async def test_the_screen_agrees_with_the_line(name, words, shown, not_shown):
+    async with open_story(name) as console:
+        await click_to(console, words)
+        assert shown in picture(console)
+        assert not_shown not in picture(console)
+
+
 async def test_a_line_about_the_last_event_comes_before_the_answer_in_both_directions():
     async with open_story("S17") as console:
         await console.press("end")
