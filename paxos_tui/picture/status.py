@@ -55,7 +55,7 @@ def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Pa
         yield Part(f"This screen has missed {events}.", "fault")
 
 
-def standing(view: ClusterView) -> Iterator[list[Part]]:
+def cluster_summaries(view: ClusterView) -> Iterator[list[Part]]:
     """Yield ever shorter ways to say who leads and who is down."""
     leading = _leading(view)
     down = _down_names(view)

@@ -15,11 +15,11 @@ from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
     active_faults,
+    cluster_summaries,
     is_routine,
     names,
     recovery_hint,
     shorter_notes,
-    standing,
     status_sentences,
 )
 from paxos_tui.prose import readable
@@ -136,7 +136,7 @@ class StatusLine(Line):
             texts[MAX_MESSAGE_LINES - 1 :] = [" ".join(texts[MAX_MESSAGE_LINES - 1 :])]
         lines = [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
         if timeline.has_clock and spec.has_elections:
-            ways = [_spaced(sentences) for sentences in standing(timeline.view)]
+            ways = [_spaced(sentences) for sentences in cluster_summaries(timeline.view)]
             room = width - cell_len(texts[-1]) - 1
             if fitting := next((way for way in ways if width_of(way) <= room), None):
                 lines[-1] += [Part(" "), *fitting]
