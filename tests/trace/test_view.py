@@ -65,6 +65,20 @@ def test_votes_under_two_numbers_do_not_add_up(story: ViewFeeder) -> None:
     assert story.view.chosen_value(1) is None
 
 
+def test_only_equal_votes_share_a_cell(story: ViewFeeder) -> None:
+    rows = story.view.matrix.rows
+    story.emit("L2", ev.Learned(1, N1, X, "votes", ("A1", "A2")))
+    story.vote("A2", 1, N1, X)
+    story.vote("A1", 1, N1, X)
+    assert rows("A1")[1] is rows("A2")[1]
+    other = Command("C1", 2, "y")
+    story.vote("A2", 1, N2, X)
+    story.vote("A3", 1, N1, other)
+    assert rows("A1")[1] == (CellState.ACCEPTED, N1, X)
+    assert rows("A2")[1] == (CellState.ACCEPTED, N2, X)
+    assert rows("A3")[1] == (CellState.ACCEPTED, N1, other)
+
+
 def test_a_leader_that_learns_is_counted_once(story: ViewFeeder) -> None:
     for _ in range(2):
         story.emit("L1", ev.Learned(1, N1, X, "votes", ("A1", "A2")))

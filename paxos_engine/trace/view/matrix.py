@@ -227,8 +227,7 @@ class Matrix:
 
     def accepted(self, node: str, event: AcceptedValue) -> None:
         """Record a vote, which counts towards a quorum once it is synced."""
-        cell = Cell(CellState.ACCEPTED, event.number, event.value)
-        self._write(node, event.instance, cell, event.mark, event)
+        self._write(node, event.instance, self._vote_cell(event), event.mark, event)
 
     def synced(self, node: str, mark: int) -> None:
         """Make the writes of `node` up to `mark` durable, and count the votes among them."""
@@ -324,6 +323,15 @@ class Matrix:
         self._unsynced_ranges[node] = []
         self._unsynced[node] = deque()
         self._dirty[node] = {}
+
+    def _vote_cell(self, vote: AcceptedValue) -> Cell:
+        """Return a cell for `vote`. Equal votes share one, which keeps checkpoints small."""
+        cell = Cell(CellState.ACCEPTED, vote.number, vote.value)
+        for cells in self._cells.values():
+            existing = cells.get(vote.instance)
+            if existing is not None and existing == cell:
+                return existing
+        return cell
 
     def _write(
         self, node: str, instance: int, cell: Cell, mark: int, vote: AcceptedValue | None
