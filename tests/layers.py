@@ -12,8 +12,12 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
+SHARED = {"exports", "system_files"}
+"""What any part of the engine may import."""
+
 MAY_IMPORT = {
     "exports": set(),
+    "system_files": set(),
     "runner": set(),
     "tomlfile": set(),
     "roles": set(),

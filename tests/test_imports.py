@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, TUI, tree
+from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, SHARED, TUI, tree
 
 PUBLIC_PACKAGES = {
     "paxos_engine",
@@ -95,7 +95,7 @@ def violations(source: str, package: str) -> list[str]:
             wrong.append(f"imports {module}: use the absolute name")
         elif module in PUBLIC_PACKAGES and inside in ([], [package]):
             wrong.append("imports a public package that it is part of")
-        elif top == "paxos_engine" and inside[0] not in {package, "exports", *MAY_IMPORT[package]}:
+        elif top == "paxos_engine" and inside[0] not in {package, *SHARED, *MAY_IMPORT[package]}:
             wrong.append(f"imports {module}, and {package} lies below it")
         elif top in UI_MODULES or (package == "roles" and top in IO_MODULES):
             wrong.append(f"imports {module}")

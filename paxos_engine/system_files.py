@@ -1,0 +1,25 @@
+"""Recognises what operating systems and file servers put into folders by themselves."""
+
+from __future__ import annotations
+
+from fnmatch import fnmatchcase
+from typing import Final
+
+_PATTERNS: Final = (
+    # Linux
+    "lost+found", ".directory", ".trash", ".trash-*", ".fuse_hidden*",
+    # macOS
+    ".ds_store", "._*", "__macosx", "icon\r", ".localized", ".apdisk", ".appledouble",
+    ".documentrevisions-v100", ".fseventsd", ".metadata_never_index", ".spotlight-v100",
+    ".temporaryitems", ".trashes", ".volumeicon.icns", ".com.apple.timemachine.*",
+    # Windows. WSL shows the mark of a download as a file beside it.
+    "desktop.ini", "thumbs.db", "ehthumbs.db", "$recycle.bin", "system volume information",
+    "*[:\uf03a]zone.identifier",
+    # File servers
+    ".nfs[0-9a-f.]*", ".snapshot", ".zfs", "@eadir", "#recycle",
+)  # fmt: skip
+
+
+def is_system_file(name: str) -> bool:
+    """Return whether a file or folder of this name is the system's, and so nobody's data."""
+    return any(fnmatchcase(name.lower(), pattern) for pattern in _PATTERNS)
