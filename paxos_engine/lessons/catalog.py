@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
@@ -45,17 +45,25 @@ class Course:
         """Return the lessons of the optional chapter with this title; for "", the required ones."""
         return tuple(lesson for lesson in self.lessons if lesson.chapter == title)
 
+    def is_excused(self, lesson: Lesson, is_done: Callable[[Lesson], bool]) -> bool:
+        """Return whether a student has finished a chapter without this inserted lesson."""
+        if not lesson.letter or is_done(lesson):
+            return False
+        originals = [other for other in self.chapter(lesson.chapter) if not other.letter]
+        return bool(originals) and all(map(is_done, originals))
+
     def rest_of_chapter(self, lesson: Lesson) -> list[Lesson]:
         """Return the lessons that follow `lesson`, up to the end of its chapter."""
-        return [other for other in self.chapter(lesson.chapter) if other.number > lesson.number]
+        return [other for other in self.chapter(lesson.chapter) if other.position > lesson.position]
 
     def find(self, name: str) -> Lesson:
         """Return the lesson with this number or id; raise ScenarioError if there is none."""
         by_name = {lesson.scenario.id.lower(): lesson for lesson in self.lessons}
-        by_number = {str(lesson.number): lesson for lesson in self.lessons}
-        found = by_number.get(name.lstrip("0")) or by_name.get(name.lower())
+        by_number = {lesson.label: lesson for lesson in self.lessons}
+        found = by_number.get(name.lstrip("0").lower()) or by_name.get(name.lower())
         if found is None:
-            choices = f"1 to {len(self.lessons)}, or {', '.join(by_name)}"
+            last = self.lessons[-1].label if self.lessons else 0
+            choices = f"1 to {last}, or {', '.join(by_name)}"
             raise ScenarioError(f"there is no lesson {name!r}: choose from {choices}")
         return found
 
@@ -69,7 +77,7 @@ class Course:
         for member in (*self.required, *self.chapter(lesson.chapter)):
             for number, other in enumerate(member.scenario.steps, 1):
                 taught.update(other.introduces)
-                is_past = (member.number, number) <= (lesson.number, step)
+                is_past = (member.position, number) <= (lesson.position, step)
                 if is_past and member.chapter == lesson.chapter:
                     known.update(other.introduces)
         return frozenset(taught - known)
@@ -94,17 +102,28 @@ def read_course(path: Path = BUILT_IN) -> Course:
     )
     lessons: dict[str, Lesson] = {}
     chapter = ""
-    for number, file in enumerate((file for file in files if file not in skipped), 1):
-        if (scenario := scenarios.get(file)) is None:
+    number = 0
+    letter = ""
+    for file, scenario in scenarios.items():
+        if file in skipped:
             continue
         if scenario.puzzle is None:
             mistakes[file] = f"{file}:1: a lesson needs a [puzzle] table"
         elif other := lessons.get(scenario.id.lower()):
             mistakes[file] = f"{file}:1: id: {other.scenario.file} has the same id"
+        elif scenario.puzzle.inserted and letter == "z":
+            mistakes[file] = f"{file}:1: inserted: there is no letter after {number}z"
         else:
+            if lessons and scenario.puzzle.inserted:
+                letter = chr(ord(letter or "a") + 1)
+            else:
+                number += 1
+                letter = ""
             if lessons:  # a chapter with nothing before it is the course itself
                 chapter = scenario.puzzle.optional_chapter or chapter
-            lessons[scenario.id.lower()] = Lesson(number, scenario, scenario.puzzle, chapter)
+            lessons[scenario.id.lower()] = Lesson(
+                number, scenario, scenario.puzzle, chapter, letter
+            )
     in_order = tuple(mistakes[file] for file in files if file in mistakes)
     return Course(files[0].parent, tuple(lessons.values()), in_order, skipped)
 

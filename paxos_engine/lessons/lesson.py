@@ -14,15 +14,32 @@ from paxos_engine.scenarios.patterns import EventPattern
 
 @dataclass(frozen=True, slots=True)
 class Lesson:
-    """A scenario with a puzzle, and its position in the course, from 1.
+    """A scenario with a puzzle, and its number in the course, from 1.
 
     `chapter` is the title of its optional chapter, or "" if the lesson is required.
+    An inserted lesson has the number of the one before it, and a `letter` from "b".
     """
 
     number: int
     scenario: Scenario
     puzzle: Puzzle
     chapter: str = ""
+    letter: str = ""
+
+    @property
+    def label(self) -> str:
+        """The number as users see it, such as "7" or "7b"."""
+        return f"{self.number}{self.letter}"
+
+    @property
+    def json_label(self) -> int | str:
+        """The label for scripts: an integer, unless it has a letter."""
+        return self.label if self.letter else self.number
+
+    @property
+    def position(self) -> tuple[int, str]:
+        """The sort key for the order of the course."""
+        return self.number, self.letter
 
     @property
     def is_optional(self) -> bool:

@@ -218,6 +218,8 @@ class Puzzle:
         select: the node that is selected when the lesson opens; by default, the first leader.
         optional_chapter: the title of a chapter that begins here; the course is finished without
             it, and it introduces the screen anew.
+        inserted: whether the lesson was added later; it gets a number such as 7b, so the others
+            keep theirs, and whoever has done all of those stays finished.
     """
 
     after: int
@@ -232,6 +234,7 @@ class Puzzle:
     outlook: str = ""
     select: str = ""
     optional_chapter: str = ""
+    inserted: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -299,6 +299,7 @@ class _TableParser:
             table.text("outlook"),
             self._selected_node(table),
             table.text("optional_chapter"),
+            table.flag("inserted"),
         )
 
     def _selected_node(self, table: TomlTable) -> str:

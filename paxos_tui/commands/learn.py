@@ -21,7 +21,7 @@ from paxos_tui.commands.shared.options import console_options
 def learn(
     names: tuple[str, ...], listing: bool, as_json: bool, checking: bool, **console: Any
 ) -> None:
-    """Learn Paxos in half an hour, by solving puzzles.
+    """Learn Paxos by solving puzzles, in which you play the network.
 
     The course continues where you left it. LESSON is a number or an id. DIR is a folder of your own
     lessons: see "paxos-tui help lessons". If you know Raft, begin with "paxos-tui learn raft".

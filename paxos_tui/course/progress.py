@@ -53,6 +53,7 @@ class CourseProgress:
     def __init__(self, course: Course) -> None:
         self.path = user_state_path("paxos-tui") / FILE_NAME
         self.problem = ""
+        self.course = course
         self._lessons = course.lessons
         self._key = course_key(course)
         self._fingerprints = {
@@ -75,19 +76,30 @@ class CourseProgress:
         """Return how far the user got with `lesson`."""
         return self._statuses.get(lesson.scenario.id, "new")
 
+    def _is_done(self, lesson: Lesson) -> bool:
+        return self.status(lesson) != "new"
+
+    def _counts(self, lesson: Lesson) -> bool:
+        return not self.course.is_excused(lesson, self._is_done)
+
+    def counted_lessons(self, chapter: str) -> tuple[Lesson, ...]:
+        """Return the lessons with which this user finishes a chapter; for "", the course."""
+        return tuple(filter(self._counts, self.course.chapter(chapter)))
+
     def first_unfinished(self) -> Lesson:
         """Return the lesson to continue with; the first one if all are done.
 
         A chapter that the user has begun comes before one that they have not.
         """
-        begun = {lesson.chapter for lesson in self._lessons if self.status(lesson) != "new"}
-        unfinished = [lesson for lesson in self._lessons if self.status(lesson) == "new"]
-        resumed = [lesson for lesson in unfinished if lesson.chapter in begun]
-        return (resumed or unfinished or self._lessons)[0]
+        begun = {lesson.chapter for lesson in self._lessons if self._is_done(lesson)}
+        unfinished = [lesson for lesson in self._lessons if not self._is_done(lesson)]
+        owed = list(filter(self._counts, unfinished))
+        resumed = [lesson for lesson in owed if lesson.chapter in begun]
+        return (resumed or owed or unfinished or self._lessons)[0]
 
     def count_done(self, lessons: Iterable[Lesson]) -> int:
         """Return how many of `lessons` are solved or watched."""
-        return sum(self.status(lesson) != "new" for lesson in lessons)
+        return sum(map(self._is_done, lessons))
 
     def record(self, lesson: Lesson, status: Status) -> None:
         """Save a result. A solved lesson stays solved, and a damaged file is kept as a copy."""

@@ -46,8 +46,8 @@ class LessonTimeline(LabTimeline):
 
     def __init__(self, lab: Lab, session: LessonSession) -> None:
         lesson = session.lesson
-        extent = "(optional)" if lesson.is_optional else f"of {len(session.course.required)}"
-        super().__init__(lab, f"lesson {lesson.number} {extent}")
+        extent = "(optional)" if lesson.is_optional else f"of {session.course.required[-1].number}"
+        super().__init__(lab, f"lesson {lesson.label} {extent}")
         self.session = session
         goal = lesson.puzzle.goal
         self.task_instances = {*goal.chosen, goal.in_instance} - {0}

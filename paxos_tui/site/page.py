@@ -43,9 +43,9 @@ def titles(course: Course) -> dict[str, str]:
     """Return what each address opens, by the address in lower case."""
     found = dict(VIEW_TITLES)
     for lesson in course.lessons:
-        title = f"Lesson {lesson.number}: {lesson.scenario.title}"
+        title = f"Lesson {lesson.label}: {lesson.scenario.title}"
         found.setdefault(f"lesson={lesson.scenario.id.lower()}", title)
-        found[f"lesson={lesson.number}"] = title  # a number goes first, as in `Course.find`
+        found[f"lesson={lesson.label}"] = title  # a number goes first, as in `Course.find`
     for scenario in shipped_scenarios():
         name = scenario.id.lower()
         found[f"scenario={name}"] = f"Scenario {scenario.id}: {scenario.title}"

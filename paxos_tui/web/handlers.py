@@ -30,7 +30,6 @@ class RemoteProgress(CourseProgress):
     def __init__(
         self, course: Course, statuses: Mapping[str, Status], send: Callable[[ConsoleEvent], None]
     ) -> None:
-        self.course = course
         self.send = send
         self._given = statuses
         super().__init__(course)

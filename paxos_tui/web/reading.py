@@ -26,7 +26,7 @@ def reading_of(timeline: Timeline, status: str) -> Reading:
         session = lesson.session
         reading = Reading(
             lesson=session.lesson.scenario.id,
-            title=f"Lesson {session.lesson.number}: {session.lesson.scenario.title}",
+            title=f"Lesson {session.lesson.label}: {session.lesson.scenario.title}",
             paragraphs=[paragraph.text for paragraph in session.paragraphs()],
         )
     # JSON takes no subclass of `str`, such as `Quoted`.

@@ -36,7 +36,10 @@ def make_report(course: Course, visitors: Sequence[Visitor]) -> Report:
 
 def _lessons(course: Course, results: dict[str, Result]) -> Iterator[dict[str, Any]]:
     """Yield a visitor's rows. Optional lessons that they have not worked on are not owed."""
+    done = {name for name, result in results.items() if result.status != "new"}
     for lesson in course.lessons:
+        if course.is_excused(lesson, lambda other: other.scenario.id in done):
+            continue
         row = _lesson(lesson, results.get(lesson.scenario.id))
         if not lesson.is_optional or row["status"] != "new" or row["answered"]:
             yield row
@@ -45,7 +48,7 @@ def _lessons(course: Course, results: dict[str, Result]) -> Iterator[dict[str, A
 def _lesson(lesson: Lesson, result: Result | None) -> dict[str, Any]:
     answers = result.answers.values() if result else ()
     return {
-        "lesson": lesson.number,
+        "lesson": lesson.json_label,
         "id": lesson.scenario.id,
         "status": result.status if result else "new",
         "solved_at": _time(result.solved_at) if result else None,
@@ -68,7 +71,7 @@ def _questions(lesson: Lesson, results: Sequence[dict[str, Result]]) -> Iterator
         answers = [answers[question] for answers in given if question in answers]
         wrong = Counter(answer.choice for answer in answers if not answer.is_right)
         yield {
-            "lesson": lesson.number,
+            "lesson": lesson.json_label,
             "id": lesson.scenario.id,
             "question": question,
             "answered": len(answers),
@@ -105,7 +108,7 @@ def visitor_lines(report: Report) -> Iterator[str]:
                 (t, kind) for kind in ("watched", "solved") if (t := lesson[f"{kind}_at"])
             )
             if done := ", ".join(f"{kind:7} {t[:10]} {t[11:16]}" for t, kind in times):
-                yield readable(f"  {lesson['lesson']:3}  {lesson['id']:{width}}  {done}")
+                yield readable(f"  {lesson['lesson']:>3}  {lesson['id']:{width}}  {done}")
     if others := report["results_of_other_lessons"]:
         yield f"Not shown: {counted(others, 'result')} of other lessons. Name their COURSE_DIR."
 
@@ -126,6 +129,6 @@ def question_lines(report: Report) -> Iterator[str]:
     yield "lesson  first wrong  question" if answered else "No question has been answered yet."
     for row in answered:
         share = f"{row['first_wrong']} of {row['answered']}"
-        yield readable(f"{row['lesson']:6}  {share:>11}  {' '.join(row['question'].split())}")
+        yield readable(f"{row['lesson']:>6}  {share:>11}  {' '.join(row['question'].split())}")
         if row["most_common_wrong"] is not None:
             yield readable(f"{'':21}most often: {row['most_common_wrong']}")

@@ -134,11 +134,11 @@ def test_the_commands(part, tmp_path, monkeypatch):
     part.run(tmp_path)
 
 
-def test_the_first_eleven_lessons_are_those_about_one_value():
-    assert "[The first eleven lessons]" in (DOCS / "guide/teach.md").read_text(encoding="utf-8")
-    starts = [lesson.scenario.start.source for lesson in COURSE.lessons]
-    assert starts[:11] == ["single"] * 11
-    assert starts[11] != "single"
+def test_lessons_1_to_11_are_those_about_one_value():
+    assert "[Lessons 1 to 11]" in (DOCS / "guide/teach.md").read_text(encoding="utf-8")
+    starts = [lesson.scenario.start.source for lesson in COURSE.lessons if lesson.number <= 11]
+    assert set(starts) == {"single"}
+    assert COURSE.find("12").scenario.start.source != "single"
 
 
 def test_the_aside_and_the_goals_of_the_reference_are_valid(tmp_path):

@@ -174,10 +174,10 @@ async def test_every_lesson_is_solved_by_taps(site, tmp_path):
     async with on_phone(tmp_path, f"{site}#course") as phone:
         for lesson in COURSE.lessons:
             if lesson.is_optional and lesson is COURSE.chapter(lesson.chapter)[0]:
-                await phone.tap_line(f"{lesson.number} {lesson.scenario.title}")
-            await phone.see(f"^lesson {lesson.number} ")
+                await phone.tap_line(f"{lesson.label} {lesson.scenario.title}")
+            await phone.see(f"^lesson {lesson.label} ")
             await phone.solve(SOLUTIONS[lesson.scenario.id][0])
-            await phone.finish(lesson.number)
+            await phone.finish(lesson.label)
         await phone.see(f"the course: {len(COURSE.required)} of {len(COURSE.required)} done")
         assert (await phone.see("[^]+"))[0].count(" solved") == len(COURSE.lessons)
 

@@ -21,7 +21,7 @@ from paxos_tui.site.build import LEFT_OUT
 from paxos_tui.site.parts import WHEELS
 from tests.grader.files import REPEATED_PROMISE
 from tests.layers import ROOT
-from tests.tui.lessons import COURSE
+from tests.tui.lessons import FIRST_TWENTY
 
 pytestmark = [pytest.mark.real_time, pytest.mark.timeout(120)]
 
@@ -186,7 +186,7 @@ def test_the_course_goes_on_where_it_was_left_and_reports_a_result(page):
 
 
 def test_the_course_is_finished_without_its_optional_chapter(page):
-    statuses = {lesson.scenario.id: "solved" for lesson in COURSE.lessons[:20]}
+    statuses = {lesson.scenario.id: "solved" for lesson in FIRST_TWENTY}
     assert page.open("course", statuses=statuses, last_lesson="new-disk") == "lesson=raft"
     page.press("U", "You have finished the course")
 

@@ -12,6 +12,8 @@ from paxos_tui.course.session import LessonSession, LessonTimeline, Stage
 PAGE = (Path(__file__).parents[2] / "docs/reference/lessons.md").read_text(encoding="utf-8")
 EXAMPLE = PAGE.split("```toml\n")[1].split("```")[0]
 COURSE = read_course()
+FIRST_TWENTY = tuple(COURSE.find(str(number)) for number in range(1, 21))
+"""The lessons that finished the course in version 0.6.0."""
 
 
 SOLUTIONS = {
@@ -22,6 +24,7 @@ SOLUTIONS = {
     "replace": ("l > > >", ""),
     "highest": ("right right . > >", "L1 proposes Y in #1"),
     "stale-accept": ("> > > down >", "A1 answers 1.L1 with a nack"),
+    "vote-promises": ("> down > T right l > > >", "A3 answers 1.L1 with a nack"),
     "disk": ("n n n K r down > down down >", "A2 answers 1.L1 with a nack, because it has"),
     "duplicate": (". * >", "L1 keeps waiting"),
     "restart": ("K r T > > down > >", "L2 prepares 2.L2"),

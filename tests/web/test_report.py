@@ -21,7 +21,7 @@ from paxos_tui.web.pages import first_page
 from paxos_tui.web.protocol import Answered, Finished, Opened
 from paxos_tui.web.roster import Roster
 from tests.tui.command import call
-from tests.tui.lessons import COURSE, EXAMPLE
+from tests.tui.lessons import COURSE, EXAMPLE, FIRST_TWENTY
 
 FORMULA = '=HYPERLINK("x") [red]Zoë'
 
@@ -82,20 +82,20 @@ def test_names_stay_text_in_a_spreadsheet_and_the_terminal(roster):
 def test_the_first_twenty_lessons_leave_nothing_to_do(roster):
     room = Classroom(COURSE, BUILT_IN, roster, 5, 60)
     first, second = roster.visitors
-    for lesson in COURSE.lessons[:20]:
+    for lesson in FIRST_TWENTY:
         room.record(first, Finished(lesson.scenario.id, "solved"))
     room.record(first, Opened("raft"))
     room.record(second, Finished("holes", "solved"))
     text = report(roster).stdout
     assert "(visitor 1): 20 solved, 0 watched, 0 to do\n" in text
-    assert "(visitor 2): 0 solved, 1 watched, 19 to do; optional: 1 solved, 0 watched\n" in text
+    assert "(visitor 2): 0 solved, 1 watched, 20 to do; optional: 1 solved, 0 watched\n" in text
     table = report(roster, "--csv").stdout_bytes.decode("utf-8-sig")
     rows = [*csv.DictReader(io.StringIO(table))]
     assert [row["status"] for row in rows if row["number"] == "1"] == ["solved"] * 20
     assert [(row["number"], row["id"]) for row in rows if row["optional"] == "1"] == [
         ("2", "holes")
     ]
-    assert "has 20 lessons plus 4 optional ones" in first_page(COURSE, "")
+    assert "has 21 lessons plus 4 optional ones" in first_page(COURSE, "")
 
 
 def test_a_damaged_file_is_named_and_never_replaced(roster):

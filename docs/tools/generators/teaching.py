@@ -29,7 +29,7 @@ def lessons() -> str:
     """Return the lessons of the built-in course."""
     rows = []
     for lesson in read_course().lessons:
-        number = f"{lesson.number} (optional)" if lesson.is_optional else str(lesson.number)
+        number = f"{lesson.label} (optional)" if lesson.is_optional else lesson.label
         rows.append((number, f"`{lesson.scenario.id}`", lesson.scenario.question))
     return table(("lesson", "id", "question"), rows)
 

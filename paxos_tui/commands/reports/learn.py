@@ -57,7 +57,7 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
         click.echo(f"paxos-tui: {readable(progress.problem)}", err=True)
     rows = [
         {
-            "number": lesson.number,
+            "number": lesson.json_label,
             "id": lesson.scenario.id,
             "title": lesson.scenario.title,
             "question": lesson.scenario.question,
@@ -73,7 +73,7 @@ def list_lessons(course: Course, lessons: Sequence[Lesson], *, as_json: bool) ->
         return
     width = max(len(lesson.scenario.id) for lesson in lessons)
     for row in rows:
-        line = f"{row['number']:2}  {row['id']:{width}}  {row['status']:7}  {row['title']}"
+        line = f"{row['number']:>2}  {row['id']:{width}}  {row['status']:7}  {row['title']}"
         click.echo(readable(f"{line} (optional)" if row["optional"] else line))
 
 

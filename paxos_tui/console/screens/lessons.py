@@ -47,7 +47,7 @@ class LessonsScreen(DialogScreen[Lesson | None]):
         self._course = course
         self._progress = progress
         self._list = FilterableOptionList(*self._options(), compact=True)
-        self._list.highlighted = self._list.get_option_index(str(offered.number))
+        self._list.highlighted = self._list.get_option_index(offered.label)
         self._question = QuotedText(readable(offered.scenario.question, MAX_QUESTION_WIDTH))
 
     def _options(self) -> Iterator[Option]:
@@ -57,26 +57,28 @@ class LessonsScreen(DialogScreen[Lesson | None]):
                 heading = f"Optional: {readable(chapter, TITLE_WIDTH)}"
                 yield Option(Text(heading, "bold"), disabled=True)
             for lesson in lessons:
-                yield Option(self._label(lesson), id=str(lesson.number))
+                yield Option(self._label(lesson), id=lesson.label)
 
     def _label(self, lesson: Lesson) -> Text:
         title = readable(lesson.scenario.title, TITLE_WIDTH)
         gap = " " * (TITLE_WIDTH - prose_width(title))
         status = self._progress.status(lesson)
-        return Text(f"{lesson.number:3}  {title}{gap} {'' if status == 'new' else status}")
+        return Text(
+            f"{lesson.number:3}{lesson.letter:1} {title}{gap} {'' if status == 'new' else status}"
+        )
 
     def _tally(self) -> Text:
         """Say how much is done of the course, and of each optional chapter."""
         parts = []
         for chapter in dict.fromkeys(lesson.chapter for lesson in self._course.lessons):
-            lessons = self._course.chapter(chapter)
+            lessons = self._progress.counted_lessons(chapter)
             name = f"{readable(chapter, TITLE_WIDTH)} (optional)" if chapter else "the course"
             parts.append(f"{name}: {self._progress.count_done(lessons)} of {len(lessons)} done")
         return Text("   ".join(parts))
 
     def compose(self) -> ComposeResult:
         """Show the list, and below it what the highlighted lesson is about."""
-        required = self._course.required
+        required = self._progress.counted_lessons("")
         with Vertical(id="lessons") as frame:
             frame.border_title = self._tally()
             frame.border_subtitle = "enter: start   escape: back   q: quit"

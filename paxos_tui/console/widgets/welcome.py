@@ -9,7 +9,7 @@ from paxos_tui.picture.parts import Part
 
 OFFERS: Final = (
     ("s", "to submit a value, and watch the nodes agree."),
-    ("U", "for the course: learn Paxos in half an hour."),
+    ("U", "for the course: learn Paxos through puzzles."),
     ("O", "for the lab: deliver each message yourself."),
 )
 

@@ -18,7 +18,7 @@ from tests.tui.lessons import COURSE, EXAMPLE
 @pytest.mark.slow
 def test_the_built_in_course_passes_its_check() -> None:
     code, output, _ = call("learn", "--check")
-    assert (code, output.splitlines()[-1]) == (0, "24 of 24 lessons passed")
+    assert (code, output.splitlines()[-1]) == (0, "25 of 25 lessons passed")
 
 
 @pytest.mark.slow

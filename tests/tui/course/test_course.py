@@ -127,7 +127,7 @@ async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
         await console.keys("> >")
         assert "cannot be saved" in console.status()
         await console.keys("U")
-        await console.until(lambda: "1 of 20 done" in painted(console))
+        await console.until(lambda: "1 of 21 done" in painted(console))
 
 
 async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Path) -> None:
@@ -173,6 +173,12 @@ def test_a_forgotten_promise_is_not_shown_as_a_number() -> None:
         ("overlap", "deliver accept L2->*; deliver accept L1->*"),
         ("highest", "deliver promise *->L1"),
         ("stale-accept", "deliver accept L1->*; deliver prepare L2->*; deliver promise *->L2"),
+        ("vote-promises", "deliver accept L1->A3"),
+        ("vote-promises", "lose accept L1->A3"),
+        (
+            "vote-promises",
+            "deliver accept *->*; claim L1; deliver prepare L1->*; deliver promise *->L1",
+        ),
         ("disk", "deliver accept L2->*"),
         ("duplicate", "deliver accept L1->A1; deliver accepted A1->L1"),
         ("restart", "claim L2"),

@@ -42,7 +42,7 @@ RELEASED_STEPS = {
 }
 """The lesson files of version 0.4.0, each with its number of steps."""
 
-NEW_SINCE_0_3_0 = ("duplicate", "restart", "commands")
+NEW_SINCE_0_3_0 = ("vote-promises", "duplicate", "restart", "commands")
 
 BROWSER_KEY = re.compile(r"(?i)\bctrl[-+ ][rlwtnq]\b|\bf5\b")
 """The keys that a browser keeps for itself."""
@@ -57,7 +57,7 @@ def test_released_progress_shows_the_same_lessons_as_solved() -> None:
     progress = CourseProgress(COURSE)
     statuses = {lesson.scenario.id: progress.status(lesson) for lesson in COURSE.required}
     assert statuses == solved | dict.fromkeys(NEW_SINCE_0_3_0, "new")
-    assert progress.first_unfinished().scenario.id == "duplicate"
+    assert progress.first_unfinished().scenario.id == "vote-promises"
 
 
 def test_files_and_steps_that_saved_branches_name_still_exist() -> None:
@@ -69,7 +69,7 @@ def test_files_and_steps_that_saved_branches_name_still_exist() -> None:
 
 def test_what_is_graded_is_taught_before_the_rules_are_called_known() -> None:
     (last,) = (lesson for lesson in COURSE.lessons if "You now know" in lesson.puzzle.outlook)
-    rules = {lesson.wrong_rule for lesson in COURSE.lessons[: last.number]}
+    rules = {lesson.wrong_rule for lesson in COURSE.lessons if lesson.number <= last.number}
     assert {"count-messages", "reuse-numbers"} <= rules
     assert all(word in text_before(last) for word in ("proposer", "learner", "ballot"))
 

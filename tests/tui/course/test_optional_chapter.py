@@ -13,9 +13,7 @@ from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
 from tests.tui.driving import painted
 from tests.tui.lab_driving import open_lab
-from tests.tui.lessons import COURSE, EXAMPLE, attempt, lesson
-
-FIRST_TWENTY = COURSE.lessons[:20]
+from tests.tui.lessons import COURSE, EXAMPLE, FIRST_TWENTY, attempt, lesson
 
 
 def save_as_solved(names) -> CourseProgress:
