@@ -11,6 +11,7 @@ from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.clients.sessions import EXPIRED
 from paxos_engine.roles.messages import Reply
+from paxos_engine.trace.pending import PendingCommands
 
 SLOW_REPLY_SECONDS: Final = 0.2
 """The latency from which a reply row shows how long the client waited."""
@@ -21,19 +22,32 @@ class ClientRows:
 
     def __init__(self, table: RowTable) -> None:
         self._table = table
-        self._submitted_at: BoundedDict[tuple[str, int], float] = BoundedDict(4 * table.max_rows)
+        self._pending = PendingCommands()
         self._requested: BoundedDict[tuple[str, str, int], None] = BoundedDict(4 * table.max_rows)
         self.replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
 
     def copy_from(self, source: ClientRows, messages: Mapping[int, RowMessage]) -> None:
         """Take over the state of `source`; `messages` has copies of its replies, by `seq`."""
-        self._submitted_at = source._submitted_at.copy()
+        self._pending = PendingCommands(source._pending)
         self._requested = source._requested.copy()
         self.replies = {name: messages[reply.seq] for name, reply in source.replies.items()}
 
     def on_submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
         """Remember when a command was submitted."""
-        self._submitted_at.put((event.client, event.sequence), entry.t)
+        self._pending.on_submitted(entry, event)
+        self._update_waiting()
+
+    def on_retried(self, entry: ev.Entry, event: ev.Retried) -> None:
+        """Count a retry."""
+        self._table.totals.retries += 1
+        self._pending.on_retried(entry, event)
+        self._update_waiting()
+
+    def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
+        """Forget the pending commands, whose answers may be among the missing events."""
+        if event.count:
+            self._pending.clear()
+            self._update_waiting()
 
     def on_answered(self, entry: ev.Entry, event: ev.Answered | ev.SessionOpened) -> None:
         """Complete the reply's row, or add a row if the client gives up."""
@@ -43,6 +57,11 @@ class ClientRows:
             self._table.add_event_row(entry, "gives up", why=why, short_why=short)
         elif (reply := self.replies.get(entry.node)) is not None:
             reply.end = entry.seq  # a reply counts as arrived once the client has handled it
+        if isinstance(event, ev.Answered):
+            if seconds := self.slow_latency(event, entry.t):
+                self._table.totals.add_slow_answer(seconds)
+            self._pending.on_answered(event)
+            self._update_waiting()
 
     def record_request(self, sender: str, commands: Sequence[tuple[str, int]]) -> bool:
         """Remember a request's commands; return whether `sender` has requested one before."""
@@ -52,11 +71,13 @@ class ClientRows:
             self._requested.put(key, None)
         return is_retry
 
-    def slow_latency(self, reply: Reply, now: float) -> float:
+    def slow_latency(self, reply: Reply | ev.Answered, now: float) -> float:
         """Return how long the client has waited for `reply`; 0 if that is not worth showing."""
-        submitted_at = self._submitted_at.get((reply.client, reply.sequence))
-        return (
-            now - submitted_at
-            if submitted_at is not None and now - submitted_at >= SLOW_REPLY_SECONDS
-            else 0.0
-        )
+        command = self._pending.get((reply.client, reply.sequence))
+        if command is None:  # nobody waits for a second reply
+            return 0.0
+        seconds = now - command.since
+        return seconds if seconds >= SLOW_REPLY_SECONDS else 0.0
+
+    def _update_waiting(self) -> None:
+        self._table.totals.waiting_since = self._pending.waiting_since

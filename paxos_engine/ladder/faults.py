@@ -42,6 +42,7 @@ class FaultRows:
             kind = event.exit_reason or kind
         what = words_of.get(kind, f"goes down: {kind}")
         self._table.add_event_row(entry, what, why=lost, short_why=short)
+        self._table.totals.failures += 1
         self._update_fault_state(down=self._table.fault_state.down | {entry.node})
 
     def on_node_up(self, entry: ev.Entry, event: ev.Event) -> None:
@@ -102,6 +103,7 @@ class FaultRows:
         """Add a row for events that are missing from the trace."""
         self._update_fault_state(down=frozenset())  # recoveries may be among them
         self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
+        self._table.totals.skips += 1
 
     def _update_fault_state(self, **changes: frozenset[str]) -> None:
         self._table.fault_state = replace(self._table.fault_state, **changes)

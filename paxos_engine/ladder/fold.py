@@ -46,6 +46,7 @@ class Ladder:
         self._leaders = LeaderRows(table)
         self._faults = FaultRows(table)
         self._violations = ViolationRows(table, self._votes, self._reasons)
+        self._last_entry: ev.Entry | None = None
         self._handlers = self._make_handlers()
         self.rows: deque[Row] = table.rows
         self.senders: dict[str, None] = self._messages.senders
@@ -89,7 +90,15 @@ class Ladder:
         other._leaders.copy_from(self._leaders)
         other._faults.copy_from(self._faults)
         other._violations.copy_from(self._violations, branch=branch)
+        other._last_entry = self._last_entry
         return other
+
+    def end_marker(self) -> Row:
+        """Return an empty row that begins after the last entry, with the totals so far."""
+        entry = self._last_entry
+        assert entry is not None, "a trace begins with its header"
+        totals = copy(self._table.totals)
+        return Row(entry.seq + 1, entry.t, "", self._table.fault_state, totals=totals)
 
     def stop_merging(self) -> None:
         """Give every further round its own row, however fast the rounds come."""
@@ -97,6 +106,7 @@ class Ladder:
 
     def apply(self, entry: ev.Entry) -> None:
         """Update the rows with one trace entry."""
+        self._last_entry = entry
         for handler in self._handlers.get(type(entry.event), ()):
             handler(entry, entry.event)
         violations = self._violations
@@ -125,6 +135,7 @@ class Ladder:
         on_down = (votes.count_votes, votes.add_unannounced_choices, faults.on_node_down)
         on_header = (self._table.on_header, votes.on_header, faults.on_header)
         on_up = (votes.count_votes, faults.on_node_up)
+        on_skipped = (votes.on_skipped, leaders.on_skipped, faults.on_skipped)
         return {
             ev.Header: (*on_header, leaders.on_header),
             ev.Sent: (messages.on_sent,),
@@ -133,6 +144,7 @@ class Ladder:
             ev.Proposed: (self._reasons.on_proposed,),
             **dict.fromkeys((ev.AcceptedValue, ev.Synced), (votes.count_votes,)),
             ev.Submitted: (clients.on_submitted,),
+            ev.Retried: (clients.on_retried,),
             **dict.fromkeys((ev.Answered, ev.SessionOpened), (clients.on_answered,)),
             ev.HeartbeatHeard: (leaders.on_heartbeat,),
             ev.Suspected: (leaders.on_suspected,),
@@ -153,5 +165,5 @@ class Ladder:
             ev.PromiseDropped: (faults.on_promise_dropped,),
             ev.FaultsChanged: (faults.on_faults_changed,),
             ev.Violation: (self._violations.on_violation,),
-            ev.Skipped: (votes.on_skipped, leaders.on_skipped, faults.on_skipped),
+            ev.Skipped: (*on_skipped, clients.on_skipped),
         }

@@ -13,6 +13,7 @@ from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
+from paxos_engine.ladder.labels import DOWN_REASONS
 from paxos_engine.ladder.merging import RowMerger
 from paxos_engine.ladder.reasons import ProposalReasons
 from paxos_engine.ladder.rounds import (
@@ -197,6 +198,8 @@ class MessageRows:
                 seq = self._add_arrival(entry, message, again=False)
             elif arrives:
                 self._receive(self._table.open[seq], message)
+            elif self._is_lost_by_network(message):
+                self._table.totals.lost += 1
         elif arrives and event.message in self._finished:
             message, seq = self._finished[event.message]
             again = message.fate != "lost"
@@ -207,6 +210,10 @@ class MessageRows:
             return
         self._finished.put(event.message, (message, seq))
         self._table.version += 1
+
+    def _is_lost_by_network(self, message: RowMessage) -> bool:
+        is_down = message.why in DOWN_REASONS or message.to in self._table.fault_state.down
+        return message.fate == "lost" and not is_down
 
     def _is_late(self, seq: int, message: RowMessage, now: float) -> bool:
         """Return whether a message that arrives now belongs below the row that begins at `seq`."""

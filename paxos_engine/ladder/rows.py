@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from paxos_engine.ladder.totals import Totals
 from paxos_engine.roles.events import Crashed, Entry, Event, Failed, Paused, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
@@ -137,6 +138,7 @@ class Row:
         short_why: `why` in a narrow row, if it has a shorter form.
         event: the type of the event that a row without messages shows, however `what` words it.
         short: what a narrow row says instead of `what` or `subject`.
+        totals: what had happened in the run before this row.
     """
 
     seq: int
@@ -166,6 +168,7 @@ class Row:
     short_why: str = ""
     event: type[Event] | None = None
     short: str = ""
+    totals: Totals = field(default_factory=Totals, repr=False, compare=False)
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Mapping, Set
+from copy import copy
 from typing import Any, Final
 
 from paxos_engine.ladder.order import OpenRows
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage
+from paxos_engine.ladder.totals import Totals
 from paxos_engine.roles import events as ev
 
 MAX_ROWS: Final = 4_000
@@ -29,6 +31,7 @@ class RowTable:
         self.version = 0  # incremented when any row is added or changed
         self.header: ev.Header | None = None
         self.fault_state = FaultState()
+        self.totals = Totals()
         self.merges_rows = True
         self.is_single: bool | None = None  # the textbook case; None before the first phase 1
 
@@ -53,6 +56,7 @@ class RowTable:
         self.version = source.version
         self.header = source.header
         self.fault_state = source.fault_state
+        self.totals = copy(source.totals)
         self.merges_rows = source.merges_rows
         self.is_single = source.is_single
 
@@ -70,6 +74,9 @@ class RowTable:
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""
         row.single = bool(self.is_single)
+        row.totals = copy(self.totals)
+        self.totals.rows += 1
+        self.totals.last_row_at = row.t
         self.rows.append(row)
         self.open.add(row)
         self.version += 1
@@ -80,7 +87,10 @@ class RowTable:
 
     def remove_last(self) -> None:
         """Remove the newest row."""
-        self.open.pop(self.rows.pop().seq, None)
+        row = self.rows.pop()
+        self.open.pop(row.seq, None)
+        self.totals.rows -= 1
+        self.totals.last_row_at = row.totals.last_row_at
 
     def add_event_row(self, entry: ev.Entry, what: str, **fields: Any) -> None:
         """Add a row for an event that is not a message."""

@@ -91,6 +91,8 @@ class VoteRows:
                 self._tallies.put(proposal, tally)
             if vote.chooses:
                 self._unshown_choices[vote.instance] = _Choice(entry, vote.number, vote.conflicts)
+                if not vote.conflicts:
+                    self._table.totals.add_chosen(vote.instance)
             self._table.version += 1
 
     def add_unannounced_choices(self, entry: ev.Entry, event: ev.Event) -> None:

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.roles.values import Command
-from paxos_engine.trace.view.cluster import NOT_SEEN, AnswerLine, ClusterView, PendingCommand
+from paxos_engine.trace.pending import NOT_SEEN, PendingCommand
+from paxos_engine.trace.view.cluster import AnswerLine, ClusterView
 from paxos_engine.why import wait_causes
 from paxos_engine.why.cause import Cause
 from paxos_engine.why.reason import Explanation, Reason, because, worded

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
 from paxos_engine.roles import events as ev
@@ -24,6 +24,7 @@ from paxos_engine.roles.messages import (
 from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.holes import HoleTracker, count_instances
 from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.pending import NOT_SEEN, PendingCommand, PendingCommands
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
 from paxos_engine.trace.view.historyview import HistoryView
 from paxos_engine.trace.view.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
@@ -37,9 +38,6 @@ __all__ = [
     "GapLine", "LogLine", "NodeView", "PendingCommand",
 ]  # fmt: skip
 
-NOT_SEEN: Final = "(not seen)"
-"""Placeholder for the value of a command of which only the sequence number is known."""
-
 MAX_IN_FLIGHT_LAG = 256
 """Instances by which a leader may trail without counting as lagging: they may be in flight."""
 
@@ -49,19 +47,6 @@ COUNT_ONLY_EVENTS: Final = (
 """Events that a view only counts, per node."""
 
 _ADMISSION_MESSAGES: Final = frozenset({Admit, Prepare, Rejoin, TakeSnapshot})
-
-
-@dataclass(frozen=True, slots=True)
-class PendingCommand:
-    """A submitted command that has no reply yet. Copies of a view share it."""
-
-    client: str
-    sequence: int
-    value: str | bytes
-    since: float
-    retries: int = 0
-    seq: int = 0  # `seq` of the `Submitted` entry
-    node: str = ""  # the submitting node; in later runs the client's name differs from it
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,7 +109,7 @@ class ClusterView(HistoryView):
         self._gaps = GapLog()
         self._holes = HoleTracker()
         self.takeovers = Takeovers()
-        self.pending: dict[tuple[str, int], PendingCommand] = {}
+        self.pending = PendingCommands()
         self.answered = 0
         self.unknown = 0
         self.retried = 0
@@ -176,7 +161,7 @@ class ClusterView(HistoryView):
         clone._gaps = self._gaps.copy()
         clone._holes = self._holes.copy()
         clone.takeovers = self.takeovers.copy()
-        clone.pending = self.pending.copy()
+        clone.pending = PendingCommands(self.pending)
         clone.latencies = self.latencies.copy()
         clone.answers = self.answers.copy()
         return clone
@@ -402,24 +387,14 @@ class ClusterView(HistoryView):
         self._gaps.on_filled(entry.t, entry.node, event)
 
     def _submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
-        if event.command.opens_session:
-            return  # internal to the client, not a command of the user
-        key = (event.client, event.sequence)
-        value = event.command.value
-        self.pending[key] = PendingCommand(*key, value, entry.t, seq=entry.seq, node=entry.node)
+        self.pending.on_submitted(entry, event)
 
     def _retried(self, entry: ev.Entry, event: ev.Retried) -> None:
         self.retried += 1
-        key = (event.client, event.sequence)
-        if event.sequence == 0:
-            return
-        # If the `Submitted` entry was skipped, the command's value is unknown.
-        unseen = PendingCommand(*key, NOT_SEEN, entry.t, seq=entry.seq, node=entry.node)
-        pending = self.pending.get(key, unseen)
-        self.pending[key] = replace(pending, retries=pending.retries + 1)
+        self.pending.on_retried(entry, event)
 
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
-        command = self.pending.pop((event.client, event.sequence), None)
+        command = self.pending.on_answered(event)
         if event.outcome == "chosen":
             self.answered += 1
             self.latencies.append(event.seconds)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import random
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache
 from typing import Any
 
 from paxos_engine import Cluster, ClusterConfig, Entry
@@ -42,6 +44,36 @@ def fail_primary(cluster: Cluster) -> None:
 
 def turn_hostile(cluster: Cluster) -> None:
     cluster.faults.set_profile("hostile")
+
+
+@cache
+def random_run(seed: int, seconds: int = 8) -> list[Entry]:
+    """Return the trace of a load, with a random fault, repair or typed command each second."""
+    rng = random.Random(seed)
+    nodes = ["L1", "L2", "A1", "A2", "A3"]
+
+    def stop(cluster, candidates):
+        if up := [node for node in candidates if cluster.status(node) == "up"]:
+            rng.choice([cluster.fail, cluster.pause, cluster.crash])(rng.choice(up))
+
+    def repair(cluster):
+        cluster.faults.heal()
+        for node in nodes:
+            if cluster.status(node) != "up":
+                cluster.recover(node)
+
+    def split(cluster):
+        cluster.faults.partition([rng.sample(nodes, 2)])
+
+    choices = [
+        lambda cluster: stop(cluster, nodes),
+        lambda cluster: stop(cluster, primaries(cluster)),
+        lambda cluster: cluster.faults.set_profile(rng.choice(["jittery", "lossy", "hostile"])),
+        lambda cluster: cluster.submit(f"set x {rng.randrange(100)}"),
+        split,
+    ]
+    actions = {second: rng.choice(choices) if second % 3 else repair for second in range(seconds)}
+    return loaded_run(seconds, rng.choice([5, 20, 20, 60]), actions)
 
 
 def growing(entries: Sequence[Entry], step: int = 100) -> Iterator[Timeline]:

@@ -1,0 +1,66 @@
+"""Running totals of a run. Each row has those at its start, so two rows sum up all between them."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from msgspec import Struct
+
+
+class SlowAnswer(NamedTuple):
+    """How long an answered command had waited, and how many rows there were by then."""
+
+    rows: int
+    seconds: float
+
+
+class Totals(Struct, gc=False):
+    """What has happened from the start of a run up to some event.
+
+    Args:
+        rows: the rows that have begun.
+        last_row_at: when the last of them began, in seconds.
+        chosen: the instances that were chosen.
+        chosen_sum: the sum of their numbers, which tells whether the latest ones form a range.
+        highest_chosen: the highest of them.
+        lost: the messages that the network lost, except those to a node that was down.
+        retries: how often a client sent a command again.
+        elections: how often a leader tried to lead.
+        gaps: the rows in which a leader misses instances.
+        failures: how often a node went down.
+        skips: how often events were missing.
+        waiting_since: when the oldest unanswered command was submitted.
+        slow_answers: those that were slower than all later ones, oldest first.
+    """
+
+    rows: int = 0
+    last_row_at: float = 0.0
+    chosen: int = 0
+    chosen_sum: int = 0
+    highest_chosen: int = 0
+    lost: int = 0
+    retries: int = 0
+    elections: int = 0
+    gaps: int = 0
+    failures: int = 0
+    skips: int = 0
+    waiting_since: float | None = None
+    slow_answers: tuple[SlowAnswer, ...] = ()
+
+    def add_chosen(self, instance: int) -> None:
+        """Count an instance that is chosen for the first time."""
+        self.chosen += 1
+        self.chosen_sum += instance
+        self.highest_chosen = max(self.highest_chosen, instance)
+
+    def add_slow_answer(self, seconds: float) -> None:
+        """Record a wait. It is rounded as the screen shows it, which keeps the list short."""
+        answer = SlowAnswer(self.rows, round(seconds, 1))
+        slower = [earlier for earlier in self.slow_answers if earlier.seconds > answer.seconds]
+        if not slower or slower[-1].rows < answer.rows:
+            self.slow_answers = (*slower, answer)
+
+    def longest_wait_since(self, earlier: Totals) -> float:
+        """Return the wait of the slowest answer since a row began; 0 if none was slow."""
+        waits = (answer.seconds for answer in self.slow_answers if answer.rows > earlier.rows)
+        return next(waits, 0.0)
