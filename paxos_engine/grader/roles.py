@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterable
-from typing import ClassVar, Final, NamedTuple
+from typing import ClassVar, Final, NamedTuple, cast
 
 from paxos_engine.grader.messages import (
     CRASH,
@@ -28,7 +28,6 @@ from paxos_engine.roles.effects import (
     PromiseRecord,
     Record,
     RoleFailure,
-    RoundRecord,
 )
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Envelope
@@ -62,6 +61,16 @@ class Call(NamedTuple):
     given: Input
     before: int
     step: Step
+
+
+class StateRecord(NamedTuple):
+    """The user's node has reached a state of its `Program`, which includes what it has saved.
+
+    The id means nothing to another process, so this is no `Record` that a log file can hold. The
+    lab's disks keep their records as objects.
+    """
+
+    state_id: int
 
 
 class UserRole:
@@ -105,12 +114,12 @@ class UserRole:
         effects = Effects(self._mark, self._mark)
         step = self._call(before, given)
         if step.after != before:
-            effects.record(RoundRecord(step.after))
+            effects.record(cast("Record", StateRecord(step.after)))
         return step.messages, effects
 
-    def _restart(self, records: Iterable[Record], mark: int) -> None:
+    def _restart(self, records: Iterable[Record | StateRecord], mark: int) -> None:
         self._mark = mark
-        states = [record.round for record in records if isinstance(record, RoundRecord)]
+        states = [record.state_id for record in records if isinstance(record, StateRecord)]
         self._call(states[-1] if states else self._first_step().after, CRASH)
 
 
