@@ -136,7 +136,7 @@ def test_the_guesses_at_a_line_do_not_grow() -> None:
     """They are good enough. A new special case has to replace an old one."""
     files = Path(blame.__file__).parent.glob("*.py")
     causes = sum(len(re.findall(r"\b[Cc]ause\(", file.read_text())) for file in files)
-    assert causes <= 54
+    assert causes <= 52
 
 
 def test_a_promise_that_came_on_time_is_not_marked(tmp_path: Path) -> None:

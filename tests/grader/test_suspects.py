@@ -109,7 +109,7 @@ CASES = {
             ),
         },
         FORGETS,
-        "not restored",
+        "forgotten",
     ),
     "a log is counted whole": (
         "sets",
@@ -218,7 +218,7 @@ CASES = {
             ),
         },
         f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1",
-        "not restored",
+        "forgotten",
     ),
     "a nack lowers the counter through a helper": (
         "integers",

@@ -12,10 +12,9 @@ from paxos_engine.grader.blame.execution_trace import (
     is_number,
     is_object,
     occurrences,
-    read_by,
     written_by,
 )
-from paxos_engine.grader.messages import Number, number_text
+from paxos_engine.grader.messages import CRASH, Number, number_text
 
 _SUBJECTS: Final = {
     "promise": ("its promise of {}", "a promise survives a crash"),
@@ -27,65 +26,76 @@ _SUBJECTS: Final = {
 
 
 def forgotten(evidence: Evidence, said: Sent, crash: int, wrong: Sent, effect: str) -> Cause:
-    """Blame the save or the restart through which `said` is lost, so that `wrong` is sent."""
-    node = said.node
-    played = evidence.played
+    """Explain how `said` is lost in `crash` or a later one, so that `wrong` is sent.
+
+    Only the user's code knows what its saved data means. So a save is blamed only if it is missing
+    or comes at the wrong time. Otherwise both the restart and the save are named.
+    """
     subject, rule = _SUBJECTS[said.message.kind]
     subject = subject.format(number_text(said.message.number))
-    ending = f"so after its crash in step {crash} it {effect}"
+    crash = _first_harmful_crash(evidence, crash, wrong)
 
-    def cause(step: int, kind: str, text: str, *places: Point | Sent | None) -> Cause:
-        return Cause(step, kind, f"{node} {text}, {ending}", lines_of(*places, said), rule)
+    def cause(kind: str, text: str, *places: Point) -> Cause:
+        text = f"{said.node} {text}, so after its crash in step {crash} it {effect}"
+        return Cause(said.step, kind, text, lines_of(*places, said), rule)
 
-    # The step after which a crash first has this effect, for good.
-    later = evidence.steps(node, crash, wrong.step)
-    step = said.step
-    for number in evidence.steps(node, said.step, crash - 1)[::-1]:
-        if wrong.message not in evidence.replay(played[number - 1].step.after, later):
-            break
-        step = number
-    trace = evidence.trace(node)
-    points = trace.of(step)
-    saves = [point for point in points if point.after.saves > point.before.saves]
-    if not saves:
-        return cause(said.step, "not saved", f"does not save {subject}", said)
-    save = saves[-1]
-    if step != said.step:
-        return cause(step, "save overwritten", f"replaces its disk without {subject}", save)
-    state = evidence.program.describe(played[step - 1].step.after)
-    if state is not None and state.disk != state.durable:
-        text = f"saves {subject} only after it has sent it"
-        return cause(
-            step,
-            "saved late",
-            text,
-            trace.apart_from(save, next(reversed(evidence.ran(said)), None)),
-        )
+    trace = evidence.trace(said.node)
+    points = trace.of(said.step)
+    all_saves = [point for point in trace.points if point.step < crash and _is_save(point)]
+    saves = [point for point in all_saves if point.step >= said.step]
+    if not saves and not (all_saves and _is_known_before(evidence, said)):
+        return cause("not saved", f"does not save {subject}")
+    last_save = all_saves[-1]
     lost = _lost_attributes(evidence, said, crash, wrong)
-    late = [point for point in points if point.index > save.index and lost.keys() & point.changed]
-    if late and not lost.keys() & changed_by(
-        [point for point in points if point.index < save.index]
-    ):
-        text = f"saves before it has noted {subject}"
-        return cause(step, "saved early", text, trace.apart_from(save, late[0]), late[0])
-    disk, earlier = (
-        described.durable if described else ""
-        for described in (state, evidence.program.describe(played[step - 1].before))
-    )
-    names = _on_disk(lost, trace.with_calls(trace.caller(save)), points, disk)
-    fact = number_text(said.message.number)
-    is_new = occurrences(fact, disk) > occurrences(fact, earlier)
-    if names or (is_new and said.message.kind in ("promise", "prepare")):
-        text = f"has saved {subject}, but does not restore it"
-        fields = [
-            name
-            for name in lost
-            if any(f"{name[1:]}={lost[name]}" in lost[whole] for whole in names)
-        ]
-        fields.sort(key=lambda name: len(lost[name]))
-        readers = _restorers(trace, crash, [*fields, *names] or list(lost), disk)
-        return cause(crash, "not restored", text, *readers, save)
-    return cause(step, "saved in part", f"leaves {subject} out of what it saves", save)
+    state = evidence.program.describe(evidence.played[crash - 1].before)
+    if state is not None and last_save.step == said.step:
+        send = next(reversed(evidence.ran(said)), None)
+        if send and saves[0].index > send.index and state.disk != state.durable:
+            text = f"saves {subject} only after it has sent it"
+            return cause("saved late", text, trace.apart_from(last_save, send))
+        changes = [point for point in points if lost.keys() & point.changed]
+        is_changed_later = bool(changes) and changes[0].index > last_save.index
+        if is_changed_later and _is_restored_from_next_save(evidence, said, lost):
+            text = f"saves before it has noted {subject}"
+            return cause("saved early", text, trace.apart_from(last_save, changes[0]), changes[0])
+    fields_first = sorted(lost, key=lambda name: len(lost[name]))
+    restorers = _restorers(trace, crash, fields_first, state.durable if state else "")
+    text = f"{said.node} forgets {subject} in its crash in step {crash}, so it {effect}"
+    return Cause(crash, "forgotten", text, lines_of(*restorers, last_save, said), rule)
+
+
+def _is_save(point: Point) -> bool:
+    return point.after.saves > point.before.saves
+
+
+def _first_harmful_crash(evidence: Evidence, first: int, wrong: Sent) -> int:
+    """Return the crash after which a node sends `wrong` even if it does not crash again."""
+    crashes = evidence.steps(wrong.node, first, wrong.step, "crash")
+    for count, crash in enumerate(crashes[:-1], 1):
+        if wrong.message in evidence.without(wrong, crashes[count:]):
+            return crash
+    return crashes[-1]
+
+
+def _is_known_before(evidence: Evidence, said: Sent) -> bool:
+    """Return whether a message only repeats what its node knew, and so may have saved earlier."""
+    played = evidence.played[said.step - 1]
+    return played.step.after == played.before
+
+
+def _is_restored_from_next_save(evidence: Evidence, said: Sent, lost: dict[str, str]) -> bool:
+    """Return whether the disk lags one step behind, while the restart works.
+
+    The node takes the same step with a higher number, and crashes. That brings back a lost value.
+    """
+    move, _, step, _ = evidence.played[said.step - 1]
+    given = move.input
+    if given.has_number:
+        higher = given.number._replace(round=given.number.round + 1)
+        given = given._replace(number=higher)
+    next_step = evidence.program.step(step.after, given)
+    restart = evidence.program.moments(next_step.after, CRASH)
+    return bool(restart) and any(restart[-1].attribute(name) == lost[name] for name in lost)
 
 
 def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:
@@ -113,7 +123,7 @@ def failed_restart(evidence: Evidence, failure: Cause) -> Cause | None:
         text += f". The restart in step {writer.step} sets {writer.full_name(name)}"
         text += f" to {has:.40}, but it was {had:.40}"
         setter = next(point for point in earlier[::-1] if name in point.changed)
-        if setter.step and trace.of(setter.step)[-1].after.saves == setter.before.saves:
+        if setter.step and not any(map(_is_save, trace.of(setter.step))):
             return Cause(setter.step, "not saved", text, lines_of(setter, *failure.lines))
         return Cause(writer.step, "not restored", text, lines_of(writer, *failure.lines))
     return None
@@ -189,15 +199,3 @@ def _holds(text: str, number: Number) -> bool:
     return is_number(number)(text) or (
         is_object(text) and occurrences(number_text(number), text) > 0
     )
-
-
-def _on_disk(lost: dict[str, str], save: list[Point], points: list[Point], disk: str) -> list[str]:
-    """Return the lost attributes that were saved. Two may be equal, so the names count too."""
-    named = read_by(save)
-    names_them = bool(named & changed_by(points))
-    saved = [
-        name
-        for name, text in lost.items()
-        if (text in disk or occurrences(text, disk)) and (name in named or not names_them)
-    ]
-    return sorted(saved, key=lambda name: len(lost[name]))

@@ -270,6 +270,9 @@ class GradeReport:
         focus = narration.focus
         if focus.kind == "error":
             yield f"Step {focus.step} fails, {focus.where}."
+        elif focus.kind == "forgotten":
+            yield f"Step {focus.step} shows the cause: compare what is saved with what is restored."
+            yield from wrapped("  ", f"{focus.detail}.")
         else:
             yield f"Step {focus.step} is the cause, {focus.where}."
             yield from wrapped("  ", f"{focus.detail}.")
