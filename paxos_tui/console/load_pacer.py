@@ -26,6 +26,12 @@ MAX_INDEXING_SHARE: Final = 0.25
 MAX_LAG: Final = 0.5
 """Seconds by which the screen may lag the cluster, or a healthy cluster its commands."""
 
+MAX_BACKLOG: Final = 1_000
+"""Unanswered commands at which the load waits for nodes that answer slowly."""
+
+SILENCE_SECONDS: Final = 2.0
+"""Nodes that answer nothing for longer are more than slow."""
+
 START_RATE: Final = 200.0
 """A higher rate is approached from here, so that nothing piles up before the limit is known."""
 
@@ -61,6 +67,8 @@ class Reading(NamedTuple):
         unanswered: how many have not.
         has_outage_cause: whether there is a fault, a node is down or no one leads.
         has_faults: whether the network or a disk has a fault, which explains late answers.
+        has_node_down: whether any node is not up.
+        is_seeking: whether the console is jumping to another time.
     """
 
     at: float
@@ -71,18 +79,20 @@ class Reading(NamedTuple):
     unanswered: int = 0
     has_outage_cause: bool = False
     has_faults: bool = False
+    has_node_down: bool = False
+    is_seeking: bool = False
 
 
 class LoadPacer:
-    """Finds the highest rate up to `wanted` at which the console has room.
-
-    Attributes:
-        rate: the commands per second to submit now.
-    """
+    """Finds the highest rate up to `wanted` at which the console has room."""
 
     def __init__(self, wanted: float) -> None:
         self.wanted = wanted
-        self.rate = min(wanted, START_RATE)
+        self._rate = min(wanted, START_RATE)
+        self._rate_before_fault: float | None = None  # None while there is no fault
+        self._latest = Reading(0.0)
+        self._at_last_answer = self._latest  # or when none was due
+        self._window_has_seek = False
         self._bottleneck: Bottleneck | None = None
         self._is_in_outage = False
         self._window_start: Reading | None = None
@@ -90,16 +100,43 @@ class LoadPacer:
         self._backlog_windows = 0
 
     @property
+    def rate(self) -> float:
+        """The commands per second to submit now. A high load gives way to a jump in time."""
+        return min(self._rate, USUAL_MIN_RATE) if self._latest.is_seeking else self._rate
+
+    @property
     def bottleneck(self) -> Bottleneck | None:
-        """Why `rate` is less than `wanted`; None while it rises freely, or in an outage."""
-        return None if self._is_in_outage else self._bottleneck
+        """Why `rate` is less than `wanted`; None while it rises freely, in an outage or a jump."""
+        return None if self._is_in_outage or self._latest.is_seeking else self._bottleneck
+
+    def limit_to_backlog(self, count: int) -> int:
+        """Return how many of `count` further commands may join those that wait.
+
+        Nodes that kept up until they fell silent get all, because an outage has to show.
+        """
+        is_silent = self._latest.at - self._at_last_answer.at > SILENCE_SECONDS
+        had_kept_up = self._at_last_answer.unanswered < MAX_BACKLOG / 2
+        if is_silent and had_kept_up:
+            return count
+        return min(count, max(0, MAX_BACKLOG - self._latest.unanswered))
 
     def observe(self, reading: Reading) -> None:
         """Take a reading, and adjust the rate if it ends a window."""
+        if reading.completed > self._latest.completed or not reading.unanswered:
+            self._at_last_answer = reading
+        if not (reading.has_faults or reading.has_node_down):
+            self._rate_before_fault = None
+        elif self._rate_before_fault is None:
+            self._rate_before_fault = self._rate
+        self._latest = reading
+        self._window_has_seek |= reading.is_seeking
         start = self._window_start
-        if start is not None and reading.at - start.at < WINDOW_SECONDS:
-            return
-        self._window_start = reading
+        if start is None or reading.at - start.at >= WINDOW_SECONDS:
+            self._end_window(start, reading)
+            self._window_start = reading
+            self._window_has_seek = reading.is_seeking
+
+    def _end_window(self, start: Reading | None, reading: Reading) -> None:
         if start is None or reading.at - start.at > MAX_WINDOW_SECONDS:
             return
         is_stalled = reading.unanswered > 0 and reading.completed == start.completed
@@ -142,10 +179,18 @@ class LoadPacer:
             is_console = console_pressure > 1
             self._bottleneck = Bottleneck.CONSOLE if is_console else Bottleneck.NODES
             is_lasting = max(self._lagging_windows, self._backlog_windows) >= LASTING_WINDOWS
-            floor = min(self.rate, MIN_RATE if is_lasting else USUAL_MIN_RATE)
-            self.rate = max(floor, self.rate * max(MAX_DECREASE, 1 / pressure))
+            floor = min(self._rate, MIN_RATE if is_lasting else USUAL_MIN_RATE)
+            self._rate = max(floor, self._rate * max(MAX_DECREASE, 1 / pressure))
         else:
             max_increase = MAX_INCREASE_AT_LIMIT if self._bottleneck else MAX_INCREASE
-            self.rate = min(self.wanted, self.rate / max(pressure, 1 / max_increase))
-        if self.rate == self.wanted:
+            self._rate = min(self._ceiling(), self._rate / max(pressure, 1 / max_increase))
+        if self._rate == self.wanted:
             self._bottleneck = None
+
+    def _ceiling(self) -> float:
+        """Return how far the rate may rise. The room that a jump or a fault makes does not last."""
+        if self._window_has_seek:
+            return self._rate
+        if self._rate_before_fault is None:
+            return self.wanted
+        return min(self.wanted, max(self._rate_before_fault, USUAL_MIN_RATE))

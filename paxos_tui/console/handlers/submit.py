@@ -34,6 +34,9 @@ Overloading the cluster would only make latency grow without bound.
 MAX_LOAD_LAG = 1.0
 """Seconds by which the steady load may fall behind. A longer pause, such as Ctrl-Z, is skipped."""
 
+HELD_BACK_SECONDS = 1.5
+"""How long the load is called held back after it skipped a command. Slow nodes answer in waves."""
+
 DEFAULT_RATE = 20.0
 MAX_RATE = 5_000
 """Commands per second of the steady load."""
@@ -61,7 +64,7 @@ class SubmitHandler(ClusterHandler):
         self._workload_at: float | None = None  # when it last ran; None while it is off
         self._workload_due = 0.0  # the fraction of a command that was due by then
         self._workload_count = 0  # never reset, so that values are unique
-        self._throttled = False  # the workload rate exceeds the cluster's throughput
+        self._held_back_for = 0.0  # the seconds for which the status line still says so
         self.is_held = False  # automatic submission waits, because a gap is being made
 
     def notes(self) -> list[str]:
@@ -83,7 +86,7 @@ class SubmitHandler(ClusterHandler):
         return load_note(
             pacer.wanted,
             self.cluster.checked_events,
-            is_held_back=self._throttled,
+            is_held_back=self._held_back_for > 0,
             running=pacer.rate,
             limit=limit,
         )
@@ -119,6 +122,8 @@ class SubmitHandler(ClusterHandler):
             unanswered=unanswered,
             has_outage_cause=has_faults or not is_whole or len(view.primaries) != 1,
             has_faults=has_faults,
+            has_node_down=not is_whole,
+            is_seeking=self.viewer.is_home and self.viewer.home.is_seeking,
         )
 
     def _send(self, value: str) -> Future[Reply]:
@@ -127,8 +132,9 @@ class SubmitHandler(ClusterHandler):
 
     def _submit_workload(self, elapsed: float, capacity: int) -> None:
         whole, self._workload_due = divmod(self._workload_due + elapsed * self._pacer.rate, 1)
-        self._throttled = whole > capacity
-        for _ in range(min(int(whole), capacity)):  # skip the excess, to avoid a later burst
+        count = self._pacer.limit_to_backlog(min(int(whole), capacity))
+        self._held_back_for = HELD_BACK_SECONDS if count < whole else self._held_back_for - elapsed
+        for _ in range(count):  # skip the excess, to avoid a later burst
             self._workload_count += 1
             self._send(f"{LOAD_PREFIX}{self._workload_count}")
 
@@ -235,6 +241,7 @@ class SubmitHandler(ClusterHandler):
         self._pacer = LoadPacer(rate)
         self._workload_at = self.clock()
         self._workload_due = 0.0
+        self._held_back_for = 0.0
         self.main.footer.set_load(is_on=True)
 
     def give_up(self) -> None:

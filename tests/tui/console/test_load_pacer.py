@@ -10,8 +10,10 @@ import pytest
 
 from paxos_tui.console import load_pacer
 from paxos_tui.console.load_pacer import (
+    MAX_BACKLOG,
     MAX_CPU_SHARE,
     START_RATE,
+    USUAL_MIN_RATE,
     Bottleneck,
     LoadPacer,
     Reading,
@@ -32,6 +34,8 @@ class Machine:
     node_rate: float = 1e9  # the commands a second that the nodes can take
     is_down: bool = False
     has_faults: bool = False
+    has_node_down: bool = False
+    is_seeking: bool = False
     reading: Reading = Reading(0.0)  # noqa: RUF009
     lag: float = 0.0
 
@@ -40,7 +44,7 @@ class Machine:
         peak = 0
         for _ in range(round(seconds / FRAME)):
             last = self.reading
-            waiting = last.unanswered + self.pacer.rate * FRAME
+            waiting = last.unanswered + self.pacer.limit_to_backlog(self.pacer.rate * FRAME)
             rate = min(self.node_rate, self.cpu_share / self.cpu_per_command)
             done = 0 if self.is_down else min(waiting, rate * FRAME)
             cpu = done * self.cpu_per_command
@@ -53,6 +57,8 @@ class Machine:
                 unanswered=waiting - done,
                 has_outage_cause=self.is_down or self.has_faults,
                 has_faults=self.has_faults,
+                has_node_down=self.has_node_down,
+                is_seeking=self.is_seeking,
             )
             self.pacer.observe(self.reading)
             peak = max(peak, self.reading.unanswered)
@@ -123,6 +129,49 @@ def test_a_fault_that_makes_commands_wait_does_not_slow_the_load():
     assert (machine.pacer.rate, machine.pacer.bottleneck) == (100, None)
 
 
+@pytest.mark.parametrize("fault", ["has_faults", "has_node_down"])
+def test_under_a_fault_the_rate_returns_to_where_it_was_and_no_further(fault):
+    machine = Machine(LoadPacer(5_000))
+    machine.run(10)
+    before = machine.pacer.rate
+    setattr(machine, fault, True)
+    machine.cpu_per_command *= 10
+    machine.run(5)
+    assert machine.pacer.rate < before / 2
+    machine.cpu_per_command /= 100
+    machine.run(20)
+    assert machine.pacer.rate == before
+    setattr(machine, fault, False)
+    machine.run(10)
+    assert machine.pacer.rate == 5_000
+
+
+@pytest.mark.parametrize("silence", [0, 0.5, 5])
+@pytest.mark.parametrize("wanted", [20, 5_000])
+def test_the_backlog_is_bounded_while_the_nodes_answer_even_in_waves(wanted, silence):
+    machine = Machine(LoadPacer(wanted), node_rate=5, has_faults=True)
+    machine.run(60)
+    for _ in range(100):
+        machine.is_down = True
+        assert machine.run(silence) <= MAX_BACKLOG
+        machine.is_down = False
+        assert machine.run(0.5) <= MAX_BACKLOG
+
+
+@pytest.mark.parametrize("wanted", [2, 20, 5_000])
+def test_a_high_load_gives_way_to_a_jump_and_does_not_climb_meanwhile(wanted):
+    machine = Machine(LoadPacer(wanted))
+    machine.run(10)
+    before = machine.pacer.rate
+    machine.is_seeking = True
+    machine.run(FRAME)
+    assert (machine.pacer.rate, machine.pacer.bottleneck) == (min(wanted, USUAL_MIN_RATE), None)
+    machine.run(3)
+    machine.is_seeking = False
+    machine.run(FRAME)
+    assert machine.pacer.rate == pytest.approx(before)
+
+
 def test_a_pause_does_not_slow_the_load():
     pacer = LoadPacer(START_RATE)
     pacer.observe(Reading(0.0))
@@ -166,3 +215,25 @@ async def test_slow_indexing_slows_the_load_though_the_process_gets_little_cpu(m
         await console.type("5000")
         await console.until(lambda: running_rate(console))
         assert running_rate(console) < START_RATE
+
+
+async def test_slow_disks_hold_a_high_load_back_and_the_status_line_keeps_saying_so(monkeypatch):
+    monkeypatch.setattr(load_pacer, "MAX_BACKLOG", 60)
+    async with open_console(size=(80, 24)) as console:
+        await console.press("d", "W")
+        await console.type("5000")
+        await console.until(lambda: console.view.answered)
+        for _ in range(15):
+            await asyncio.sleep(0.1)
+            assert console.cluster.unanswered <= 60
+            assert "held back" in console.app.submit.notes()[0]
+
+
+async def test_the_console_submits_little_while_it_jumps(monkeypatch):
+    async with open_console(size=(80, 24)) as console:
+        monkeypatch.setattr(type(console.app.timeline), "is_seeking", True)
+        monkeypatch.setattr(console.app.time, "tick", lambda elapsed: None)
+        console.app.submit.start_workload(5_000)
+        await asyncio.sleep(1)
+        assert 15 <= console.app.submit._workload_count <= 20
+        assert "load 5000/s, 20/s for now" in console.app.submit.notes()[0]
