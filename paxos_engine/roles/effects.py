@@ -169,6 +169,11 @@ class Role:
         """The time of the next tick that would do something."""
         return earliest(self.timers.values())
 
+    @property
+    def has_only_stale_timers(self) -> bool:
+        """Whether no tick would have an effect, so that a driver may sleep past `deadline`."""
+        return False
+
     def restore(self, records: Iterable[Record], mark: int) -> None:
         """Rebuild the state from the durable records after a restart.
 

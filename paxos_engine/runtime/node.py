@@ -244,7 +244,7 @@ class RunningNode:
         if self._status_changes or self._inbox or (self._actions and up and self._admits()):
             return now
         poll_at = now + ADMISSION_POLL_INTERVAL if self._actions and up else None
-        timer_at = self._deadline if up else None
+        timer_at = self._deadline if up and not self.node.role.has_only_stale_timers else None
         return earliest((self.pump.deadline, timer_at, poll_at, self.log_watch.due_at))
 
     def close(self) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import random
 import socket
 import threading
 import time
@@ -15,6 +16,7 @@ import pytest
 
 import paxos_engine.runtime.loop
 from paxos_engine.roles.acceptor import PaxosAcceptor
+from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Effects, Outgoing, Role
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.runtime.loop import NodeLoop, TurnLock, pick_all
@@ -301,3 +303,17 @@ def test_paused_node_runs_posted_calls_only_after_it_recovers() -> None:
         assert not still.called.is_set()
         still.node.recover()
         assert still.called.wait(WAIT_TIMEOUT)
+
+
+@pytest.mark.parametrize(("session", "sleeps"), [(1, True), (0, False)])
+def test_an_idle_client_with_a_session_does_not_wake_for_stale_timers(session, sleeps) -> None:
+    client = PaxosClient("C1", ["L1"], random.Random(1), session=session)
+    node = RunningNode(lambda: client, MemoryDisk(), SilentPump(), lambda *_: None, lambda: 0.0)
+    with contextlib.closing(node):
+        for _ in range(2):
+            node.post(lambda now: client.submit("x", now)[1])
+            node.turn()
+            assert node.next_turn(0.0) == client.deadline > 0
+            node.post(client.give_up)
+            node.turn()
+            assert node.next_turn(0.0) == (None if sleeps else client.deadline)

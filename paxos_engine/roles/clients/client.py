@@ -114,6 +114,12 @@ class PaxosClient(Role):
         due, _, _ = self._retry_heap[0]
         return {"retry": due}
 
+    @property
+    def has_only_stale_timers(self) -> bool:
+        """Whether all timers belong to commands that have ended."""
+        # Requests for a session share one sequence number: an old timer would repeat the next.
+        return not self._in_flight and self._session != 0
+
     def start(self, now: float) -> Effects:
         """Start the role; a client sends nothing until a command is submitted."""
         return Effects()
