@@ -213,7 +213,8 @@ class Node:
         waiting = f"{unsynced} not yet on disk"
         match kind:
             case "wipe":
-                return f"its memory and its disk: {_counted(self.disk.held, 'record')} on it"
+                lost = "its disk" if self.status == "crashed" else "its memory and its disk"
+                return f"{lost}: {_counted(self.disk.held, 'record')} on it"
             case "power cut" if unsynced:
                 return f"its memory, and {waiting}"
             case "power cut":  # a wrong rule may keep in memory what belongs on the disk

@@ -209,13 +209,23 @@ class Cluster:
         """
         if kind not in CRASHES:
             raise ValueError(f"there is no crash {kind!r}: choose one of {', '.join(CRASHES)}")
-        is_down = self.status(node) in ("crashed", "broken")
-        self._node(node).crash(kind)
-        if kind != "wipe" or is_down:
+        if kind != "wipe":
+            self._node(node).crash(kind)
+        elif self.status(node) != "crashed":
+            self.wipe(node)
+
+    def wipe(self, node: str) -> None:
+        """Wipe a disk like `crash(node, "wipe")`, but also that of a node that has crashed."""
+        if self.is_wiped(node) or self.status(node) == "broken":
             return
+        self._node(node).crash("wipe")
         if node in self.leaders and self._parts.write_offs.remaining_without(node):
             self._parts.write_offs.add(node, f"{node} was wiped", by_wipe=True)
         self._parts.new_disks.on_wipe(node, may_vote=self.config.allow_empty_disk)
+
+    def is_wiped(self, node: str) -> bool:
+        """Return whether `node` was wiped, and has not come back since."""
+        return self._node(node).is_wiped
 
     def may_wipe(self, node: str) -> None:
         """Raise ValueError if `node` has the last copy of the history; `crash` does not ask."""

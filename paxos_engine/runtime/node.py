@@ -155,10 +155,12 @@ class RunningNode:
 
     def crash(self, kind: str) -> None:
         """Make the node lose its memory (`crash`), unsynced records too, or its disk as well."""
-        running: tuple[Status, ...] = ("up", "failed", "paused")
-        if self.status in running:
+        affected: tuple[Status, ...] = ("up", "failed", "paused")
+        if kind == "wipe" and not self.is_wiped:
+            affected += ("crashed",)
+        if self.status in affected:
             self.is_wiped = kind == "wipe"
-        self._request_status("crashed", partial(self._apply_crash, kind), when=running)
+        self._request_status("crashed", partial(self._apply_crash, kind), when=affected)
 
     def new_disk(self, number: int, replacement: Disk | None = None) -> None:
         """Start a wiped node with disk `number`; a broken one needs a blank `replacement`."""

@@ -63,6 +63,7 @@ class ScriptedWorld(World):
         super().__init__(
             plan, sinks, command, write=write, is_scripted=True, has_wrong_rule=has_wrong_rule
         )
+        self.cluster.wipes_crashed_nodes = True
 
     def set_up(self, start: Setup) -> str:
         """Elect the primary and open all client sessions; return an error message, or ""."""
@@ -175,7 +176,9 @@ class ScriptedWorld(World):
                 others = (leader for leader in self.cluster.written_off if leader != name)
                 self.cluster.set_written_off(others, f"{name} is back")
             return ""
-        if action.kind in ("wipe", "old copy") and old_status not in ("crashed", "broken"):
+        could_wipe = action.kind == "wipe" and not node.needs_disk
+        could_roll_back = action.kind == "old copy" and old_status != "crashed"
+        if (could_wipe or could_roll_back) and old_status != "broken":
             return f"without the disk of {name} no quorum, or no leader, would be left"
         if action.kind == "new disk" and old_status != "broken":
             return f"{name} is not wiped, so it needs no new disk"

@@ -83,6 +83,7 @@ class SimulatedNodes:
         write: Callable[[str, Input], None] | None = None,
     ) -> None:
         self.shape = config
+        self.wipes_crashed_nodes = False  # not in random runs, whose seeds must keep their course
         self.disk_delay = 0.0
         self.slow_disks: dict[str, float] = {}  # per-node overrides of `disk_delay`
         self._publish = publish
@@ -211,12 +212,13 @@ class SimulatedNodes:
             return False
         up = node.status == "up"
         down = node.status in ("failed", "paused", "crashed")
+        may_wipe = fault.kind == "wipe" and self.wipes_crashed_nodes and not disk.wiped
         match fault.kind:
             case "fail" if up:
                 node.fail()
             case "pause" if up:
                 node.pause()
-            case "crash" | "power cut" | "wipe" as kind if node.status != "crashed":
+            case "crash" | "power cut" | "wipe" as kind if node.status != "crashed" or may_wipe:
                 self._crash(node, kind)
             case "torn write" if node.status != "crashed":
                 disk.tear(fault.amount)

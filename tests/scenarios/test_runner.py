@@ -122,12 +122,21 @@ def test_an_impossible_action_ends_the_play_with_its_line() -> None:
     [
         (["new-disk A1"], "A1 is not wiped, so it needs no new disk"),
         (["crash A1", "new-disk A1"], "A1 is not wiped, so it needs no new disk"),
+        (
+            ["wipe A1", "crash A2", "wipe A2"],
+            "without the disk of A2 no quorum, or no leader, would be left",
+        ),
         (["wipe C1", "new-disk C1"], "C1 is a client, and has no disk"),
         (["wipe L2", "new-disk L2", "claim L2"], "L2 cannot claim until its new disk is admitted"),
     ],
 )
 def test_an_impossible_action_about_a_new_disk_says_why(actions: list[str], reason: str) -> None:
     assert play("".join(map(step, actions))).verdict.endswith(f"cannot be played: {reason}")
+
+
+@pytest.mark.parametrize("node", ["A1", "L1"])
+def test_a_crashed_node_can_be_wiped(node: str) -> None:
+    assert play("".join(step(f"{verb} {node}") for verb in ("crash", "wipe", "new-disk"))).good
 
 
 @pytest.mark.parametrize("node", ["A1", "L1"])
