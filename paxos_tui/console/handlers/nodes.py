@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from paxos_engine import Cluster, StorageError
 from paxos_tui.console.handlers.base import ClusterHandler
+from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.status import failed_primary, wiped_text
 from paxos_tui.text import sentence
@@ -11,9 +12,19 @@ from paxos_tui.text import sentence
 SLOW_SYNC = 0.5
 """Seconds that a sync takes on a slow disk."""
 
+LOSSES_UNDER_LOAD = {
+    "crash": "its memory, but not what it has written",
+    "power cut": "its memory, and whatever is not yet on disk",
+}
+"""What each kind of crash loses, while the unsynced records change too fast to list them."""
+
 
 class NodeHandler(ClusterHandler):
     """Handles the "nodes" actions."""
+
+    def __init__(self, submit: SubmitHandler) -> None:
+        super().__init__(submit.ui, submit.cluster)
+        self._submit = submit
 
     def toggle(self, node: str) -> None:
         """Fail a node, or let it recover."""
@@ -106,22 +117,25 @@ class NodeHandler(ClusterHandler):
         node = self.selected_node
         if self._refuses(node):
             return
-        is_down = cluster.status(node) in ("crashed", "broken")
-        if is_down and kind == "wipe":
+        status = cluster.status(node)
+        if kind == "wipe" and (status == "broken" or cluster.is_wiped(node)):
             self.new_disk()
-        elif is_down:
-            self.dialogs.warn(f"{node} is already down: {self._why_down(node)}.")
         elif kind == "wipe":
             self._ask_to_wipe(cluster, node)
+        elif status in ("crashed", "broken"):
+            self.dialogs.warn(f"{node} is already down: {self._why_down(node)}.")
         else:
-            what = "Crash" if kind == "crash" else "Cut the power of"
-            self.dialogs.confirm(
-                lambda: (
-                    f"{what} {node}? It loses {cluster.forgets(node, kind)}."
-                    " Press f later to restart it from its disk."
-                ),
-                lambda: self._crash(cluster, node, kind),
-            )
+            self._ask_to_crash(cluster, node, kind)
+
+    def _ask_to_crash(self, cluster: Cluster, node: str, kind: str) -> None:
+        what = "Crash" if kind == "crash" else "Cut the power of"
+        is_loaded = self._submit.is_loaded
+
+        def question() -> str:
+            loss = LOSSES_UNDER_LOAD[kind] if is_loaded else cluster.forgets(node, kind)
+            return f"{what} {node}? It loses {loss}. Press f later to restart it from its disk."
+
+        self.dialogs.confirm(question, lambda: self._crash(cluster, node, kind))
 
     def new_disk(self) -> None:
         """Give the selected node a new disk. That destroys nothing, so it does not ask."""
@@ -154,7 +168,7 @@ class NodeHandler(ClusterHandler):
                 return
             if self._refuses_wipe(cluster, node):  # the cluster ran on behind the dialog
                 return
-            cluster.crash(node, "wipe")
+            cluster.wipe(node)
             self.dialogs.show_status(
                 f"{node} is wiped. D gives it a new disk. {availability_text(cluster, node)}"
             )

@@ -115,8 +115,8 @@ class Handlers:
         from paxos_tui.console.handlers.nodes import NodeHandler
         from paxos_tui.console.handlers.processes import ProcessHandler
 
-        assert self._cluster is not None
-        return (ProcessHandler if self._is_attached else NodeHandler)(self._ui, self._cluster)
+        assert self.submit is not None
+        return (ProcessHandler if self._is_attached else NodeHandler)(self.submit)
 
     @cached_property
     def _network(self) -> object:

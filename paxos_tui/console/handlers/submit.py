@@ -31,6 +31,9 @@ MAX_PENDING = 10_000
 Overloading the cluster would only make latency grow without bound.
 """
 
+MAX_TYPED_PENDING = 5
+"""More unanswered commands than this are taken for a burst or a paste."""
+
 MAX_LOAD_LAG = 1.0
 """Seconds by which the steady load may fall behind. A longer pause, such as Ctrl-Z, is skipped."""
 
@@ -235,6 +238,11 @@ class SubmitHandler(ClusterHandler):
     def has_workload(self) -> bool:
         """Whether the steady load is on."""
         return self._workload_at is not None
+
+    @property
+    def is_loaded(self) -> bool:
+        """Whether the steady load is on, or more commands wait than anyone types."""
+        return self.has_workload or self.cluster.unanswered > MAX_TYPED_PENDING
 
     def start_workload(self, rate: float) -> None:
         """Submit `rate` values a second from now on."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -93,3 +94,43 @@ async def test_no_key_for_the_selected_node_fails_on_a_client() -> None:
         for key in "fCKDFv":
             await console.press("r", key)
             await console.wait_for_status("C1 is a client. Select a leader or an acceptor.")
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("key", "CK")
+async def test_under_load_the_question_before_a_crash_stands_still(key: str) -> None:
+    async with open_console(size=(80, 24)) as console:
+        await console.press("w", key)
+        await console.wait_for_question("L1? It loses its memory")
+        question = console.question_text()
+        console.cluster.faults.set_disk_delay(0.5)
+        for _ in range(15):
+            await asyncio.sleep(0.1)
+            assert console.question_text() == question
+
+
+@pytest.mark.slow
+async def test_without_load_the_question_lists_what_is_not_on_disk() -> None:
+    async with open_console() as console:
+        console.cluster.faults.set_disk_delay(5)
+        console.app.main.select_node("A1")
+        await console.submit("x")
+        await console.press("K")
+        await console.wait_for_question("1 accepted value not yet on disk")
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize(("node", "key"), [("L2", "C"), ("L1", "K"), ("A1", "C"), ("A1", "K")])
+async def test_capital_d_offers_to_wipe_a_crashed_node(tmp_path: Path, node: str, key: str) -> None:
+    config = ClusterConfig(data_dir=tmp_path / "data", **FAST_FAILOVER)
+    async with open_console(config=config) as console:
+        await console.submit("x")
+        await console.wait_for_answers(1)
+        console.app.main.select_node(node)
+        await console.press(key, "enter", "D")
+        await console.wait_for_question(f"Type yes to wipe {node}. It loses its disk: ")
+        await console.type("yes")
+        await console.wait_for_text("WIPED")
+        await console.press("D")
+        await console.until(lambda: console.view.nodes[node].admitted)
+        assert console.cluster.violation is None
