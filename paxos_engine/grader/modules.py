@@ -11,6 +11,7 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Final
 
+from paxos_engine.grader.identity import SharedIntegers
 from paxos_engine.grader.source import LINES_PER_FILE, read_source
 from paxos_engine.grader.steps import CodeError
 
@@ -39,6 +40,7 @@ class UserModules:
         self.texts = {path: source}
         self.offsets = {path: 0}
         self.loaded: dict[str, ModuleType] = {}
+        self.integers = SharedIntegers()
         self._path = path
         self._on_file = on_file
         self._on_import = on_import
@@ -87,7 +89,7 @@ class UserModules:
             self._on_file(path, self.texts[path])
         self._depth += 1
         try:
-            exec(compile(self.texts[path], path, "exec", dont_inherit=True), vars(module))
+            exec(self.integers.compile(self.texts[path], path), vars(module))
         finally:
             self._depth -= 1
         self.loaded[module.__name__] = module

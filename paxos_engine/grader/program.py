@@ -206,6 +206,10 @@ class Program:
         """Name the attribute that has the most different values in these states of one node."""
         return str(self._ask_or("the state", "growing", states))
 
+    def uses_is_on_integers(self) -> bool:
+        """Return whether the code has applied `is` to an integer so far."""
+        return bool(self._ask_or(False, "uses_is_on_integers"))
+
     def moments(self, state: int, given: Input) -> list[Moment]:
         """Make a call again, line by line. The result is empty if the child has ended."""
         return [Moment(*fields) for fields in self._ask_or([], "moments", state, to_plain(given))]

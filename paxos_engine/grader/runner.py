@@ -297,6 +297,10 @@ class Runner:
         name = max(values, key=lambda name: (len(values[name]), name.startswith("self.")))
         return f"{name} of the {'acceptor' if rank == ACCEPTOR else 'proposer'}"
 
+    def uses_is_on_integers(self) -> bool:
+        """Return whether the code has applied `is` to an integer so far."""
+        return self._modules.integers.are_compared
+
     # --- live runs of a log --------------------------------------------------------------
 
     def live_nodes(self) -> LiveNodes:

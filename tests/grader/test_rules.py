@@ -24,7 +24,7 @@ from tests.grader.files import (
     line_with,
     loaded,
 )
-from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
+from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
@@ -147,6 +147,7 @@ IS_NOT = {"number != self.number": "number is not self.number"}
 ROUND_IS_NOT = {"number != self.number": "not self.number or number[0] is not self.round"}
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("edits", [INTEGERS | IS_NOT, ROUND_IS_NOT], ids=["integers", "pairs"])
 def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits) -> None:
     with loaded(tmp_path, edits) as program:
@@ -154,6 +155,23 @@ def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits)
         focus = narrate(program, result.story).focus
     assert (result.verdict, focus.line) == ("stuck", line_with(program.path, " is not "))
     assert "Use ==: `is`" in focus.detail
+
+
+@pytest.mark.parametrize(("number", "proposes"), [(257, True), (1024, True), (1025, False)])
+def test_is_stops_working_at_the_same_number_on_every_python(tmp_path: Path, number, proposes):
+    edits = INTEGERS | IS_NOT | {"(self.round, self.node.rank)": str(number)}
+    with loaded(tmp_path, edits) as program:
+        assert (play(program, ALONE) is None) == proposes
+
+
+@pytest.mark.parametrize(
+    ("test", "is_used"), [("number is not None", False), ("0 < max(0, number) is number", True)]
+)
+def test_a_correct_is_works_with_large_numbers(tmp_path: Path, test, is_used):
+    edits = INTEGERS | {"self.voters.add(": f"assert {test}; self.voters.add("}
+    with loaded(tmp_path, edits | {"saved or 0": "saved or 500"}) as program:
+        assert play(program, ALONE) is None
+        assert program.uses_is_on_integers() == is_used
 
 
 @pytest.mark.slow

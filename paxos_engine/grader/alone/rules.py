@@ -11,13 +11,14 @@ from enum import StrEnum
 from functools import cache, cmp_to_key
 from typing import Final, NamedTuple
 
+from paxos_engine.grader.identity import MAX_SHARED_INTEGER
 from paxos_engine.grader.messages import TIMEOUT, Kind, Message, Number, Vote, vote_in
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
 from paxos_engine.grader.story import Move, Played
 
-MAX_CACHED_INTEGER: Final = 256
-"""Python has only one object for each integer up to this."""
+LARGE_NUMBER: Final = 256
+"""Some runs begin above this. Each timeout on the way costs work, and may add to a node's state."""
 
 
 class Rule(StrEnum):
@@ -246,10 +247,11 @@ class RuleChecker:
         return found
 
     def timeouts_to_large_numbers(self) -> int:
-        """Return the timeouts after which `is` no longer works for the numbers of L1, or 0."""
-        for limit in (10, 30, 90, MAX_CACHED_INTEGER + 2):
+        """Return the timeouts after which L1's numbers are large, also for its `is`; or else 0."""
+        large = MAX_SHARED_INTEGER if self._program.uses_is_on_integers() else LARGE_NUMBER
+        for limit in (10, 30, 90, LARGE_NUMBER + 2, large + 2):
             for number, timeouts in self.numbers(1, limit).items():
-                if number.round > MAX_CACHED_INTEGER:
+                if number.round > large:
                     return timeouts
         return 0
 

@@ -6,11 +6,11 @@ import re
 import warnings
 from typing import Final
 
-from paxos_engine.grader.alone.rules import MAX_CACHED_INTEGER
 from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.idle import with_idle_statement
 from paxos_engine.grader.blame.stuck import stuck_cause
 from paxos_engine.grader.blame.unsafe import error_cause, unsafe_cause
+from paxos_engine.grader.identity import MAX_SHARED_INTEGER
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.steps import GraderError
 from paxos_engine.grader.story import Story
@@ -43,9 +43,9 @@ def _with_identity_hint(evidence: Evidence, cause: Cause) -> Cause:
     """Explain `is`, if the line uses it and the story needs numbers that Python does not share."""
     place = evidence.program.sources.place(cause.lines[0]) if cause.lines else None
     is_large = any(
-        sent.message.number.round > MAX_CACHED_INTEGER for sent in evidence.sent("prepare")
+        sent.message.number.round > MAX_SHARED_INTEGER for sent in evidence.sent("prepare")
     )
     if not (place and is_large and _IDENTITY.search(place.code.partition("#")[0])):
         return cause
-    hint = f"Use ==: `is` may tell equal integers apart once they are above {MAX_CACHED_INTEGER}"
+    hint = "Use ==: `is` may tell equal integers apart once they are large"
     return cause._replace(text=f"{cause.text}. {hint}")

@@ -57,6 +57,10 @@ class FirstSlot(Program):
         """Return a state as text."""
         return self._log.describe(state)
 
+    def uses_is_on_integers(self) -> bool:
+        """Return whether the code has applied `is` to an integer so far."""
+        return self._log.uses_is_on_integers()
+
     def moments(self, state: int, given: Input) -> list[Moment]:
         """Make a call again, line by line."""
         return self._log.moments(state, _log_message(given, self.slot))
