@@ -106,7 +106,7 @@ class ObjectCodec:
             return True
         if issubclass(kind, tuple | frozenset):
             return all(map(self.is_value, obj))
-        is_compared = _is_frozen(kind) and kind.__dataclass_params__.eq
+        is_compared = is_frozen(kind) and kind.__dataclass_params__.eq
         return is_compared and all(map(self.is_value, attributes(obj).values()))
 
     def key(self, obj: object) -> Hashable:
@@ -129,7 +129,7 @@ class ObjectCodec:
         kind = type(obj)
         if id(obj) in seen:
             return (id, seen[id(obj)][0])
-        if not isinstance(obj, tuple | frozenset) and not _is_frozen(kind):
+        if not isinstance(obj, tuple | frozenset) and not is_frozen(kind):
             seen[id(obj)] = (len(seen), obj)
         if kind is dict:
             return (dict, self._key((*obj, *obj.values()), seen))
@@ -194,7 +194,8 @@ class ObjectCodec:
         return _new_function, (code, scope, function.__closure__), state, None, None, _set_all
 
 
-def _is_frozen(kind: type) -> bool:
+def is_frozen(kind: type) -> bool:
+    """Return whether a class is a frozen dataclass."""
     parameters = getattr(kind, "__dataclass_params__", None)
     return parameters is not None and bool(parameters.frozen)
 

@@ -33,7 +33,14 @@ from paxos_engine.grader.messages import (
     method_name,
 )
 from paxos_engine.grader.modules import UserModules
-from paxos_engine.grader.object_text import MAX_TEXT, error_text, flat_paths, flat_texts, value_text
+from paxos_engine.grader.object_text import (
+    MAX_TEXT,
+    attribute_texts,
+    error_text,
+    flat_paths,
+    flat_texts,
+    value_text,
+)
 from paxos_engine.grader.objects import ObjectCodec, attributes
 from paxos_engine.grader.shared_state import Origin, SharedState
 from paxos_engine.grader.source import Sources
@@ -251,8 +258,8 @@ class Runner:
                 self._object = next(iter(frames[-1].f_locals.values()), None)
             scope = frames[0].f_locals if frames else {}
             variables = {name: value for name, value in scope.items() if value is not self._object}
-            local = flat_texts(variables, self._modules.defines)
-            own = flat_texts(attributes(self._object), self._modules.defines)
+            local = flat_texts(variables, self._modules.defines, self._object)
+            own = flat_texts(attributes(self._object), self._modules.defines, self._object)
             paths = flat_paths(attributes(self._object), self._modules.defines)
             counts = (len(self._sent), self._saves)
             result = "".join(results[:1])
@@ -278,10 +285,12 @@ class Runner:
     def describe(self, state: int) -> tuple[list[tuple[str, str]], str, str]:
         """Return a state as text: its attributes, its disk, and what a crash leaves of that."""
         _, _, memory, disk, durable = self._states[state]
-        named = attributes(self._codec.load(memory)[0]).items()
+        owner = self._codec.load(memory)[0]
+        named = attributes(owner).items()
+        texts = attribute_texts(owner)
         nodes = {id(node) for node in self._nodes.values()}
         return (
-            [(name, value_text(value)) for name, value in named if id(value) not in nodes],
+            [(name, texts[name]) for name, value in named if id(value) not in nodes],
             value_text(self._codec.load(disk)),
             value_text(self._codec.load(durable)),
         )
