@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Collection, Hashable, Iterable
 from dataclasses import replace
 from itertools import combinations, groupby
@@ -98,9 +97,11 @@ def _played(program: Program, story: Story) -> list[Played]:
 def shorten(program: Program, story: Story, budget: Budget | None = None) -> Story:
     """Remove needless moves and an idle third proposer, as far as the budget lasts."""
     shrinker = _Shrinker(program, story, budget or Budget(program, MAX_WORK))
-    with contextlib.suppress(BudgetSpent):
+    try:
         shrinker.run()
-    story = shrinker.story
+        story = shrinker.story
+    except BudgetSpent:
+        story = replace(shrinker.story, may_be_shorter=True)
     needs_third = "L3" in story.alone or any(move.node == "L3" for move in story.moves)
     return story if needs_third else replace(story, proposers=2)
 

@@ -90,6 +90,7 @@ class Story:
         moves: the moves; if it is stuck, those before the perfect network begins.
         alone: if it is stuck, the proposer and then the acceptors on the perfect network.
         model: the faults that the moves may use. Other moves are left out.
+        may_be_shorter: whether the budget ran out while it was being shortened.
     """
 
     fault: Fault
@@ -98,6 +99,7 @@ class Story:
     moves: Sequence[Move]
     alone: tuple[str, ...] = ()
     model: FaultModel = ALL_FAULTS
+    may_be_shorter: bool = False
 
     @property
     def lone_proposer(self) -> str:

@@ -130,3 +130,15 @@ def test_slots_go_that_two_leaders_have_filled_with_different_commands(cluster_w
     data, _ = cluster.report(shortened=True)
     assert data["story"]["slots"] == [{"slot": 1, "chosen": ["X", "Y"]}]
     assert data["story"]["kind"] == "not saved"
+
+
+def test_the_report_says_when_shortening_has_run_out_of_budget(cluster_with, monkeypatch):
+    cluster = cluster_with(UNSAFE["a gap keeps the leader's own command"])
+    cluster.give("L1", TIMEOUT, "A1", "A2")
+    cluster.request("L1", "X")
+    cluster.give("L1", TIMEOUT, "A1", "A2")
+    for budget, runs_out in ((1, True), (10**6, False)):
+        monkeypatch.setattr("paxos_engine.grader.shrinking.MAX_WORK", budget)
+        data, text = cluster.report(shortened=True)
+        assert data["story"]["may_be_shorter"] == runs_out
+        assert ("The budget for shortening this story ran out" in text) == runs_out

@@ -328,6 +328,10 @@ def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
     legend = ["#1 is slot 1."] if narration.slots else []
     if narration.has_report:
         legend.append(f"A promise has the {votes} that it reports in brackets.")
+    if story.may_be_shorter:
+        legend.append(
+            "The budget for shortening this story ran out, so it may have needless steps."
+        )
     if legend:
         yield from wrapped(" " * 9, " ".join(legend))
     marks = {narration.breach.step: "!"} if narration.breach else {}
@@ -547,6 +551,7 @@ def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
         "proposers": story.proposers,
         "acceptors": story.acceptors,
         "steps": [_step_data(step, sources) for step in narration.steps],
+        "may_be_shorter": story.may_be_shorter,
         "perfect_network_from": len(story.moves) + 1 if story.alone else None,
         "slots": [{"slot": slot, "chosen": chosen} for slot, chosen in narration.slots.items()],
         "applied": narration.applied,
