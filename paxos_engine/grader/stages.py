@@ -58,6 +58,8 @@ class Stage(NamedTuple):
         needs_doubt: whether it runs only if a node has broken a rule.
         slot: the one slot of a log that it searches, or 0. It searches slot 2 only if a new leader
             puts its first command there.
+        grows: whether a higher effort continues its random runs.
+        effort: the lowest effort at which it runs. Above 1, it continues an earlier stage.
     """
 
     number: int
@@ -67,6 +69,8 @@ class Stage(NamedTuple):
     progress: bool = False
     needs_doubt: bool = False
     slot: int = 0
+    grows: bool = False
+    effort: int = 1
 
     @property
     def title(self) -> str:
@@ -99,22 +103,22 @@ _OUTBID: Final = NodeBounds("L3", 2, rivals=1, votes=False, is_outbid=True)
 STAGES: Final = (
     Stage(1, Bounds(3, 1, progress=True), budget=600_000),
     Stage(2, NodeBounds("A1", 4), budget=300_000),
-    Stage(2, NodeBounds("A1", 10), runs=200, budget=300_000),
+    Stage(2, NodeBounds("A1", 10), runs=200, budget=300_000, grows=True),
     Stage(2, NodeBounds("L2", 1, rivals=1), budget=600_000),
     Stage(2, NodeBounds("L2", 1, rivals=3, lost=1, votes=False), budget=400_000),
     Stage(2, NodeBounds("L2", 1, acceptors=5, rivals=2, lost=1, votes=False), budget=300_000),
     Stage(2, NodeBounds("L2", 2, rivals=2), budget=1_000_000),
     Stage(2, NodeBounds("L2", 2, acceptors=2), budget=400_000),
-    Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=750_000),
+    Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=750_000, grows=True),
     Stage(2, _OUTBID, budget=400_000),
     Stage(3, Bounds(2, 2, progress=True), budget=300_000),
-    Stage(3, runs=500, budget=700_000, progress=True),
+    Stage(3, runs=500, budget=700_000, progress=True, grows=True),
     Stage(4, Bounds(3, 2), budget=2_400_000, needs_doubt=True),
-    Stage(4, runs=2_000, budget=2_000_000, needs_doubt=True),
+    Stage(4, runs=2_000, budget=2_000_000, needs_doubt=True, grows=True),
 )
 
 _IN_SLOT_1: Final = [  # the longest searches leave some of their time to the runs
-    stage._replace(budget=min(stage.budget, 400_000), slot=1)
+    stage._replace(budget=min(stage.budget, 400_000), slot=1, grows=False)
     for stage in STAGES
     if stage.number == 2
 ]
@@ -130,13 +134,13 @@ LOG_STAGES: Final = (
     *_SHORT_IN_SLOT_1,
     Stage(2, LogBounds(4, 4), runs=800, budget=1_000_000, progress=True),
     *(stage for stage in _IN_SLOT_1 if stage not in _SHORT_IN_SLOT_1),
-    Stage(3, runs=1_000, budget=2_500_000, needs_doubt=True, slot=1),
+    Stage(2, runs=1_000, budget=2_500_000, needs_doubt=True, slot=1),
     Stage(2, NodeBounds("L2", 2, acceptors=2), budget=400_000, slot=2),
     Stage(2, NodeBounds("L2", 4, rivals=4), runs=400, budget=400_000, slot=2),
     Stage(2, _OUTBID, budget=400_000, slot=2),
-    Stage(3, runs=1_000, budget=1_000_000, needs_doubt=True, slot=2),
-    Stage(4, LogBounds(12, 4), runs=1_000, budget=2_400_000, progress=True),
-    Stage(4, LogBounds(4, 6), runs=1_500, budget=1_900_000, progress=True),
+    Stage(2, runs=1_000, budget=1_000_000, needs_doubt=True, slot=2),
+    Stage(3, LogBounds(12, 4), runs=1_000, budget=2_400_000, progress=True, grows=True),
+    Stage(4, LogBounds(4, 6), runs=1_500, budget=1_900_000, progress=True, grows=True),
 )
 
 Report: TypeAlias = Callable[[Stage, int, float], None]
@@ -156,10 +160,9 @@ class Grade:
     """The result of grading a file.
 
     Args:
-        searched: the stages up to the first fault.
+        searched: the stages up to the first fault, in the order in which they last ran.
         story: the shortened story of the fault, if there is one.
         error: a failure of the code without a story, such as one in the first `__init__`.
-        limit: why the search is incomplete, or empty.
         doubts: the rules that a node breaks on its own.
         growing: the part of a node that makes its states endless, or empty.
         is_large: whether the search with 1 number took more than `LARGE_FIRST_SEARCH`.
@@ -168,7 +171,6 @@ class Grade:
     searched: list[Searched] = field(default_factory=list)
     story: Story | None = None
     error: Step | None = None
-    limit: str = ""
     doubts: dict[Rule, Doubt] = field(default_factory=dict)
     growing: str = ""
     is_large: bool = False
@@ -178,6 +180,14 @@ class Grade:
         """The stages that were cut short or left out, apart from one that has found a fault."""
         searched = self.searched[:-1] if self.story or self.error else self.searched
         return [search.stage for search in searched if not search.is_complete]
+
+    @property
+    def limit(self) -> str:
+        """Why the search is incomplete, or empty."""
+        for stage, runs, _ in reversed(self.searched):
+            if stage.runs and stage in self.cut:
+                return f"the budget lasted for only {counted(runs, 'random run')} of this code"
+        return ""
 
     @property
     def rules_kept(self) -> list[Rule]:
@@ -194,9 +204,16 @@ class Grade:
         return "incomplete" if self.limit else "passed"
 
 
-def stages_of(program: Program) -> Sequence[Stage]:
-    """Return the stages of the exercise that a program solves."""
-    return LOG_STAGES if program.is_log else STAGES
+def stages_of(program: Program, effort: int = 1) -> Sequence[Stage]:
+    """Return the stages of the exercise that a program solves.
+
+    Each unit of effort only appends stages, so more effort finds the same fault that less does.
+    """
+    stages = list(LOG_STAGES if program.is_log else STAGES)
+    growing = [stage for stage in stages if stage.grows]
+    for higher in range(2, effort + 1):
+        stages += [stage._replace(effort=higher) for stage in growing]
+    return stages
 
 
 def grade(
@@ -204,11 +221,12 @@ def grade(
     report: Report = lambda *_: None,
     stages: Sequence[Stage] | None = None,
     model: FaultModel = ALL_FAULTS,
+    effort: int = 1,
 ) -> Grade:
     """Search the user's code for a fault. The same file always gets the same result."""
     searches = cache(lambda slot: NodeSearch(FirstSlot(program, slot) if slot else program, model))
     result = Grade(error=first_error(program))
-    for stage in stages_of(program) if stages is None else stages:
+    for stage in stages_of(program, effort) if stages is None else stages:
         if result.error or result.story:
             break
         nodes = searches(stage.slot)
@@ -277,6 +295,9 @@ def _run_randomly(
     program: Program, stage: Stage, nodes: NodeSearch, report: Report, result: Grade
 ) -> None:
     budget = Budget(program, OVERDRAFT * stage.budget)
+    original = stage._replace(effort=1)
+    earlier = next((search for search in result.searched if search.stage == original), None)
+    first_seed = earlier.size if earlier else 0
     runs = 0
     end = stage.runs
     stories: list[Story] = []
@@ -288,20 +309,23 @@ def _run_randomly(
             if runs % 10 == 0:  # mostly the budget ends the stage, and tells how far it has come
                 report(stage, runs, min(end, max(MIN_RUNS, runs / used)) if used else end)
             try:
-                stories += _one_run(program, _goal(stage, stories), nodes, runs, budget)
+                stories += _one_run(
+                    program, _goal(stage, stories), nodes, first_seed + runs, budget
+                )
             except Found as found:
                 stories += _real_stories(program, stage, found)
             if stories:
                 end = min(end, runs + 1 + _extra_runs(stage, stories))
             runs += 1
-    is_complete = not stories and runs >= min(MIN_RUNS, stage.runs)
-    result.searched.append(Searched(stage, runs, is_complete))
+    total = first_seed + runs
+    is_complete = not stories and total >= min(MIN_RUNS, stage.runs)
+    result.searched.append(Searched(original, total, is_complete))
+    if earlier:
+        result.searched.remove(earlier)
     if stories:
         # The runs of a log test both, and a bug in it often breaks both.
         unsafe = [story for story in stories if program.is_log and story.fault.is_unsafe]
         result.story = shortest(program, unsafe or stories)
-    elif not is_complete:
-        result.limit = f"the budget lasted for only {counted(runs, 'random run')} of this code"
 
 
 def _goal(stage: Stage, stories: list[Story]) -> Stage:

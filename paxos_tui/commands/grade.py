@@ -63,6 +63,13 @@ class _ClassOptions:
     " that most have handed in.",
 )
 @click.option("--log", is_flag=True, help="The same as --exercise log.")
+@click.option(
+    "--effort",
+    type=click.IntRange(1, 100),
+    default=1,
+    metavar="N",
+    help="Give the last random searches N times the runs, to find rarer bugs.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 @click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab; not for a log.")
 @click.option(
@@ -91,7 +98,7 @@ class _ClassOptions:
     "--time-limit",
     type=float,
     metavar="SECONDS",
-    help=f"For a class: how long one file may take; by default, {TIME_LIMIT}.",
+    help=f"For a class: how long one file may take; by default, {TIME_LIMIT} times the effort.",
 )
 @click.option(
     "--jobs",
@@ -104,6 +111,7 @@ def grade(
     new: bool,
     exercise: str | None,
     log: bool,
+    effort: int,
     as_json: bool,
     in_lab: bool,
     **more: Any,
@@ -131,7 +139,7 @@ def grade(
     if options != _ClassOptions() or len(file) > 1 or (holds_files and not new):
         if new or in_lab:
             fail(f"--{'new' if new else 'lab'} takes one file of Python, and no option for a class")
-        _grade_class(file, as_json, options, exercise)
+        _grade_class(file, as_json, options, exercise, effort)
         return
     if in_lab:
         require_terminal("paxos-tui grade without --lab")
@@ -139,11 +147,11 @@ def grade(
         _write_skeleton(path, is_log=exercise == "log")
         return
     with grader_failures(path, as_json=as_json):
-        _grade_file(path, as_json, in_lab, console, exercise)
+        _grade_file(path, as_json, in_lab, console, exercise, effort)
 
 
 def _grade_file(
-    file: Path, as_json: bool, in_lab: bool, console: dict[str, Any], exercise: str
+    file: Path, as_json: bool, in_lab: bool, console: dict[str, Any], exercise: str, effort: int
 ) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
@@ -165,7 +173,7 @@ def _grade_file(
     with program:
         if in_lab:
             refuse_log(program, "--lab")
-        report = grade_with_progress(program)
+        report = grade_with_progress(program, effort=effort)
         if in_lab and report.narration is not None:
             from paxos_tui.timeline.graded import story_timeline
 
@@ -181,7 +189,7 @@ def _grade_file(
 
 
 def _grade_class(
-    paths: Sequence[Path], as_json: bool, options: _ClassOptions, exercise: str
+    paths: Sequence[Path], as_json: bool, options: _ClassOptions, exercise: str, effort: int
 ) -> None:
     from paxos_engine.simulation.executors import processors
     from paxos_tui.commands.reports.grade_class import ClassReport
@@ -199,10 +207,10 @@ def _grade_class(
         submissions = find_submissions(paths, () if options.no_layout else LAYOUTS)
     except FolderError as error:
         fail(visible(str(error), full=True))
-    report = ClassReport(submissions, requested_exercise=exercise)
+    report = ClassReport(submissions, requested_exercise=exercise, effort=effort)
     try:
         with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
-            report.grade(options.jobs or processors(), options.time_limit or TIME_LIMIT)
+            report.grade(options.jobs or processors(), options.time_limit or TIME_LIMIT * effort)
     except KeyboardInterrupt:
         if report.rows and not as_json and table != STDOUT:
             click.echo("\n".join(report.lines()))

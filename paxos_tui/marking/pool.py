@@ -42,7 +42,7 @@ _BAD_NAME: Final = frozenset({errno.EEXIST, errno.ENOTDIR, errno.ENAMETOOLONG, e
 
 
 def mark_all(
-    solutions: Sequence[Solution], jobs: int, time_limit: float
+    solutions: Sequence[Solution], jobs: int, time_limit: float, effort: int = 1
 ) -> Generator[tuple[int, Mark], None, None]:
     """Yield the index and the mark of each solution as it is done. Closing ends all workers."""
     waiting = deque(enumerate(solutions))
@@ -52,7 +52,7 @@ def mark_all(
         while waiting or running:
             if waiting and len(running) < jobs:
                 index, solution = waiting.popleft()
-                job = _Job(time_limit)
+                job = _Job(time_limit, effort)
                 running[job] = index
                 job.start(solution, selector)
             else:
@@ -74,9 +74,10 @@ class _Job:
     So what the code writes beside itself reaches neither the original nor another student's run.
     """
 
-    def __init__(self, time_limit: float) -> None:
+    def __init__(self, time_limit: float, effort: int) -> None:
         self.mark = Mark()
         self._time_limit = time_limit
+        self._effort = effort
         self._deadline = time.monotonic() + time_limit
         self._resources = contextlib.ExitStack()
         self._unread = b""
@@ -91,7 +92,7 @@ class _Job:
             home = self._resources.enter_context(folder)
             file = _copy(solution, Path(home, "files"))
             self._worker = subprocess.Popen(
-                [*WORKER, f"./{file.name}"],
+                [*WORKER, f"./{file.name}", str(self._effort)],
                 bufsize=0,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,

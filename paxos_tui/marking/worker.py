@@ -20,7 +20,7 @@ from paxos_engine.grader.levels import Level, grade_level, missed_level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import read_source, skeleton
-from paxos_engine.grader.stages import Grade, grade
+from paxos_engine.grader.stages import Grade, grade, stages_of
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
@@ -28,7 +28,7 @@ from paxos_tui.marking.mark import Mark, as_sentence
 from paxos_tui.marking.outline import outline_of
 
 
-def main(path: Path) -> None:
+def main(path: Path, effort: int) -> None:
     """Grade a file within the limits, and then wait to be ended."""
     limit_resources()
     adopt_orphans()
@@ -36,7 +36,7 @@ def main(path: Path) -> None:
     watcher.start()
     mark = Mark()
     try:
-        for mark in marks(path):
+        for mark in marks(path, effort):
             _send(mark)
     except Exception as error:
         detail = error or type(error).__name__
@@ -45,7 +45,7 @@ def main(path: Path) -> None:
     watcher.join()
 
 
-def marks(path: Path) -> Iterator[Mark]:
+def marks(path: Path, effort: int = 1) -> Iterator[Mark]:
     """Yield what is known about a file after each search.
 
     Each search loads the file anew. A fault may have ended its process, and steps that are already
@@ -68,7 +68,7 @@ def marks(path: Path) -> Iterator[Mark]:
 
     # The whole search gives the verdict. If it finds a fault, more searches find the level.
     with Program(path) as program:
-        mark = _mark_of(program, grade(program))
+        mark = _mark_of(program, grade(program, effort=effort))
     mark = replace(mark, level=known.level)
     if perfect_network.missed and mark.missed:
         yield _lowered(mark, perfect_network, Level.DECIDES)
@@ -78,7 +78,7 @@ def marks(path: Path) -> Iterator[Mark]:
         yield replace(mark, level=Level.PROGRESS)
     else:
         yield mark
-        yield from _lower_levels(path, mark)
+        yield from _lower_levels(path, mark, effort)
 
 
 def _load_failure(path: Path, error: CodeError) -> Mark:
@@ -92,12 +92,12 @@ def _load_failure(path: Path, error: CodeError) -> Mark:
     )
 
 
-def _lower_levels(path: Path, mark: Mark) -> Iterator[Mark]:
+def _lower_levels(path: Path, mark: Mark, effort: int) -> Iterator[Mark]:
     """Search the level below the lowest that is missed, until the file reaches one."""
     while mark.missed is not None and not mark.is_final:
         level = Level(mark.missed - 1)
         with Program(path) as program:
-            found = _mark_of(program, grade_level(program, level))
+            found = _mark_of(program, grade_level(program, level, stages_of(program, effort)))
         if found.missed:
             mark = _lowered(mark, found, min(level, found.missed))
         elif found.verdict == "passed":
@@ -195,4 +195,4 @@ def _end_with_parent() -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main(Path(sys.argv[1]), int(sys.argv[2]))

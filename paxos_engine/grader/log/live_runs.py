@@ -28,21 +28,20 @@ class _Answer(NamedTuple):
 
 
 class LiveRuns:
-    """The child's end. The seeds of a search count from 0."""
-
-    _search: LogSearch
+    """The child's end. The seeds of a search count from 0, and searches may take turns."""
 
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
+        self._searches: dict[tuple[int, int], LogSearch] = {}  # by bounds
 
     def answer(
         self, bounds: tuple[int, int], model: tuple[bool, bool], progress: bool, seed: int
     ) -> tuple[Any, ...]:
         """Make a run, and return its `_Answer` as built-in tuples."""
         if seed == 0:
-            self._search = LogSearch(LogBounds(*bounds), FaultModel(*model))
+            self._searches[bounds] = LogSearch(LogBounds(*bounds), FaultModel(*model))
         nodes = self._runner.live_nodes()
-        run, story = self._search.run(nodes, seed, progress=progress)
+        run, story = self._searches[bounds].run(nodes, seed, progress=progress)
         has_changed_shared_state = self._runner.undo_shared_changes()
         has_fault = story is not None or has_changed_shared_state
         # Only a replay can show that a line reads a clock, or that it leaves a generator in self.

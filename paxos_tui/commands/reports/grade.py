@@ -65,10 +65,12 @@ OnProgress: TypeAlias = Callable[[float, str], None]
 """Called with the share of the work that is done, from 0 to 1, and with what is being searched."""
 
 
-def grade_with_progress(program: Program, on_progress: OnProgress | None = None) -> GradeReport:
+def grade_with_progress(
+    program: Program, on_progress: OnProgress | None = None, *, effort: int = 1
+) -> GradeReport:
     """Grade a program. Without `on_progress`, a terminal gets a progress bar."""
     share = 0.0
-    stages = stages_of(program)
+    stages = stages_of(program, effort)
     budgets = [0 if stage.needs_doubt or stage.slot > 1 else stage.budget for stage in stages]
 
     def report(stage: Stage, done: int, known: float) -> None:
@@ -82,8 +84,9 @@ def grade_with_progress(program: Program, on_progress: OnProgress | None = None)
         show(share, f"{stage.title} ({done:,})")
 
     with contextlib.nullcontext(on_progress) if on_progress else _progress_bar() as show:
-        result = grade(program, report)
-    return GradeReport(program, result, narrate(program, result.story) if result.story else None)
+        result = grade(program, report, effort=effort)
+    narration = narrate(program, result.story) if result.story else None
+    return GradeReport(program, result, narration, effort)
 
 
 @contextlib.contextmanager
@@ -107,6 +110,7 @@ class GradeReport:
     program: Program
     grade: Grade
     narration: Narration | None
+    effort: int = 1
 
     @property
     def summary(self) -> str:
@@ -185,6 +189,7 @@ class GradeReport:
             "summary": self.summary,
             "line": place and place.line,
             "line_file": place and str(place.path),
+            "effort": self.effort,
             "searched": [_search_data(search) for search in self.grade.searched],
             "cut": [stage.title for stage in self.grade.cut],
             "left_out": None,  # scripts for earlier versions read it
@@ -216,6 +221,8 @@ class GradeReport:
         else:
             yield from self._rule_lines()
             yield from self._search_lines()
+            if with_command and self.program.is_log and self.grade.verdict == "passed":
+                yield from wrapped("", effort_hint(self.effort))
 
     def _rule_lines(self) -> Iterator[str]:
         for rule, doubt in self.doubts.items():
@@ -303,7 +310,7 @@ class GradeReport:
     def _command_lines(self) -> Iterator[str]:
         name = visible(shlex.quote(str(self.program.path)), full=True)
         label = "To step through it:"
-        command = f"paxos-tui grade {name} --lab"
+        command = f"paxos-tui grade {name}{effort_option(self.effort)} --lab"
         # A command that is wrapped cannot be copied.
         yield from [line] if _fits(line := f"{label} {command}") else [label, f"  {command}"]
 
@@ -316,6 +323,18 @@ class GradeReport:
             else:
                 yield place
                 yield from wrapped("    ", visible(code))
+
+
+def effort_option(effort: int) -> str:
+    """Return what a command needs after its file to search as far again."""
+    return f" --effort {effort}" if effort > 1 else ""
+
+
+def effort_hint(effort: int) -> str:
+    """Return the advice that goes with a pass for a log."""
+    if effort > 1:
+        return f"This was --effort {effort}. A rare bug in a log may need still more runs."
+    return "A rare bug in a log may need more runs: --effort 10 searches for longer."
 
 
 def _story_lines(narration: Narration, program: Program) -> Iterator[str]:

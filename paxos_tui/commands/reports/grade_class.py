@@ -15,7 +15,13 @@ from rich.cells import cell_len
 
 from paxos_engine.grader.levels import Level
 from paxos_engine.trace.wording import counted, listed
-from paxos_tui.commands.reports.grade import HEADLINES, report_width, wrapped
+from paxos_tui.commands.reports.grade import (
+    HEADLINES,
+    effort_hint,
+    effort_option,
+    report_width,
+    wrapped,
+)
 from paxos_tui.marking.canvas import may_be_group
 from paxos_tui.marking.exercise import DESCRIPTIONS, Exercise, choose_exercise
 from paxos_tui.marking.mark import Mark
@@ -63,11 +69,13 @@ class ClassReport:
 
     Args:
         requested_exercise: "value" or "log"; if empty, the one that most have handed in.
+        effort: as in `stages_of`.
     """
 
     submissions: Submissions
     marks: dict[Solution, Mark] = field(default_factory=dict)
     requested_exercise: str = ""
+    effort: int = 1
 
     def grade(self, jobs: int, time_limit: float) -> None:
         """Grade all solutions, with a progress bar on a terminal."""
@@ -77,7 +85,7 @@ class ClassReport:
         solutions = list(owners)
         with (
             _progress(len(solutions)) as advance,
-            contextlib.closing(mark_all(solutions, jobs, time_limit)) as results,
+            contextlib.closing(mark_all(solutions, jobs, time_limit, self.effort)) as results,
         ):
             for index, mark in results:
                 solution = solutions[index]
@@ -125,6 +133,7 @@ class ClassReport:
         return {
             "layouts": found.layouts,
             "exercise": self.exercise.name or None,
+            "effort": self.effort,
             "files": files,
             "helpers": list(map(str, found.helpers)),
             "archives": list(map(str, found.archives)),
@@ -149,7 +158,8 @@ class ClassReport:
         yield ""
         yield from _summary_lines([row.mark for row in rows])
         warnings = [*found.warnings, *self.exercise_warnings()]
-        for text in (_layout_text(found), *warnings, *_file_texts(found), *_story_hint(rows)):
+        hints = _hints(rows, self.effort)
+        for text in (_layout_text(found), *warnings, *_file_texts(found), *hints):
             yield from wrapped("", text)
 
     def exercise_warnings(self) -> Iterator[str]:
@@ -301,15 +311,18 @@ def _some_names(paths: Iterable[Path]) -> str:
     return listed(names)
 
 
-def _story_hint(rows: Sequence[Result]) -> Iterator[str]:
+def _hints(rows: Sequence[Result], effort: int) -> Iterator[str]:
+    if any(row.mark.verdict == "passed" and row.mark.exercise == "log" for row in rows):
+        yield effort_hint(effort)
+    command = f"paxos-tui grade FILE{effort_option(effort)}"
     faulty = [row.solution.main for row in rows if row.mark.missed not in (None, Level.LOADS)]
     if not all(item.is_plain_file for item in faulty):
         yield (
             "For the story of a fault, save the student's code as .py files with their original"
-            " names, and run: paxos-tui grade FILE"
+            f" names, and run: {command}"
         )
     elif faulty:
-        yield "For the story of a fault: paxos-tui grade FILE"
+        yield f"For the story of a fault: {command}"
 
 
 def _other_data(solution: Solution, mark: Mark) -> dict[str, Any]:
