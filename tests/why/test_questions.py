@@ -334,7 +334,7 @@ def test_a_leader_does_not_wait_for_late_promises_nor_for_what_they_report() -> 
     )
     text = text_of(explain_event(evidence_of(entries), entries[1]))
     assert "L1 heard promises from A1 and A2: a quorum." in text
-    assert "So nothing had been chosen there, and L1 may propose any value." in text
+    assert "nothing can be chosen there under a lower number, and L1 may propose any value." in text
 
 
 def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
@@ -386,7 +386,7 @@ def test_promises_that_report_two_values_say_why_the_lower_one_cannot_be_chosen(
 def test_promises_that_leave_out_an_instance_say_that_a_no_op_is_safe_there() -> None:
     entries = until("S08", ev.BecamePrimary, "L2")
     text = text_of(explain_event(evidence_of(entries), entries[-1]))
-    assert "They had accepted nothing for #4. So nothing had been chosen there" in text
+    assert "They had accepted nothing for #4. So nothing can be chosen there under a lower" in text
 
 
 def test_a_wait_for_a_session_is_explained() -> None:

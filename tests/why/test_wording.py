@@ -30,7 +30,7 @@ NOT_IN_TEXTBOOK = re.compile(
 
 GUARANTEE = re.compile(
     r"(?i)never (hold|change)|can ever|cannot have been|no longer be chosen|must refuse|always"
-    r"|has to propose|any later leader|[Ss]o no(thing| value| older)|includes one of|overlap"
+    r"|has to propose|any leader with|[Ss]o no(thing| value| older)|includes one of|overlap"
     r"|lose nothing|only once|applied once|in order|refuses (all|every|lower|numbers)|\bknows that"
 )
 
@@ -175,7 +175,8 @@ def test_a_report_that_the_leader_has_not_heard_binds_it_to_nothing(move: str, f
     said = last_takeover(*played(*X_AT_A1, *L2_ASKS, *heard, move))
     assert said[2:] == [
         "L2 heard promises from A2 and A3: a quorum.",
-        "They had accepted nothing. So nothing had been chosen, and L2 may propose its own value.",
+        "They had accepted nothing. So nothing can be chosen under a lower number,"
+        " and L2 may propose its own value.",
         fate,
     ]
 

@@ -82,12 +82,12 @@ SENTENCES: Final = {
         " shares an acceptor with this one."
     ),
     "gaps in reports": (
-        "They had accepted nothing for {instances}. So nothing had been chosen[ there], and no"
-        " older proposal can be chosen now: {leader} may propose a no-op."
+        "They had accepted nothing for {instances}. So nothing can be chosen[ there] under a lower"
+        " number: {leader} may propose a no-op."
     ),
     "nothing reported": (
-        "From #{first} on they had accepted nothing under a lower number. So nothing had been"
-        " chosen[ there], and {leader} may propose any value."
+        "From #{first} on they had accepted nothing under a lower number. So nothing can be"
+        " chosen[ there] under a lower number, and {leader} may propose any value."
     ),
     "dropped before": (
         "{acceptors} had dropped everything up to #{last}, which is chosen. {leader} has to learn"

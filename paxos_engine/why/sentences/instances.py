@@ -24,17 +24,17 @@ SENTENCES: Final = {
         "{leader} asked for promises under {number}, and heard {acceptors}: a quorum."
     ),
     "free": (
-        "They had accepted nothing[ for #{instance}], so nothing was chosen[ there]: {leader} was"
-        " free to propose what {clients} asked for."
+        "They had accepted nothing[ for #{instance}], so nothing was chosen[ there] under a lower"
+        " number: {leader} was free to propose what {clients} asked for."
     ),
     "highest report": "{acceptors} reported {value}, accepted under {number}.",
     "highest of several": (
         "{acceptors} reported {value}, accepted under {number}: the highest number reported."
     ),
     "lower report": (
-        "{acceptors} reported {value} under {number}, which is lower. It cannot have been chosen:"
-        " otherwise the promises for {higher} would have reported it, and nobody would have"
-        " proposed {best}."
+        "{acceptors} reported {value} under {number}, which is lower. It cannot have been chosen"
+        " under that number: otherwise the promises for {higher} would have reported it, and nobody"
+        " would have proposed {best}."
     ),
     "had to": (
         "{leader} could not know whether {others} had accepted {value} under that number, too. If"
@@ -49,7 +49,7 @@ SENTENCES: Final = {
     # --- why a no-op is safe -------------------------------------------------------------
     "no-op is safe": (
         "They had accepted nothing[ for #{instance}]. Every {quorum} includes one of them, so no"
-        " value had been chosen[ there]."
+        " value was chosen[ there] under a lower number."
     ),
     "no older one": (
         "They have promised to refuse every number below {number}. So no older proposal can be"
@@ -65,13 +65,13 @@ SENTENCES: Final = {
         " of {total} had it on disk."
     ),
     "for ever": (
-        "Every {quorum} includes one of them, so any later leader finds {value} and has to propose"
-        " it again."
+        "Every {quorum} includes one of them, so any leader with a higher number finds {value} and"
+        " has to propose it again."
     ),
     "so did": "{leader} did that under {number}, after {acceptors} reported {value}.",
     "never enough": (
         "{acceptors} accepted {value} under {number}. That was {count} of the {needed} votes that"
-        " it needed, so it was not chosen."
+        " it needed, so it was not chosen under that number."
     ),
     "turned down": "{acceptors} had promised a higher number, and refused {value} under {number}.",
     "known": "{leaders} learned it.",

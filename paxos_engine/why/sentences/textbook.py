@@ -23,8 +23,8 @@ SENTENCES: Final = {
     ),
     "untouched": "Nothing is chosen: nobody has proposed a value yet.",
     "free": (
-        "They had accepted nothing, so nothing was chosen: {leader} was free to propose its own"
-        " value."
+        "They had accepted nothing, so nothing was chosen under a lower number: {leader} was free"
+        " to propose its own value."
     ),
     "chosen since": "{acceptors} accepted {value} under {number}. {needed} of {total} are enough.",
     "can still vote": "{acceptors} can still vote for {value}, if the accept arrives.",
@@ -58,8 +58,8 @@ SENTENCES: Final = {
     "asked in vain": "{leader} asked for promises under {number}, but did not finish phase 1.",
     "reports": "{acceptors} had accepted {value} under {number}.",
     "nothing reported": (
-        "They had accepted nothing. So nothing had been chosen, and {leader} may propose its own"
-        " value."
+        "They had accepted nothing. So nothing can be chosen under a lower number, and {leader} may"
+        " propose its own value."
     ),
     "asks higher": "{other} has moved on to a higher number already.",
     "gives way": "{other} gives up {number} once a nack reaches it.",
@@ -87,8 +87,8 @@ UNDER_A_WRONG_RULE: Final = {
     "all on disk": "$Under_rules a crash now would lose nothing.",
     "on disk": "The vote counts. $Under_rules it survives a crash.",
     "nothing reported": (
-        "They reported no vote. $Under_rules nothing was chosen then, and {leader} may propose its"
-        " own value."
+        "They reported no vote. $Under_rules nothing can be chosen under a lower number, and"
+        " {leader} may propose its own value."
     ),
     "asks higher": SENTENCES["asks higher"],
     "cannot elect": (

@@ -26,7 +26,7 @@ SENTENCES: Final = {
     ),
     "lower report": (
         "{acceptors} reported {value} under {number}, which is lower. $Under_rules it cannot have"
-        " been chosen: nobody would have proposed {best} under {higher} then."
+        " been chosen under that number: nobody would have proposed {best} under {higher} then."
     ),
     "had to": (
         "{leader} could not know whether {others} had accepted {value} under that number, too. If"
@@ -38,7 +38,7 @@ SENTENCES: Final = {
     ),
     "no-op is safe": (
         "They reported no vote[ for #{instance}]. $Under_rules every {quorum} includes one of them,"
-        " so no value can have been chosen[ there]."
+        " so no value was chosen[ there] under a lower number."
     ),
     "no older one": (
         "They have promised to refuse every number below {number}. $Under_rules no older proposal"
@@ -49,8 +49,8 @@ SENTENCES: Final = {
         " would wait."
     ),
     "for ever": (
-        "$Under_rules every {quorum} includes one of them, so any later leader would find {value}"
-        " and propose it again."
+        "$Under_rules every {quorum} includes one of them, so any leader with a higher number"
+        " would find {value} and propose it again."
     ),
     "will refuse": (
         "{acceptors} promised a higher number after that. $Under_rules {value} gets no vote from"
@@ -99,12 +99,12 @@ SENTENCES: Final = {
         " instance with a report. It may be chosen, and {leader} cannot rule that out."
     ),
     "gaps in reports": (
-        "They reported no vote for {instances}. $Under_rules nothing was chosen[ there] then, and"
-        " {leader} may propose a no-op."
+        "They reported no vote for {instances}. $Under_rules nothing can be chosen[ there] under"
+        " a lower number, and {leader} may propose a no-op."
     ),
     "nothing reported": (
-        "They reported no vote from #{first} on. $Under_rules nothing was chosen[ there] then, and"
-        " {leader} may propose any value."
+        "They reported no vote from #{first} on. $Under_rules nothing can be chosen[ there] under"
+        " a lower number, and {leader} may propose any value."
     ),
     "asks higher": "$Under_rules {other} asks again under a higher number, once a nack reaches it.",
     "gives way": "$Under_rules {other} gives up {number} once a nack reaches it.",
