@@ -7,7 +7,7 @@ from typing import Final
 
 GLOSSARY: Final = {
     "acceptor": "A node that votes. What enough acceptors accept is chosen.",
-    "accept": "To vote for a proposal. An acceptor refuses numbers below the one it has promised.",
+    "accept": "To vote for a proposal, which also promises its number. Or a request to vote.",
     "applied": "A leader applies chosen commands to its state, in the order of the instances.",
     "backup": "A leader that waits. It takes over when the primary has been silent for a while.",
     "batch": "Several commands that one instance holds together. They are applied in this order.",
@@ -16,7 +16,7 @@ GLOSSARY: Final = {
     "gap": "An open instance with chosen ones after it. They have to wait for it.",
     "heartbeat": "A message that the primary sends regularly. Without it, a backup takes over.",
     "instance": "One slot in the history: #4 is the fourth. Paxos chooses one value for each.",
-    "leader": "A node that proposes values. One at a time leads: the primary.",
+    "leader": "A node that proposes values. Usually just one leads: the primary.",
     "learned": "A leader has found out what is chosen, from the votes or from another leader.",
     "nack": "An acceptor's no to a prepare or an accept: it has promised a higher number.",
     "no-op": "A value that does nothing. It fills a gap, so that later commands can be applied.",
@@ -38,6 +38,7 @@ _LITERATURE: Final = {
     "consensus": "Agreement on one of the proposed values. Once chosen, it never changes.",
     "phase 1": "Prepare and promise: a leader shuts out lower numbers and hears what was accepted.",
     "phase 2": "Accept and accepted: a leader proposes a value, and the acceptors vote on it.",
+    "accept request": "Phase 2a: a leader asks the acceptors to vote for a value under its number.",
     "majority": "More than half of the acceptors. Any two majorities share an acceptor.",
     "proposer": "A node that proposes values. Here it is called a leader: L1, L2.",
     "learner": "A node that finds out what is chosen. Here every leader is also a learner.",
@@ -54,9 +55,13 @@ _LITERATURE: Final = {
     "safety": "Only a proposed value is chosen, only one, and nobody learns any other.",
     "liveness": "Some value is chosen in the end. It needs a quorum, and one leader left alone.",
     "duel": "Two leaders keep outbidding each other in phase 1, so that nothing is chosen.",
-    "election": "How the leaders pick a primary. It matters for progress, not for safety.",
+    "election": (
+        "How a leader becomes the primary. Who tries, and when, matters only for progress. Safety"
+        " needs the phase 1 that it then runs, which is what Raft calls the election."
+    ),
     "asynchronous": "Nodes and messages may take any time. Paxos is safe all the same.",
     "byzantine": "A node that lies or forges messages. Paxos assumes that there is none.",
+    "non-byzantine": "Nodes may stop, and messages may be lost or repeated, but nothing is forged.",
     "alpha": "How many instances a leader may propose ahead of those chosen. Here: the pipeline.",
     "reconfiguration": "Changing the set of acceptors by a chosen command. Here the set is fixed.",
     "p1": "An acceptor accepts the first proposal that reaches it. P1a refines this.",
@@ -92,6 +97,23 @@ _ELSEWHERE: Final = {
         "A poll before an election, so that one cut link cannot unseat a working leader. Here a"
         " backup first asks the acceptors whether they still hear the primary."
     ),
+    "follower": (
+        "A Raft server that neither leads nor tries to. Here two roles share its work: an acceptor"
+        " stores entries, and a backup applies them and may take over."
+    ),
+    "candidate": "A Raft server that asks for votes in order to lead. Here: a leader in phase 1.",
+    "commit index": (
+        "The last log index that a Raft server knows to be committed, like all before it. Here a"
+        " leader learns each instance on its own, so what it knows may have gaps."
+    ),
+    "split vote": (
+        "Raft candidates share a term, and none gets a majority. There is none here: a number"
+        " belongs to one leader. But leaders can keep outbidding each other, in a duel."
+    ),
+    "InstallSnapshot": (
+        "The message in which a Raft leader sends a snapshot to a follower that is far behind. Here"
+        " a leader that is behind fetches one from another leader."
+    ),
     "joint consensus": (
         "How Raft changes its members: for a while, it needs a majority of the old ones and of the"
         " new ones. There is none here: the members are fixed."
@@ -100,33 +122,28 @@ _ELSEWHERE: Final = {
 """Terms of other protocols and of variants, each with what this program has in its place."""
 
 _RAFT: Final = {
-    "term": ("number", "ballot", "round", "epoch", "view"),
-    "follower": ("acceptor", "backup"),
-    "candidate": ("proposer",),
+    "term": ("number", "ballot", "epoch", "view"),
     "leader": ("primary", "distinguished proposer"),
     "leader election": ("phase 1", "view change"),
     "log replication": ("phase 2",),
     "RequestVote": ("prepare",),
     "granted vote": ("promise",),
-    "AppendEntries": ("accept",),
+    "AppendEntries": ("accept request",),
     "log": ("history",),
     "log index": ("instance",),
     "log entry": ("proposal",),
     "committed": ("chosen",),
-    "commit index": ("learned", "learner"),
-    "split vote": ("duel",),
     "persistent state": ("stable storage",),
-    "InstallSnapshot": ("snapshot",),
     "membership change": ("reconfiguration",),
 }
-"""Raft's term -> the Paxos terms that correspond to it, the closest first."""
+"""Raft's term -> the Paxos terms for the same thing, the closest first."""
 
 _SYNONYMS: Final = {
     "phase 1": ("phase one", "prepare phase"),
     "phase 2": ("phase two", "accept phase"),
     "prepare": ("prepare request", "phase 1a"),
     "promise": ("phase 1b",),
-    "accept": ("accept request", "phase 2a"),
+    "accept request": ("phase 2a",),
     "vote": ("phase 2b",),
     "number": ("proposal number", "ballot number"),
     "majority": ("majorities",),
@@ -134,7 +151,6 @@ _SYNONYMS: Final = {
     "chosen": ("choose", "decided"),
     "liveness": ("progress",),
     "duel": ("livelock", "duelling proposers", "dueling proposers"),
-    "byzantine": ("non-byzantine",),
     "paxos": ("synod",),
     "epoch": ("epoch number",),
     "view": ("view number",),

@@ -97,7 +97,12 @@ def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None
         ("ballot", "In Raft: term."),
         ("P2c", "highest-numbered"),
         ("term", 'counterpart of "number"'),
-        ("append entries", 'counterpart of "accept"'),
+        ("append entries", 'counterpart of "accept request"'),
+        ("phase 2a", "a leader asks"),
+        ("election", "phase 1"),
+        ("commit index", "may have gaps"),
+        ("split vote", "There is none here"),
+        ("install snapshot", "The message"),
         ("epochs", "Zab's name"),
         ("epoch", "In Raft: term."),
         ("view", "Viewstamped Replication's name"),
@@ -111,6 +116,11 @@ def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None
 )
 def test_the_glossary_knows_the_terms_of_the_paper_and_of_raft(word: str, expected: str) -> None:
     assert expected in call("explain", "--word", word).stdout
+
+
+@pytest.mark.parametrize("word", ["learner", "learned", "proposer", "duel", "snapshot", "accepted"])
+def test_a_term_of_raft_that_is_only_related_is_no_counterpart(word: str) -> None:
+    assert "In Raft" not in call("explain", "--word", word).stdout
 
 
 @pytest.mark.parametrize("at", [(), ("--at", "120")])
