@@ -93,6 +93,7 @@ class Setup:
         at: the number of the event at which that run stops.
         after: the step after which that run stops, if it is a scenario.
         wrong: whether that scenario runs under its wrong rule.
+        edition: the edition of that scenario, if it is built in. Only S13 has a second one.
     """
 
     acceptors: int = 3
@@ -116,6 +117,7 @@ class Setup:
     at: int | None = None
     after: int | None = None
     wrong: bool = False
+    edition: int = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -256,6 +258,7 @@ class Scenario:
         puzzle: the task for a student, if this scenario is a lesson.
         code: the user's own Paxos. No file can name it, so the caller adds it.
         about: what the console shows below the names of the nodes.
+        edition: counts the versions of a built-in scenario whose run has changed.
     """
 
     file: str
@@ -272,6 +275,7 @@ class Scenario:
     puzzle: Puzzle | None = None
     code: RuleSet | None = None
     about: Subject = "votes"
+    edition: int = 1
 
     @property
     def code_line(self) -> int | None:

@@ -62,7 +62,7 @@ MAX_CHOICES: Final = 9
 MAX_RULE_LINES: Final = 3
 """The pseudocode stays on the screen during a task, where room is short."""
 
-_SOURCE_FIELDS: Final = ("source", "at", "after", "wrong")
+_SOURCE_FIELDS: Final = ("source", "at", "after", "wrong", "edition")
 
 T = TypeVar("T")
 
@@ -202,13 +202,14 @@ def _parse_setup(table: TomlTable) -> Setup:
 
 def _parse_continuation(table: TomlTable, source: str) -> Setup:
     """Parse a `[start]` that continues another run, which decides what the cluster is like."""
-    table.allow_only("from", "at", "after", "wrong")
+    table.allow_only("from", "at", "after", "wrong", "edition")
     if "\0" in source:
         raise table.error("from", "this is not the name of a file")
     at, after = (
         table.number(key, 0, 0, 2**48) if key in table else None for key in ("at", "after")
     )
-    return Setup(source=source, at=at, after=after, wrong=table.flag("wrong"))
+    edition = table.number("edition", 1, 1, 1000)
+    return Setup(source=source, at=at, after=after, wrong=table.flag("wrong"), edition=edition)
 
 
 def _parse_line(table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:

@@ -37,7 +37,7 @@ from paxos_engine.scenarios.origins import Origin, built_in_origin, recording_or
 from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
-from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.scenarios.shipped import shipped_edition
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
@@ -203,8 +203,11 @@ def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
             return built_in_origin(start)
         if depth >= MAX_SOURCE_DEPTH:
             raise LabError("the scenarios continue one another without end")
-        is_scenario = path.suffix.lower() == ".toml"
-        source = read_scenario(path, pipes=False) if is_scenario else shipped_scenario(start.source)
+        source = shipped_edition(start.source, start.edition)
+        if source is None and start.edition > 1:
+            raise LabError(f"it has no edition {start.edition}")
+        if path.suffix.lower() == ".toml":
+            source = read_scenario(path, pipes=False)
         if source is not None:
             source = replace(source, code=scenario.code)
             return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
@@ -305,7 +308,7 @@ class _ScenarioRunner:
         source = str(file.absolute()) if file.suffix else scenario.file
         return Origin(
             self._world.cut(self._checker),
-            Setup(source=source, at=at, after=after, wrong=self._wrong),
+            Setup(source=source, at=at, after=after, wrong=self._wrong, edition=scenario.edition),
             self._entries,
             note="The lab begins where the scenario's steps begin." if is_early else "",
             clients_from=self._origin.clients_from if self._origin else 0,

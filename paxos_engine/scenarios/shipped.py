@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from importlib import resources
 from importlib.resources.abc import Traversable
 from typing import Final
@@ -25,6 +26,9 @@ TOPICS: Final = {
 }
 """The ids of all built-in scenarios, in the order in which to watch them."""
 
+LATEST_EDITIONS: Final = {"S13": 2}
+"""The scenarios whose run has changed. Saved branches need the files in `earlier_editions/`."""
+
 
 def shipped_scenarios() -> list[Scenario]:
     """Return all built-in scenarios, sorted by id, with the museum (M) scenarios last."""
@@ -37,11 +41,15 @@ def _names() -> list[str]:
 
 
 def _parse(name: str) -> Scenario:
-    return parse_scenario((_folder() / f"{name}{SUFFIX}").read_text(encoding="utf-8"), name)
+    return _read(_folder() / f"{name}{SUFFIX}", name, LATEST_EDITIONS.get(name, 1))
 
 
-def _folder() -> Traversable:
-    return resources.files("paxos_engine.scenarios") / "canon"
+def _read(file: Traversable, name: str, edition: int) -> Scenario:
+    return replace(parse_scenario(file.read_text(encoding="utf-8"), name), edition=edition)
+
+
+def _folder(name: str = "canon") -> Traversable:
+    return resources.files("paxos_engine.scenarios") / name
 
 
 def _order(name: str) -> tuple[bool, str]:
@@ -51,6 +59,16 @@ def _order(name: str) -> tuple[bool, str]:
 def shipped_scenario(name: str) -> Scenario | None:
     """Return the built-in scenario with the id `name`, ignoring case, or None."""
     return next((_parse(shipped) for shipped in _names() if shipped.lower() == name.lower()), None)
+
+
+def shipped_edition(name: str, edition: int) -> Scenario | None:
+    """Return one edition of a built-in scenario, or None."""
+    latest = shipped_scenario(name)
+    if latest is None or edition > latest.edition:
+        return None
+    if edition == latest.edition:
+        return latest
+    return _read(_folder("earlier_editions") / f"{latest.id}-{edition}{SUFFIX}", latest.id, edition)
 
 
 def scenarios_by_topic() -> dict[str, list[Scenario]]:

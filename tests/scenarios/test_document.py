@@ -47,6 +47,9 @@ def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:
     defined = {
         re.sub(r"\W", "", word).replace("expect", "") for word in words(section("Top-level keys"))
     }
-    keys = set(Scenario.__slots__) - {"file", "code", "steps", "asides"} | {"step", "aside"}
+    keys = set(Scenario.__slots__) - {"file", "edition", "code", "steps", "asides"} | {
+        "step",
+        "aside",
+    }
     assert defined == keys
     assert set(Aside.__slots__) - {"line"} == {"when", "say", "under", "unless"}

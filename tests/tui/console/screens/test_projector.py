@@ -8,6 +8,7 @@ import pytest
 
 from paxos_engine import Lab
 from paxos_engine.scenarios import ScenarioError, parse_scenario, perform, read_scenario
+from paxos_engine.scenarios.shipped import shipped_edition
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, lines_of, open_run, painted
@@ -95,7 +96,8 @@ async def test_the_highest_number_is_on_the_screen():
 
 
 async def test_rival_values_with_the_same_text_are_told_apart():
-    async with open_story("S13", wrong=True) as console:
+    rival_sessions = NarratedScenario(perform(shipped_edition("S13", 1), wrong=True))
+    async with open_run(rival_sessions, SMALL) as console:
         await click_to(console, "its vote goes back")
         assert acceptors_row(console, "value #1") == ["-", "C2's", "C1's"]
         await click_to(console, "two chosen")
@@ -205,7 +207,7 @@ async def test_a_clicker_turns_the_pages_of_a_lesson():
 
 @pytest.mark.parametrize(
     ("name", "instances"),
-    [("S05", [3] * 7), ("S08", [2, 3, 4, 4, 4, 4, 4, 4, 7]), ("S13", [1] * 7)],
+    [("S05", [3] * 7), ("S08", [2, 3, 4, 4, 4, 4, 4, 4, 7]), ("S13", [3] * 7)],
 )
 def test_the_story_stays_with_the_instance_in_question(name, instances):
     story = NarratedScenario(played(name))
