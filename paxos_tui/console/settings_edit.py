@@ -30,7 +30,8 @@ def with_theme(text: str, theme: str) -> str:
         return text[:title_end] + line + text[title_end:]
     if len(keys) > 1 or not isinstance(document[keys[0]], str):
         raise TomlError("the theme is not a single name")
-    document[keys[0]] = theme
+    # For a plain str, the style of the quotes depends on the version of tomlkit.
+    document[keys[0]] = tomlkit.string(theme)
     return document.as_string()
 
 

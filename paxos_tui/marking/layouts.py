@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence
@@ -37,8 +36,7 @@ def _blackboard_students(uploads: Sequence[Upload], entries: Sequence[Entry]) ->
     """Read the names from the receipts. Without one, cut the assignment's title off the id."""
     # So far, an id is TITLE_USER. Both may have underscores, so only the shared part is the title.
     ids = [upload.student.id for upload in uploads]
-    shared_prefix = os.path.commonprefix(ids)  # noqa: RUF071
-    user_start = shared_prefix.rfind("_") + 1
+    user_start = _common_prefix(ids).rfind("_") + 1
     students = {}
     for upload in uploads:
         user = upload.student.id[user_start:]
@@ -47,6 +45,13 @@ def _blackboard_students(uploads: Sequence[Upload], entries: Sequence[Entry]) ->
         if student := _student_in_receipt(upload):
             students[upload.student] = student
     return [replace(upload, student=students[upload.student]) for upload in uploads]
+
+
+def _common_prefix(texts: Sequence[str]) -> str:
+    prefix = min(texts, default="")
+    while not all(text.startswith(prefix) for text in texts):
+        prefix = prefix[:-1]
+    return prefix
 
 
 def _student_in_receipt(upload: Upload) -> Student | None:
