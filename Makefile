@@ -1,20 +1,20 @@
 # `make run` opens the console, `make test` runs the linters and the quick tests, and
 # `make test-all` adds the slow ones. Each target installs what it needs into .venv.
-PYTHON ?= python3
+# PYTHON names the Python for that, if it should not be found on the path.
+PYTHON ?=
 VENV := .venv
 BIN := $(VENV)/bin
-# These files record what is installed.
-PROGRAM := $(VENV)/.program
-EXTRA := $(VENV)/.extra
-TEST := $(EXTRA)-test
-DEV := $(EXTRA)-dev
 NODE_MODULES := node_modules/.installed
 ARGS ?=
 PORT ?= 8000
 # One more worker than cores: tests of real clusters wait, but each worker has to collect all tests.
 JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
-PYTEST = $(BIN)/pytest -n $(JOBS) --dist worksteal --durations 5 -rfEs
+RUN_PYTHON = python=$$(bash scripts/find-python $(VENV) $(PYTHON)) && "$$python"
+
+# What a newer Python deprecates is no fault of whoever runs the tests. CI sets STRICT_WARNINGS.
+WARNINGS = $(if $(STRICT_WARNINGS),,-W default::DeprecationWarning -W default::PendingDeprecationWarning)
+PYTEST = $(BIN)/pytest -n $(JOBS) --dist worksteal --durations 5 -rfEs $(WARNINGS)
 
 HAS_NODE := $(shell bash tests/javascript/has-node && echo yes)
 LEFT_OUT = $(if $(HAS_NODE),,@echo "Left out: the linters of the JavaScript. They need npm and Node.js 20.19 or newer.")
@@ -26,53 +26,45 @@ export NODE_EXTRA_CA_CERTS := $(CA_FILE)
 endif
 
 .PHONY: run quick test test-slow test-all pytest lint lint-python lint-js format soak mutants
-.PHONY: bench site model picture reference clean
+.PHONY: setup bench site model picture reference clean
 .DEFAULT_GOAL := run
 
-# Installs the program and the extras $(1). Every installation is enough for `make run`,
-# and dev includes test.
-define install
-@echo "Setting up $(VENV) $(if $(1),with the extra $(1),to run the program)"
-$(PYTHON) -m venv $(VENV)
-PIP_CONSTRAINT=constraints.txt $(BIN)/pip install --quiet --disable-pip-version-check --editable '.$(if $(1),[$(1)])'
-@touch $@ $(PROGRAM) $(if $(filter dev,$(1)),$(TEST))
-endef
+setup:
+	@$(RUN_PYTHON) -E -m scripts.setup_venv $(VENV)
 
-$(PROGRAM): pyproject.toml constraints.txt
-	$(call install)
-
-$(EXTRA)-%: pyproject.toml constraints.txt
-	$(call install,$*)
+# The program with an extra, such as setup-test.
+setup-%:
+	@$(RUN_PYTHON) -E -m scripts.setup_venv $(VENV) $*
 
 $(NODE_MODULES): package.json package-lock.json
 	npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
 
-run: $(if $(filter serve,$(firstword $(ARGS))),$(EXTRA)-web,$(PROGRAM))
+run: $(if $(filter serve,$(firstword $(ARGS))),setup-web,setup)
 	$(BIN)/paxos-tui $(ARGS)
 
-quick: $(TEST)
+quick: setup-test
 	@$(BIN)/python -m tests.quick $(ARGS)
 
 # The linters run beside the tests, because they use only one core.
-test: $(TEST)
+test: setup-test
 	@$(MAKE) --no-print-directory --jobs 2 --keep-going pytest lint-python lint-js
 	$(LEFT_OUT)
 
-test-slow: $(DEV) $(if $(HAS_NODE),$(NODE_MODULES))
+test-slow: setup-dev $(if $(HAS_NODE),$(NODE_MODULES))
 	$(PYTEST) -m 'slow and not soak' $(ARGS)
 
-test-all: $(DEV)
+test-all: setup-dev
 	@$(MAKE) --no-print-directory --jobs 1 --keep-going test test-slow
 	$(LEFT_OUT)
 
-pytest: $(TEST)
+pytest: setup-test
 	$(PYTEST) -m 'not slow and not soak' $(ARGS)
 
 lint: lint-python lint-js
 	$(LEFT_OUT)
 
-lint-python: $(TEST)
+lint-python: setup-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
@@ -80,34 +72,35 @@ lint-python: $(TEST)
 lint-js: $(if $(HAS_NODE),$(NODE_MODULES))
 	$(if $(HAS_NODE),npm run --silent lint,@:)
 
-format: $(TEST) $(if $(HAS_NODE),$(NODE_MODULES))
+format: setup-test $(if $(HAS_NODE),$(NODE_MODULES))
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
 	$(if $(HAS_NODE),npm run --silent format,$(LEFT_OUT))
 
-soak: $(DEV)
+soak: setup-dev
 	$(BIN)/pytest -n $(JOBS) -m soak --timeout 3600 $(ARGS)
 
-mutants: $(DEV) $(EXTRA)-mutants
+mutants: setup-dev setup-mutants
 	PYTHONHASHSEED=0 $(BIN)/python -m tests.mutants $(ARGS)
 
-bench: $(EXTRA)-bench $(EXTRA)-web
+bench: setup-bench setup-web
 	$(BIN)/paxos-tui bench $(ARGS)
 
-site: $(PROGRAM)
+site: setup
 	$(BIN)/paxos-tui site build/site $(ARGS)
 	$(BIN)/python -m http.server --bind 127.0.0.1 --directory build/site $(PORT)
 
 # Model checking needs SPIN and a C compiler, but no .venv.
 model:
-	@$(PYTHON) docs/model/run.py $(ARGS)
+	@$(RUN_PYTHON) docs/model/run.py $(ARGS)
 
-picture: $(TEST)
+picture: setup-test
 	$(BIN)/python -m docs.tools.pictures
 
-reference: $(TEST)
+reference: setup-test
 	$(BIN)/python -m docs.tools.reference
 
 clean:
-	rm -rf $(VENV) node_modules build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis snapshot_report.html
+	if [ -f "$(VENV)/pyvenv.cfg" ]; then rm -rf "$(VENV)"; fi
+	rm -rf node_modules build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis snapshot_report.html
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -13,7 +13,7 @@ from tests.layers import ROOT
 CONDITION_NAME = re.compile(r"_?(is|has|was|are|can|needs|shows)_\w+|bool|any|all|isinstance")
 OTHER_FOLDERS = [
     pytest.param(folder, marks=pytest.mark.slow)
-    for folder in ("benchmarks", "docs", "examples", "tests")
+    for folder in ("benchmarks", "docs", "examples", "scripts", "tests")
 ]
 SEQUENCES = (ast.JoinedStr, ast.List, ast.Tuple, ast.ListComp)
 IRRELEVANT = {ast.Load, ast.Store, ast.Name, ast.Attribute, ast.Constant, ast.Call, ast.alias}

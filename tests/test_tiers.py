@@ -114,6 +114,33 @@ def test_ci_runs_both_tiers_and_then_the_quick_one_on_the_newest_python(machine)
     assert f'"{version}"]' in (ROOT / ".github/workflows/tests.yml").read_text(encoding="utf-8")
 
 
+def test_ci_asks_for_strict_warnings(machine):
+    machine.install(make='test -n "$STRICT_WARNINGS"')
+    assert machine.run(".ci/run").returncode == 0
+    assert "STRICT_WARNINGS: 1" in (ROOT / ".github/workflows/tests.yml").read_text(
+        encoding="utf-8"
+    )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("warning", "strict", "outcome"),
+    [
+        ("DeprecationWarning", "", "1 passed, 1 warning"),
+        ("DeprecationWarning", "1", "1 failed"),
+        ("ResourceWarning", "", "1 failed"),
+    ],
+)
+def test_a_deprecation_fails_only_with_strict_warnings(tmp_path, warning, strict, outcome):
+    file = tmp_path / "test_warning.py"
+    file.write_text(f"import warnings\ndef test_it(): warnings.warn('old', {warning})")
+    command = ["make", "pytest", "JOBS=0", "RUN_PYTHON=:", f"STRICT_WARNINGS={strict}"]
+    command += [f"BIN='{Path(sys.executable).parent}'"]
+    command += [f"ARGS=-c pyproject.toml -p no:cacheprovider '{file}'"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert outcome in done.stdout
+
+
 @pytest.mark.parametrize("failing", ["test", "test-slow", "test PYTHON=*"])
 def test_ci_fails_if_any_step_does(machine, failing):
     machine.install(make=f'case "$*" in {failing.replace(" ", "?")}) exit 2;; esac')
@@ -153,7 +180,7 @@ def make_lint(machine, folder, **variables):
         (folder / name).touch()
     (folder / "node_modules").mkdir()
     machine.install(ruff="", mypy="")
-    return machine.run(shutil.which("make"), "lint", "BIN=bin", "TEST=", **variables)
+    return machine.run(shutil.which("make"), "lint", "BIN=bin", "RUN_PYTHON=:", **variables)
 
 
 @pytest.mark.parametrize("is_node_too_old", [False, True])

@@ -1,0 +1,1 @@
+"""What the Makefile runs before the program is installed."""
