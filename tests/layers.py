@@ -18,6 +18,7 @@ SHARED = {"exports", "system_files"}
 MAY_IMPORT = {
     "exports": set(),
     "system_files": set(),
+    "extras": set(),
     "runner": set(),
     "tomlfile": set(),
     "roles": set(),
@@ -32,7 +33,7 @@ MAY_IMPORT = {
     "node": {"roles", "storage"},
     "journal": {"roles", "node", "storage", "wire", "trace", "runner"},
     "runtime": {*DRIVER_PARTS, "journal", "runner"},
-    "simulation": {*DRIVER_PARTS, "journal"},
+    "simulation": {*DRIVER_PARTS, "journal", "extras"},
     "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
     "scenarios": {
         "roles", "node", "trace", "checks", "faults", "journal", "simulation", "why", "tomlfile",

@@ -32,7 +32,7 @@ BATCHING: Final = "PySyncObj, batching"
 PROCESSES: Final = "PySyncObj, processes"
 BATCHING_PROCESSES: Final = "PySyncObj, batching, processes"
 
-SKIPPED: Final = "PySyncObj: skipped: not installed (pip install '.[bench]')"
+SKIPPED: Final = "PySyncObj: skipped: not installed (make bench installs it)"
 
 JOURNAL_NOTE: Final = (
     "PySyncObj's journal is mapped memory that it does not sync before it answers:"

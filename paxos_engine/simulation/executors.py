@@ -17,6 +17,7 @@ from functools import partial
 from multiprocessing.connection import Connection
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 
+from paxos_engine.extras import install_command
 from paxos_engine.simulation.campaign import stopping
 from paxos_engine.trace.wording import counted
 
@@ -157,7 +158,7 @@ def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[
         from distributed import Client  # noqa: PLC0415 - optional dependency
     except ImportError:
         raise SchedulerError(
-            "a scheduler needs Dask: install it with pip install 'dask[distributed]'"
+            f"a scheduler needs Dask. Install it with: {install_command('dask')}"
         ) from None
     for logger in ("distributed", "distributed.client"):  # we report errors in one line
         logging.getLogger(logger).setLevel(logging.CRITICAL + 1)

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
+from paxos_engine.extras import install_command
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import option_with_default
 from paxos_tui.web.limits import DEFAULT_IDLE_MINUTES, DEFAULT_VISITORS, MAX_NAMES
@@ -79,7 +80,7 @@ def serve(
     if shape["as_csv"] and shape["as_json"]:
         fail("choose one of --csv and --json")
     if not report and not all(map(find_spec, WEB_MODULES)):
-        fail("serve needs the extra web: in the program's folder, run pip install '.[web]'")
+        fail(f"serve needs the extra web. Install it with: {install_command('web')}")
     from platformdirs import user_state_path
 
     from paxos_engine.lessons.catalog import BUILT_IN

@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 import pytest
 from click.testing import CliRunner
 
+from paxos_engine.extras import install_command
 from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_tui.commands.serve import serve
 from paxos_tui.web.classroom import Classroom
@@ -158,4 +159,4 @@ cli(["serve"])
 """
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, check=False)
     assert b"1 solved" in result.stdout
-    assert result.stderr.endswith(b"pip install '.[web]'\n")
+    assert result.stderr.decode().endswith(f": {install_command('web')}\n")

@@ -20,6 +20,7 @@ import psutil
 import pytest
 
 from paxos_engine import Rules
+from paxos_engine.extras import install_command
 from paxos_engine.simulation import BREAKS_OFF, LIVENESS, Failures, Tally
 from paxos_tui.commands.reports.explore import NothingToShrink, explore, explore_shrunk
 from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
@@ -163,7 +164,7 @@ def test_dask_that_is_not_installed_is_said_in_one_line(monkeypatch: pytest.Monk
         code, _, output = call("explore", "--scheduler", f"tcp://127.0.0.1:{port}")
     assert code == 2
     assert output == (
-        "paxos-tui: a scheduler needs Dask: install it with pip install 'dask[distributed]'\n"
+        f"paxos-tui: a scheduler needs Dask. Install it with: {install_command('dask')}\n"
     )
 
 

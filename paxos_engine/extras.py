@@ -1,0 +1,27 @@
+"""The command that installs an optional dependency, however the program was installed."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Final
+
+REQUIREMENTS: Final = {
+    "dask": ("distributed>=2024.8",),
+    "web": ("aiohttp>=3.12", "psutil>=5.9", "textual-serve==1.1.3"),
+}
+"""The extras for users, as in `pyproject.toml`. Installing them needs no checkout and no wheel."""
+
+
+def install_command(extra: str) -> str:
+    """Return a shell command that adds `extra` to the environment of the running program."""
+    environment = Path(sys.prefix)
+    if (environment / "pipx_metadata.json").exists():
+        installer = ["pipx", "inject", environment.name]
+    elif find_spec("pip"):
+        installer = [sys.executable, "-m", "pip", "install"]
+    else:  # uv makes environments without pip
+        installer = ["uv", "pip", "install", "--python", sys.executable]
+    return shlex.join([*installer, *REQUIREMENTS[extra]])
