@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -75,7 +76,7 @@ def play(
 
             plain = bool(console["plain"])
             sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
-        require_terminal(f"paxos-tui play {name} --headless")
+        require_terminal(f"paxos-tui play {shlex.quote(name)} --headless")
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))

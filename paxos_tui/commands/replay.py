@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import sys
 from pathlib import Path
 from typing import Any
@@ -80,7 +81,7 @@ def replay(
     if (instances or events) and not (ladder or mermaid):
         fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
     if not (ladder or mermaid or chart):
-        require_terminal(f"paxos-tui replay {file} --ladder")
+        require_terminal(f"paxos-tui replay {shlex.quote(str(file))} --ladder")
     plain = bool(console["plain"])
     try:
         if chart:

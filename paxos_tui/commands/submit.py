@@ -7,6 +7,7 @@ import io
 import itertools
 import json
 import re
+import shlex
 import sys
 import time
 from collections.abc import Iterator
@@ -173,7 +174,7 @@ class _Session:
                 fate = "was not sent" if isinstance(error, NotSent) else "may still take effect"
                 raise type(error)(
                     f"no answer within {self._timeout:g} s, and the command {fate}:"
-                    f" see paxos-tui status {self._directory}"
+                    f" see paxos-tui status {shlex.quote(str(self._directory))}"
                 )
             self._connection = None  # the answer may have come at the last moment
         return future.result()

@@ -29,7 +29,7 @@ on its clock, which is virtual unless you mark the test `real_time`. Anything el
 its own, so variables do not last, but `cd` does. A command that ends with `&` runs until `kill %N`
 or the end of the part.
 
-**`special`** maps a command, as written but without its comment, to another way to run it: `exits`,
+**`special`** maps a command, exactly as it is written, to another way to run it: `exits`,
 `opens`, `keeps_running`, `in_bash`, or your own function of the `Shell` and the command. Yours may
 prepare something and then call `shell.run(line)`, or drive the console on the virtual clock. It
 returns the output, or None if the page shows none.
@@ -89,8 +89,8 @@ def commands_in(text: str) -> list[Command]:
         for line in map(str.strip, re.sub(r" *\\\n *", " ", found["body"]).splitlines()):
             if kind == "console" and not line.startswith("$ "):
                 commands[-1].shown += line + "\n"
-            elif bare := re.sub(rf"({_QUOTED})|(?:^| +)#.*", r"\1", line.removeprefix("$ ")):
-                commands.append(Command(bare, heading))
+            elif line:
+                commands.append(Command(line.removeprefix("$ "), heading))
     return commands
 
 

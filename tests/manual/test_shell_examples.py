@@ -24,7 +24,7 @@ def test_every_command_of_the_guide_has_a_test(page):
 
 def test_commands_and_their_output_are_found():
     page = (
-        "# One\n```sh\n# a comment\necho '#1 #2'  # why\nls \\\n  -l\n```\n\n```text\nfile\n```\n"
+        "# One\n```sh\necho '#1 #2'\nls \\\n  -l\n```\n\n```text\nfile\n```\n"
         "## Two\n```python\n# no heading\n```\n1. Then:\n   ```console\n   $ pwd\n   /\n   ```\n"
         "```sh\ntrue\n```\nA file:\n```text\nno output\n```\n"
     )
