@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from fnmatch import fnmatchcase
+import fnmatch
+import re
 from typing import Final
 
 _PATTERNS: Final = (
@@ -19,7 +20,9 @@ _PATTERNS: Final = (
     ".nfs[0-9a-f.]*", ".snapshot", ".zfs", "@eadir", "#recycle",
 )  # fmt: skip
 
+_SYSTEM_NAME: Final = re.compile("|".join(map(fnmatch.translate, _PATTERNS)))
+
 
 def is_system_file(name: str) -> bool:
     """Return whether a file or folder of this name is the system's, and so nobody's data."""
-    return any(fnmatchcase(name.lower(), pattern) for pattern in _PATTERNS)
+    return _SYSTEM_NAME.match(name.lower()) is not None

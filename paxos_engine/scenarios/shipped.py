@@ -9,6 +9,7 @@ from typing import Final
 
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.parser import parse_scenario
+from paxos_engine.system_files import is_system_file
 
 SUFFIX: Final = ".toml"
 
@@ -36,8 +37,9 @@ def shipped_scenarios() -> list[Scenario]:
 
 
 def _names() -> list[str]:
-    files = [file.name for file in _folder().iterdir() if file.name.endswith(SUFFIX)]
-    return sorted((file.removesuffix(SUFFIX) for file in files), key=_order)
+    files = [file.name for file in _folder().iterdir() if not is_system_file(file.name)]
+    names = [file.removesuffix(SUFFIX) for file in files if file.endswith(SUFFIX)]
+    return sorted(names, key=_order)
 
 
 def _parse(name: str) -> Scenario:

@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from paxos_engine.system_files import is_system_file
+
 if TYPE_CHECKING:
     from markdown_it.token import Token
 
@@ -71,7 +73,8 @@ def sections() -> Mapping[str, Mapping[str, Traversable]]:
 
 
 def _pages_in(folder: Traversable) -> dict[str, Traversable]:
-    files = sorted(folder.iterdir(), key=lambda file: file.name)
+    files = [file for file in folder.iterdir() if not is_system_file(file.name)]
+    files.sort(key=lambda file: file.name)
     return {PurePath(file.name).stem: file for file in files if file.name.endswith(".md")}
 
 

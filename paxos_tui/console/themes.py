@@ -16,6 +16,7 @@ from typing import Any, Final
 from textual.color import Color, ColorParseError
 from textual.theme import Theme
 
+from paxos_engine.system_files import is_system_file
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 DEFAULT_VARIABLES: Final = {
@@ -55,6 +56,7 @@ def load_shipped() -> Sequence[Theme]:
     return [
         parse_theme(file.read_text(encoding="utf-8"), file.name)
         for file in sorted(files, key=lambda file: file.name)
+        if not is_system_file(file.name)
     ]
 
 

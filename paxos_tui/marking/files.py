@@ -21,12 +21,12 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
+from paxos_engine.system_files import is_system_file
+
 MAX_ARCHIVE_BYTES: Final = 100_000_000
 """How much a student's archive may unpack to, with the archives inside it."""
 
-TOOL_FOLDERS: Final = frozenset({"__pycache__", "__MACOSX", "node_modules", "site-packages"})
-
-_SYSTEM_FILES: Final = frozenset({"thumbs.db", "desktop.ini"})
+TOOL_FOLDERS: Final = frozenset({"__pycache__", "node_modules", "site-packages"})
 
 _ENVIRONMENT: Final = frozenset(
     {"pyvenv.cfg", "cachedir.tag", "bin", "etc", "include", "lib", "lib64", "scripts", "share"}
@@ -158,7 +158,7 @@ def on_disk(path: Path) -> Entry:
 def leftover_reason(entry: Entry) -> str:
     """Return why an entry is nobody's work, or nothing if it may be."""
     name = entry.path.name
-    if name in TOOL_FOLDERS or name.lower() in _SYSTEM_FILES:
+    if name in TOOL_FOLDERS or is_system_file(name):
         return "a tool has left it there"
     if re.match(r"\.\S", name):  # ". Sukarno" is a student who has only one name
         return "it is hidden"
@@ -172,7 +172,7 @@ def _is_virtual_environment(folder: Folder) -> bool:
         names = {entry.path.name.lower() for entry in folder.entries}
     except UnreadableError:
         return False
-    other_names = names - _ENVIRONMENT
+    other_names = [name for name in names - _ENVIRONMENT if not is_system_file(name)]
     return "pyvenv.cfg" in names and all(name.startswith(".") for name in other_names)
 
 

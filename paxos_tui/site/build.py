@@ -20,6 +20,7 @@ from typing import Final
 from paxos_engine.grader.source import MAX_FILE_BYTES, skeleton
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios.parser import read_scenario
+from paxos_engine.system_files import is_system_file
 from paxos_tui.site import parts
 from paxos_tui.site.identity import site_id
 from paxos_tui.site.manual import write_manual
@@ -76,6 +77,16 @@ def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None
         _publish(assets, out, site_id(index, course))
 
 
+def _copy_folder(source: Path, target: Path) -> None:
+    shutil.copytree(
+        source,
+        target,
+        ignore=lambda _, names: [name for name in names if is_system_file(name)],
+        copy_function=shutil.copyfile,
+        dirs_exist_ok=True,
+    )
+
+
 def _copy_course(course: Course, target: Path) -> str:
     """Copy the lessons and the files that they start from, and no other; return what to read."""
     if course.is_built_in:
@@ -101,8 +112,8 @@ def _pack_python(work: Path, assets: Path) -> None:
     """Write the standard library and all other Python as bytecode, which starts much faster."""
     shutil.unpack_archive(work / "node_modules/pyodide/python_stdlib.zip", work / "stdlib")
     for name in ("paxos_engine", "paxos_tui"):
-        shutil.copytree(PACKAGE.parent / name, work / "python" / name)
-    shutil.copytree(data_folder("themes"), work / "python/paxos_tui/themes", dirs_exist_ok=True)
+        _copy_folder(PACKAGE.parent / name, work / "python" / name)
+    _copy_folder(data_folder("themes"), work / "python/paxos_tui/themes")
     for name in ZIPPED:
         shutil.move(work / "python" / name, work / "stdlib")
     trees = {"python_stdlib.zip": work / "stdlib", "code.zip": work / "python"}
@@ -124,9 +135,7 @@ def _pack_python(work: Path, assets: Path) -> None:
 
 
 def _add_page(work: Path, assets: Path, course_path: str) -> None:
-    shutil.copytree(
-        PACKAGE / "site/static", assets, dirs_exist_ok=True, copy_function=shutil.copyfile
-    )
+    _copy_folder(PACKAGE / "site/static", assets)
     for name in SHARED:
         shutil.copyfile(PACKAGE / "web/static" / name, assets / name)
     for name, pattern in COPIED.items():

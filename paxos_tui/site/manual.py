@@ -12,6 +12,7 @@ from typing import Final
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
+from paxos_engine.system_files import is_system_file
 from paxos_tui.commands.help import sections, title_of
 from paxos_tui.site.wheel import data_folder
 
@@ -51,7 +52,8 @@ paxos-tui
 def write_manual(assets: Path, wheel: str) -> None:
     """Write the pages and their pictures. `manual.html` lists them, and offers `wheel`."""
     for picture in (data_folder("docs") / "pictures").iterdir():
-        shutil.copyfile(picture, assets / picture.name)
+        if not is_system_file(picture.name):
+            shutil.copyfile(picture, assets / picture.name)
     texts = {}
     contents = [CONTENTS.format(wheel=wheel)]
     for heading, files in sections().items():

@@ -12,6 +12,8 @@ from importlib import metadata
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.system_files import is_system_file
+
 PACKAGE: Final = Path(__file__).parents[1]
 
 WHEEL_FILE: Final = """\
@@ -64,6 +66,8 @@ def _program_files() -> dict[str, bytes]:
 
 
 def _is_shipped(name: str) -> bool:
+    if any(map(is_system_file, name.split("/"))):
+        return False
     if name.startswith("paxos_tui/docs/"):
         return name.endswith((".md", ".svg"))
     return "/__pycache__/" not in name and "/." not in name
