@@ -27,6 +27,7 @@ from paxos_engine.grader.steps import (
     LINE,
     MAX_SECONDS,
     STATUS,
+    TOP_LINE,
     CodeError,
     GraderError,
     Moment,
@@ -58,9 +59,10 @@ class Responds(Protocol):
 class _ChildEnded(Exception):
     """The user's code has not returned from the call with this index in the request."""
 
-    def __init__(self, step: Step, call: int) -> None:
+    def __init__(self, step: Step, call: int, top_line: int) -> None:
         self.step = step
         self.call = call
+        self.top_line = top_line
 
 
 class Program:
@@ -107,14 +109,19 @@ class Program:
         try:
             self.is_log, self.has_on_nack = self._ask(source, os.path.abspath(path))
         except _ChildEnded as ended:
-            raise self._code_error(ended.step.error_text, ended.step.error_line) from None
+            step = ended.step
+            raise self._code_error(
+                step.error_text, step.error_line, ended.top_line, step.error
+            ) from None
         except BaseException:
             self.close()
             raise
 
-    def _code_error(self, text: str, line: int) -> CodeError:
+    def _code_error(self, text: str, line: int, top_line: int, reason: str) -> CodeError:
         place = self.sources.place(line)
-        return CodeError(text, place.line, str(place.path)) if place else CodeError(text)
+        if place is None:
+            return CodeError(text)
+        return CodeError(text, place.line, str(place.path), top_line=top_line, reason=reason)
 
     def _start_child(self) -> None:
         self._connection, theirs = Pipe()
@@ -298,7 +305,7 @@ class Program:
             raise GraderError(failure)
         line = status[LINE]
         step = Step(0, error=reason, error_line=line, error_place=self.sources.label(line))
-        raise _ChildEnded(step, status[CALL])
+        raise _ChildEnded(step, status[CALL], status[TOP_LINE])
 
     def _status(self, request: bytes = b"?") -> tuple[int, ...]:
         """Ask the child where its worker is; with "!", also how it has ended."""

@@ -33,7 +33,7 @@ class Responder:
         try:
             answer = self._answer(request, on_file)
         except CodeError as error:
-            return "invalid", str(error), error.line
+            return "invalid", str(error), error.line, error.top_line, error.reason
         except GraderError as error:
             return "failure", str(error)
         except Exception as error:

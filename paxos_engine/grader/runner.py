@@ -49,6 +49,7 @@ from paxos_engine.grader.steps import (
     IN_USER_CODE,
     LINE,
     MAX_LINES,
+    TOP_LINE,
     CodeError,
     GraderError,
     Moment,
@@ -174,7 +175,10 @@ class Runner:
             self._module = self._modules.load()
         except BaseException as error:
             where = self._sources.label(line := self._line_of(error))
-            raise CodeError((f"{where}: " if where else "") + error_text(error), line) from None
+            reason = error_text(error)
+            text = f"{where}: {reason}" if where else reason
+            top_line = self._status[TOP_LINE] or line  # nothing runs if the file does not compile
+            raise CodeError(text, line, top_line=top_line, reason=reason) from None
         finally:
             sys.settrace(None)
             self._status[IN_USER_CODE] = False
@@ -472,6 +476,8 @@ class Runner:
                     if len(self._lines) > self._max_lines:
                         self._misuse = Misuse(f"still running after {self._max_lines:,} lines")
                         raise self._misuse
+                elif offset == 0 and frame.f_code.co_name == "<module>":
+                    status[TOP_LINE] = line
             elif event == "return" and self._probe is not None:
                 for caller in self._user_frames(frame.f_back):  # its line goes on
                     status[LINE] = self._line_in(caller)

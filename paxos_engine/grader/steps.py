@@ -24,10 +24,11 @@ MAX_SECONDS: Final = 5
 MAX_SENT: Final = 100
 """The limits of one call. A node with a large state gets more lines: see `line_limit`."""
 
-STATUS: Final = struct.Struct("4i")
-LINE, CALL, IN_USER_CODE, EXIT_CODE = range(4)
+STATUS: Final = struct.Struct("5i")
+LINE, CALL, IN_USER_CODE, TOP_LINE, EXIT_CODE = range(5)
 """What the child says of its worker: the line and the call of the request that it is running,
-whether that is the user's code or ours, and how it has ended."""
+whether that is the user's code or ours, the last line that the graded file's top level has reached,
+and how it has ended."""
 
 
 class Status(Protocol):
@@ -100,13 +101,19 @@ class Step(NamedTuple):
 class CodeError(ValueError):
     """The user's file cannot be loaded; the text says why, in one line.
 
-    `line` is where, or 0. From a `Program`, it is a line of `file`.
+    `line` is where, or 0. From a `Program`, it is a line of `file`. If a statement has
+    failed, `top_line` is its line at the top level of the graded file, and `reason` is the text
+    without the place.
     """
 
-    def __init__(self, text: str, line: int = 0, file: str = "") -> None:
+    def __init__(
+        self, text: str, line: int = 0, file: str = "", *, top_line: int = 0, reason: str = ""
+    ) -> None:
         super().__init__(text)
         self.line = line
         self.file = file
+        self.top_line = top_line
+        self.reason = reason
 
 
 class GraderError(RuntimeError):

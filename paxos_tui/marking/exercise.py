@@ -54,6 +54,7 @@ class Exercise:
             missed=Level.LOADS,
             exercise=mark.exercise,
             skeleton_of=mark.skeleton_of,
+            skipped=mark.skipped,
         )
 
 

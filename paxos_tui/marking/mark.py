@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 import msgspec
 from msgspec.structs import replace
 
@@ -14,6 +16,13 @@ def as_sentence(text: str) -> str:
     if first_word.isalpha():
         text = text[0].upper() + text[1:]
     return text if text.endswith((".", "?", "!")) else f"{text}."
+
+
+class Skipped(NamedTuple):
+    """A statement of a notebook that was left out, by its line, and how it had failed."""
+
+    line: int
+    error: str
 
 
 class Mark(msgspec.Struct, frozen=True):
@@ -31,6 +40,7 @@ class Mark(msgspec.Struct, frozen=True):
         doubts: each rule that a file breaks without a fault, with the steps that do so.
         exercise: "value" or "log"; empty for a skeleton, and where that is not known.
         skeleton_of: the exercise, if the file is only its skeleton.
+        skipped: the statements of a notebook that were left out.
         is_done: whether nothing more will be found out.
     """
 
@@ -45,6 +55,7 @@ class Mark(msgspec.Struct, frozen=True):
     doubts: tuple[str, ...] = ()
     exercise: str = ""
     skeleton_of: str = ""
+    skipped: tuple[Skipped, ...] = ()
     is_done: bool = False
 
     @property

@@ -6,11 +6,13 @@ import json
 import re
 import textwrap
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import Final
 
 import msgspec
 
 from paxos_engine.grader.source import MAX_FILE_BYTES, decode
+from paxos_tui.marking.dependencies import missing_names
 from paxos_tui.marking.files import UnreadableError
 from paxos_tui.marking.outline import parse
 
@@ -24,7 +26,7 @@ _CELL_MAGIC: Final = re.compile(r"\s*%%(?P<name>\w+)(?P<arguments>.*)")
 _WRITTEN_FILE: Final = re.compile(r"(?P<name>\w+\.py)['\"]?\s*$")
 _RUN: Final = re.compile(r"(?m)^%run +(?:-i +)?(?:\./)?(\w+)\.py *$")
 _FUTURE: Final = re.compile(r"(?m)^from __future__ import [\w, ]+")
-_DEFINITION: Final = re.compile(r"(?m)^[ \t]*(?:class|def) ")
+_DEFINITION: Final = re.compile(r"(?m)^(?: *class|def) +(\w+)")
 
 _MAGIC_LINE: Final = re.compile(r"(?m)^([ \t]*)(?:(?:\w+ *= *)?[%!].*|\?.*|[\w.]+\?\??)$")
 _CERTAIN_MAGIC_LINE: Final = re.compile(r"(?m)^([ \t]*)(?:%[a-z]{2}|![^=\n]).*$")
@@ -42,10 +44,14 @@ class _Notebook(msgspec.Struct):
 
 @dataclass(slots=True)
 class Script:
-    """Code from a notebook, with the cell of each line and its number in that cell."""
+    """Code from a notebook, with the cell of each line and its number in that cell.
+
+    `skipped_cells` are those that were left out because they are not valid Python.
+    """
 
     lines: list[str] = field(default_factory=list)
     places: list[tuple[int, int]] = field(default_factory=list)
+    skipped_cells: list[int] = field(default_factory=list)
 
     @property
     def text(self) -> str:
@@ -69,7 +75,7 @@ def read_notebook(data: bytes) -> tuple[Script, dict[str, Script]]:
     Raises:
         UnreadableError: it is not a notebook, or has too much code.
     """
-    script = Script()
+    cells: dict[int, str] = {}
     written_files: dict[str, Script] = {}
     for number, source in _code_cells(data).items():
         code = re.sub(r"\r\n?", "\n", source)
@@ -78,10 +84,24 @@ def read_notebook(data: bytes) -> tuple[Script, dict[str, Script]]:
             # The magic becomes an empty line, so that the others keep their numbers.
             code = "\n" * magic.group().count("\n") + code[magic.end() :]
         if not magic or magic["name"] in _PYTHON_MAGICS:
-            script.add(number, _as_python(code))
+            cells[number] = _as_python(code)
         elif magic["name"] in ("writefile", "file"):
             _write_file(written_files, magic["arguments"], number, code)
-    return script, written_files
+    return _join(cells), written_files
+
+
+def _join(cells: dict[int, str]) -> Script:
+    """Join the cells. One with a syntax error stays only if it is needed, to show that error."""
+    trees = {number: tree for number, code in cells.items() if (tree := parse(code))}
+    statements = list(chain.from_iterable(tree.body for tree in trees.values()))
+    needed = missing_names(statements) if len(trees) < len(cells) else set()
+    script = Script()
+    for number, code in cells.items():
+        if number in trees or needed.intersection(_DEFINITION.findall(code)):
+            script.add(number, code)
+        else:
+            script.skipped_cells.append(number)
+    return script
 
 
 def _write_file(files: dict[str, Script], arguments: str, cell: int, code: str) -> None:
@@ -125,5 +145,4 @@ def _as_python(cell: str) -> str:
     for code in (cautious, thorough):
         if parse(code):
             return code
-    # A cell of notes does not stop the others in Jupyter. An error in a definition must be shown.
-    return cautious if _DEFINITION.search(cell) else ""
+    return cautious

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from paxos_engine.trace.wording import counted
 from paxos_tui.marking.exercise import Exercise
-from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.mark import Mark, as_sentence
 from paxos_tui.marking.solutions import Solution
 from paxos_tui.marking.submissions import Submission
 
@@ -21,6 +23,24 @@ class Result(NamedTuple):
     mark: Mark
     others: list[tuple[Solution, Mark]]
     exercise: Exercise
+
+    def skipped_notes(self) -> Iterator[str]:
+        """Yield a sentence for each cell of a notebook that was left out, wholly or in part."""
+        script = self.solution.main.script
+        if script is None:
+            return
+        by_cell: dict[int, list[tuple[int, str]]] = defaultdict(list)
+        for line, error in self.mark.skipped:
+            if line <= len(script.places):  # later lines are ours
+                cell, number = script.places[line - 1]
+                by_cell[cell].append((number, error))
+        for cell in sorted([*by_cell, *script.skipped_cells]):
+            if cell in script.skipped_cells:
+                yield f"Skipped cell {cell}, which is not valid Python."
+                continue
+            (number, error), *others = by_cell[cell]
+            count = counted(1 + len(others), "failing statement")
+            yield as_sentence(f"Skipped {count} in cell {cell}. Line {number}: {error}")
 
 
 def best_result(

@@ -143,4 +143,5 @@ def _reason_to_check(result: Result) -> str:
         for solution, mark in result.others:
             if mark.level < Level.LOADS and not result.exercise.excludes(mark):
                 return f"{solution.main.name.name} may be better, but does not load. {mark.cause}"
+        return " ".join(result.skipped_notes())
     return ""

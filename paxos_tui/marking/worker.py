@@ -26,17 +26,21 @@ from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
 from paxos_tui.marking.mark import Mark, as_sentence
 from paxos_tui.marking.outline import outline_of
+from paxos_tui.marking.skipping import skip_failing_statements
 
 
 def main(path: Path, effort: int) -> None:
-    """Grade a file within the limits, and then wait to be ended."""
+    """Grade the copy of a file within the limits, and then wait to be ended."""
     limit_resources()
     adopt_orphans()
     watcher = threading.Thread(target=_end_with_parent)
     watcher.start()
     mark = Mark()
     try:
-        for mark in marks(path, effort):
+        is_notebook = path.suffix.lower() == ".ipynb"
+        skipped = tuple(skip_failing_statements(path)) if is_notebook else ()
+        for found in marks(path, effort):
+            mark = replace(found, skipped=skipped)
             _send(mark)
     except Exception as error:
         detail = error or type(error).__name__

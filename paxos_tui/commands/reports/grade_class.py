@@ -213,6 +213,7 @@ class ClassReport:
         if script and line and line <= len(script.places):
             cell, number = script.places[line - 1]
             yield f"In the notebook, line {line} is line {number} of cell {cell}."
+        yield from row.skipped_notes()
         if row.solution.main.appendix:
             yield "The two classes are in separate files, which were graded together."
         student = row.submission.student

@@ -96,7 +96,12 @@ def test_each_file_gets_its_own_result_whatever_the_others_do(tmp_path: Path) ->
 @pytest.mark.real_time
 def test_a_zipped_download_is_marked_into_the_gradebook(tmp_path: Path) -> None:
     acceptor, _, proposer = HALF.partition("class Proposer")
-    cells = notebook("%pip list", f"from acceptor import Acceptor\nclass Proposer{proposer}")
+    cells = notebook(
+        "%pip list",
+        f"from acceptor import Acceptor\nclass Proposer{proposer}",
+        "display(1)",
+        "to do",
+    )
     download = {
         "adamsada_101_9001_mine.ipynb": cells,
         "adamsada_101_9002_more.zip": zipped({"../../acceptor-1.py": acceptor, "x" * 300: ""}),
@@ -109,11 +114,16 @@ def test_a_zipped_download_is_marked_into_the_gradebook(tmp_path: Path) -> None:
     text = " ".join(done.stdout.split())
     assert (done.returncode, done.stderr) == (1, "")
     assert text.startswith("student id file verdict level line adamsada 101 mine.ipynb NOT SAFE 2")
-    assert "of cell 2." in text
+    skipped = (
+        "Skipped 1 failing statement in cell 3. Line 1: NameError: name 'display' is not defined."
+        " Skipped cell 4, which is not valid Python."
+    )
+    assert f"of cell 2. {skipped}" in text
     assert "Layout: Canvas." in text
     assert text.endswith(
         "Only in the download: cruzcleo (103) Only in the gradebook: Diaz, Dan (104)"
         " No mark entered, since nothing could be graded: Brown, Ben (102)"
+        f" Check before the import, since the mark may be too low: Adams, Ada (101): {skipped}"
     )
     assert (tmp_path / "grades-marked.csv").read_text() == GRADEBOOK.replace("aa1,S,", "aa1,S,5.00")
     rows = csv.DictReader((tmp_path / "marks.csv").read_text(encoding="utf-8-sig").splitlines())
