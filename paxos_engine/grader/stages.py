@@ -185,7 +185,7 @@ class Grade:
     def limit(self) -> str:
         """Why the search is incomplete, or empty."""
         for stage, runs, _ in reversed(self.searched):
-            if stage.runs and stage in self.cut:
+            if runs < min(MIN_RUNS, stage.runs) and stage in self.cut:
                 return f"the budget lasted for only {counted(runs, 'random run')} of this code"
         return ""
 

@@ -20,7 +20,7 @@ from paxos_engine.grader.levels import Level, grade_level, missed_level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import read_source, skeleton
-from paxos_engine.grader.stages import Grade, grade, stages_of
+from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
@@ -101,7 +101,7 @@ def _lower_levels(path: Path, mark: Mark, effort: int) -> Iterator[Mark]:
     while mark.missed is not None and not mark.is_final:
         level = Level(mark.missed - 1)
         with Program(path) as program:
-            found = _mark_of(program, grade_level(program, level, stages_of(program, effort)))
+            found = _mark_of(program, grade_level(program, level, effort=effort))
         if found.missed:
             mark = _lowered(mark, found, min(level, found.missed))
         elif found.verdict == "passed":
