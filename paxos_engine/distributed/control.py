@@ -19,7 +19,10 @@ ProcessStatus: TypeAlias = Status | Literal["starting", "unresponsive", "unreach
 """An unresponsive process has stopped reporting. The last two are set by the caller."""
 
 LogState: TypeAlias = Literal["in place", "moved", "lost"]
-"""A node goes on once a moved log is back. After a lost one, it only keeps its memory."""
+"""A node goes on once a moved log is back. After a lost one, it only keeps its memory.
+
+A log that cannot be checked counts as moved, because released versions read no other word.
+"""
 
 
 class ProtocolPosition(Struct, frozen=True):

@@ -81,7 +81,7 @@ def lost_nodes(nodes: Nodes) -> Iterator[Risk]:
     lost = [node for node in nodes if node.disk_lost]
     if silenced := _names([node for node in lost if node.has_log_fault]):
         text = (
-            f"the next start of {' '.join(silenced)} would not find what was written: take a backup"
+            f"the next start of {' '.join(silenced)} may not find what was written: take a backup"
             " before you stop anything"
         )
         yield Risk("disk_lost", text, silenced)

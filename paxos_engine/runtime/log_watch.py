@@ -12,7 +12,7 @@ from paxos_engine.storage.disk import LogFault, LostLog, StorageError
 CHECK_SECONDS: Final = 0.5
 
 GRACE_SECONDS: Final = 1.0
-"""How long an intact log may be absent, as between a rename and the link back to it."""
+"""How long a log may be unchecked, or absent as between a rename and the link back to it."""
 
 _log = logging.getLogger(__name__)
 
@@ -38,7 +38,7 @@ class LogWatch:
             return
         self.due_at = now + CHECK_SECONDS
         fault = self._verify()
-        if fault is None or fault.kind != "absent":
+        if fault is None or fault.kind not in ("absent", "unchecked"):
             self._absent_since = math.inf
         elif self._fault is None:
             self._absent_since = min(self._absent_since, now)

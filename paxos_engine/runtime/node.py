@@ -296,13 +296,13 @@ class RunningNode:
         node = self.node
         if fault is None:
             if self._awaits_log and node.status == "failed":
-                _log.warning("the log of %s is back in its place", node.name)
+                _log.warning("the log of %s is in order again", node.name)
                 self._change_status(node.recover)
             self._awaits_log = False
         elif fault.kind == "lost":
             self.break_down(LostLog(fault.text))
         elif node.status == "up":
-            _log.warning("%s stops until its log is back in its place: %s", node.name, fault.text)
+            _log.warning("%s stops until its log is in order again: %s", node.name, fault.text)
             self._change_status(node.fail)
             self._awaits_log = True
 

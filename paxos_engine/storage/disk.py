@@ -49,10 +49,11 @@ class LogFault(NamedTuple):
     """Why a node's next start would not find what it has synced.
 
     A log that is `absent` from its path, or `displaced` by another file, is intact and can be put
-    back. One that is `lost` was deleted or changed.
+    back. One that is `lost` was deleted or changed. If the check itself fails, the log is
+    `unchecked`, and may be in order.
     """
 
-    kind: Literal["absent", "displaced", "lost"]
+    kind: Literal["absent", "displaced", "lost", "unchecked"]
     text: str
 
 

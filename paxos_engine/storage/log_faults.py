@@ -13,16 +13,18 @@ from paxos_engine.storage.wal_format import read_header
 _MAX_HEADER_BYTES: Final = 4096
 
 
-def find_loss(descriptor: int, path: Path, checksums: BlockChecksums) -> str:
-    """Say how the open file has lost synced records; empty if it has not."""
+def find_damage(descriptor: int, path: Path, checksums: BlockChecksums) -> LogFault | None:
+    """Return how the open file has lost synced records, or why that cannot be told; or None."""
     try:
         if os.fstat(descriptor).st_nlink == 0:
-            return f"its log was deleted, replaced or moved to another volume ({path})"
+            text = f"its log was deleted, replaced or moved to another volume ({path})"
+            return LogFault("lost", text)
         if not checksums.matches(descriptor):
-            return f"its log was emptied, truncated or overwritten ({path})"
+            return LogFault("lost", f"its log was emptied, truncated or overwritten ({path})")
     except OSError as error:
-        return f"its log cannot be read ({path}: {error.strerror or error})"
-    return ""
+        text = f"its log cannot be checked ({path}: {error.strerror or error})"
+        return LogFault("unchecked", text)
+    return None
 
 
 def find_misplacement(descriptor: int, path: Path, newest: Path) -> LogFault | None:

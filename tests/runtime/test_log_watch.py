@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import re
 import shutil
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -145,3 +147,16 @@ def test_a_new_disk_helps_and_the_recording_replays(data: Path, tmp_path: Path) 
         cluster.fail("A2")
         assert cluster.submit("incr n").result().result == "2"
     assert call("check", str(recording)).returncode == 0
+
+
+@pytest.mark.parametrize("call", ["os.fstat", "os.pread"])
+def test_nodes_wait_while_the_check_fails_and_then_go_on(data: Path, call: str) -> None:
+    with start(data) as cluster:
+        submit_all(cluster, ["incr n"])
+        with mock.patch(call, side_effect=OSError(errno.EIO, "Input/output error")):
+            wait(GRACE_SECONDS - 0.1)
+            assert statuses(cluster) == {"up"}
+            until(lambda: statuses(cluster) == {"failed"})
+            assert cluster.why_down("A1").startswith("its log cannot be checked")
+        assert cluster.submit("incr n").result().result == "2"
+        until(lambda: statuses(cluster) == {"up"})

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import errno
 import os
+from pathlib import Path
+
+import pytest
 
 from paxos_engine.storage.device import SystemDevice
 
@@ -20,3 +23,23 @@ class FullDevice(SystemDevice):
         if len(data) > self.room:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         self.room -= len(data)
+
+
+def imitate_windows_drive(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make fstat fail for a file whose name has changed since `os.open`, as it does in WSL."""
+    real_open = os.open
+    real_fstat = os.fstat
+    opened_as: dict[int, Path] = {}
+
+    def open_file(path: Path, *arguments: int, **options: int) -> int:
+        descriptor = real_open(path, *arguments, **options)
+        opened_as[descriptor] = Path(path)
+        return descriptor
+
+    def fstat(descriptor: int) -> os.stat_result:
+        if descriptor in opened_as:
+            opened_as[descriptor].stat()
+        return real_fstat(descriptor)
+
+    monkeypatch.setattr(os, "open", open_file)
+    monkeypatch.setattr(os, "fstat", fstat)

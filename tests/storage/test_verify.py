@@ -18,6 +18,7 @@ from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.disk import DiskFailure, LostLog
 from paxos_engine.storage.wal import DurableDisk, log_files
 from tests.storage import tampering
+from tests.storage.devices import imitate_windows_drive
 from tests.storage.logs import RECORDS, N, open_disk
 
 
@@ -181,3 +182,25 @@ def test_nothing_is_saved_beside_a_complete_copy(disk, folder) -> None:
     assert disk.save_aside(RECORDS) is None
     vote(disk)
     assert disk.save_aside(RECORDS) == folder / "saved-10.log-00000002"
+
+
+def test_a_log_on_a_windows_drive_is_sound_and_is_compacted(folder, monkeypatch) -> None:
+    imitate_windows_drive(monkeypatch)
+    with closing(open_disk(folder)) as disk:
+        for kept in (RECORDS, RECORDS[:1]):
+            vote(disk)
+            disk.replace(kept)
+            assert (kind(disk), disk.records()) == (None, kept)
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_a_failed_reopening_is_repeated_but_takes_no_copy(folder, monkeypatch, is_replaced) -> None:
+    imitate_windows_drive(monkeypatch)
+    with monkeypatch.context() as failing:
+        failing.setattr(DurableDisk, "_reopen", lambda disk: None)
+        disk = open_disk(folder)
+        assert kind(disk) == "unchecked"
+    with closing(disk):
+        if is_replaced:
+            tampering.replace_with_copies(folder)
+        assert kind(disk) == ("unchecked" if is_replaced else None)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import shutil
@@ -49,16 +50,23 @@ class PinnedFile:
             else:
                 self._descriptor = _spool(file)
         weakref.finalize(self, os.close, self._descriptor)
+        self._last_stat = os.fstat(self._descriptor)
 
     @property
     def size(self) -> int:
         """The current file size in bytes."""
-        return os.fstat(self._descriptor).st_size
+        return self._stat().st_size
 
     @property
     def mtime(self) -> float:
         """The last modification time, in seconds since the epoch."""
-        return os.fstat(self._descriptor).st_mtime
+        return self._stat().st_mtime
+
+    def _stat(self) -> os.stat_result:
+        # On the Windows drives of WSL, fstat fails once the open file has lost its name.
+        with contextlib.suppress(FileNotFoundError):
+            self._last_stat = os.fstat(self._descriptor)
+        return self._last_stat
 
     def reader(self, start: int) -> Callable[[int], bytes]:
         """Return a `read(size)` function that starts at the byte offset `start`."""
