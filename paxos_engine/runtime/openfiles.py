@@ -13,8 +13,8 @@ from paxos_engine.runtime.config import ClusterConfig
 FILES_PER_NODE: Final = 1
 """The socket of a node."""
 
-FILES_PER_DISK: Final = 3
-"""A node's WAL, its lock file, and sometimes its directory."""
+FILES_PER_DISK: Final = 4
+"""A node's WAL, its lock file, and during a compaction its directory and the next WAL."""
 
 FILES_PER_THREAD: Final = 3
 """A selector and the socket pair that wakes it."""

@@ -6,9 +6,12 @@ them, or let any of them fail.
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import fcntl
 import os
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -44,6 +47,9 @@ class Device(Protocol):
 
     def sync_directory(self, path: Path) -> None:
         """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
+
+    def open_directory(self, path: Path) -> contextlib.AbstractContextManager[Callable[[], None]]:
+        """Yield a function that fsyncs the directory, and needs no path or further descriptor."""
 
 
 class SystemDevice:
@@ -91,9 +97,15 @@ class SystemDevice:
 
     def sync_directory(self, path: Path) -> None:
         """Fsync a directory; otherwise a crash can lose a newly created or renamed file."""
+        with self.open_directory(path) as sync:
+            sync()
+
+    @contextlib.contextmanager
+    def open_directory(self, path: Path) -> Iterator[Callable[[], None]]:
+        """Yield a function that fsyncs the directory, and needs no path or further descriptor."""
         descriptor = self._open(path, os.O_RDONLY)
         try:
-            os.fsync(descriptor)
+            yield partial(os.fsync, descriptor)
         finally:
             os.close(descriptor)
 

@@ -160,3 +160,17 @@ def test_nodes_wait_while_the_check_fails_and_then_go_on(data: Path, call: str) 
             assert cluster.why_down("A1").startswith("its log cannot be checked")
         assert cluster.submit("incr n").result().result == "2"
         until(lambda: statuses(cluster) == {"up"})
+
+
+def test_a_cluster_without_free_descriptors_goes_on_and_compacts_later(data: Path) -> None:
+    with start(data, snapshot_every=5, retain=20) as cluster:
+        logs = tampering.logs_in(data)
+        with mock.patch("os.open", side_effect=OSError(errno.EMFILE, "Too many open files")):
+            for _ in range(25):
+                cluster.submit("incr n").result()
+        assert (statuses(cluster), tampering.logs_in(data)) == ({"up"}, logs)
+        for _ in range(25):
+            cluster.submit("incr n").result()
+        until(lambda: not any(log.exists() for log in logs))
+    with start(data) as cluster:
+        assert cluster.submit("get n").result().result == "50"

@@ -101,6 +101,10 @@ class CrashingDevice(SystemDevice):
         self._count()
         self._mark_synced(path)
 
+    @contextlib.contextmanager
+    def open_directory(self, path: Path) -> Iterator[Callable[[], None]]:
+        yield lambda: self.sync_directory(path)
+
     def _count(self) -> None:
         if not self.calls_left:
             raise Killed

@@ -7,7 +7,9 @@ import os
 import random
 import shutil
 from contextlib import closing
+from itertools import chain, repeat
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -15,7 +17,7 @@ from paxos_engine.roles.effects import AcceptRecord
 from paxos_engine.roles.values import Command
 from paxos_engine.storage import block_checksums, wal
 from paxos_engine.storage.device import SystemDevice
-from paxos_engine.storage.disk import DiskFailure, LostLog
+from paxos_engine.storage.disk import DiskFailure
 from paxos_engine.storage.wal import DurableDisk, log_files
 from tests.storage import tampering
 from tests.storage.devices import imitate_windows_drive
@@ -138,7 +140,7 @@ class MovingDevice(SystemDevice):
         setattr(self, call, move_and_call)
 
 
-@pytest.mark.parametrize("call", ["create", "rename", "sync_directory", "unlink"])
+@pytest.mark.parametrize("call", ["_open", "create", "rename", "unlink"])
 def test_a_rename_at_any_step_of_a_compaction_does_no_harm(disk, folder, call: str) -> None:
     disk._device = MovingDevice(folder, call)
     disk.replace(RECORDS[:1])
@@ -150,12 +152,24 @@ def test_a_rename_at_any_step_of_a_compaction_does_no_harm(disk, folder, call: s
         assert (again.mark, again.records()) == (len(RECORDS) + 1, records)
 
 
-def test_a_folder_that_stays_away_after_a_compaction_is_a_loss(disk, folder, monkeypatch) -> None:
-    monkeypatch.setattr(wal, "RELINK_SECONDS", 0.0)
-    disk._device = MovingDevice(folder, "sync_directory", links_back=False)
-    with pytest.raises(LostLog):
+def test_a_folder_that_stays_away_after_a_compaction_is_awaited(disk, folder) -> None:
+    disk._device = MovingDevice(folder, "unlink", links_back=False)
+    disk.replace(RECORDS[:1])
+    assert kind(disk) == "absent"
+
+
+@pytest.mark.parametrize("available", range(4))
+def test_descriptors_may_run_out_at_any_step_of_a_compaction(disk, folder, available: int) -> None:
+    outcomes = chain(repeat(mock.DEFAULT, available), repeat(OSError(errno.EMFILE, "Too many")))
+    with mock.patch("os.open", wraps=os.open, side_effect=outcomes):
         disk.replace(RECORDS[:1])
-    assert kind(disk) == "lost"
+        vote(disk)
+        assert kind(disk) is None
+    assert disk.records()[:-1] == (RECORDS if available < 2 else RECORDS[:1])
+    disk.replace(RECORDS[:2])
+    disk.close()
+    with closing(open_disk(folder)) as again:
+        assert (again.mark, again.records()) == (len(RECORDS) + 1, RECORDS[:2])
 
 
 def test_a_lack_of_descriptors_is_no_fault(disk, monkeypatch) -> None:
