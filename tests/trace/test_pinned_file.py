@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 from threading import Thread
+from unittest import mock
 
 import pytest
 
@@ -57,3 +58,13 @@ def test_a_pinned_file_is_closed_when_no_longer_used(tmp_path: Path) -> None:
     del kept
     with pytest.raises(OSError, match="Bad file descriptor"):
         os.fstat(descriptor)
+
+
+def test_a_renamed_file_on_a_windows_drive_keeps_its_last_size_and_time(tmp_path: Path) -> None:
+    path = tmp_path / "run.jsonl"
+    path.write_bytes(b"a")
+    pinned = PinnedFile(path)
+    path.write_bytes(b"abc")
+    mtime = pinned.mtime
+    with mock.patch("os.fstat", side_effect=FileNotFoundError):
+        assert (pinned.size, pinned.mtime) == (3, mtime)
