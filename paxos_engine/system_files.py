@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import fnmatch
 import re
+from collections.abc import Iterable
+from pathlib import Path
 from typing import Final
 
 _PATTERNS: Final = (
@@ -26,3 +28,8 @@ _SYSTEM_NAME: Final = re.compile("|".join(map(fnmatch.translate, _PATTERNS)))
 def is_system_file(name: str) -> bool:
     """Return whether a file or folder of this name is the system's, and so nobody's data."""
     return _SYSTEM_NAME.match(name.lower()) is not None
+
+
+def without_system_files(paths: Iterable[Path]) -> list[Path]:
+    """Return those of `paths` that are not the system's."""
+    return [path for path in paths if not is_system_file(path.name)]

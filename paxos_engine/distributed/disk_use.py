@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from paxos_engine.storage.wal import PREALLOCATE_BYTES, log_files, temp_files
+from paxos_engine.system_files import without_system_files
 
 
 class DiskUse(NamedTuple):
@@ -24,7 +25,7 @@ def disk_use(directory: Path) -> DiskUse:
     """Measure `directory`. Every field is None if it cannot be read."""
     try:
         return DiskUse(
-            used=_total_size(directory.iterdir()),
+            used=_total_size(without_system_files(directory.iterdir())),
             log=_total_size(log_files(directory)[-1:]),
             free=shutil.disk_usage(directory).free,
             volume=directory.stat().st_dev,

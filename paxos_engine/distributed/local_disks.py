@@ -17,6 +17,7 @@ from paxos_engine.distributed.remains import read_remains
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal import next_log_file
+from paxos_engine.system_files import without_system_files
 
 
 def find_advice(spec: ClusterSpec, nodes: Nodes, lost: Collection[str] = ()) -> Advice:
@@ -66,7 +67,7 @@ def _is_stopped_here(spec: ClusterSpec, node: NodeStatus) -> bool:
 
 def _may_have_remains(spec: ClusterSpec, node: NodeStatus) -> bool:
     is_damaged = node.disk_lost and node.extent is None
-    return is_damaged or any(spec.data_dir(node.name).glob("?*log-*"))
+    return is_damaged or any(without_system_files(spec.data_dir(node.name).glob("?*log-*")))
 
 
 def _is_here(spec: ClusterSpec, node: NodeStatus) -> bool:

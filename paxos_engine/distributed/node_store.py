@@ -35,6 +35,7 @@ from paxos_engine.storage.high_water import HighWaterMarks
 from paxos_engine.storage.memory import MemoryDisk
 from paxos_engine.storage.wal import DurableDisk, log_files, saved_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
+from paxos_engine.system_files import without_system_files
 
 INCARNATION_STRIDE: Final = 1_000_001
 """A node that has lost its count of starts continues at a multiple of this, above any it had.
@@ -354,7 +355,7 @@ class NodeStore:
         versions = {}
         for directory in (self._data_dir, self._state_dir):
             with contextlib.suppress(OSError):
-                for path in directory.iterdir():
+                for path in without_system_files(directory.iterdir()):
                     stat = path.stat()
                     versions[path] = (stat.st_size, stat.st_mtime_ns)
         return versions

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from paxos_engine.distributed.keys import KEY_FILE
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
+from paxos_engine.system_files import is_system_file
 
 ROOT: Final = 0
 
@@ -76,6 +77,7 @@ def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:
                 os.fchown(descriptor, *owner)
             if depth and not is_file and (not is_link or opened.st_uid == owner.uid):
                 for child in os.listdir(descriptor):
-                    _hand_over(child, descriptor, owner, depth - 1)
+                    if not is_system_file(child):
+                        _hand_over(child, descriptor, owner, depth - 1)
         finally:
             os.close(descriptor)

@@ -17,6 +17,7 @@ from paxos_engine.storage.record_codec import unpack
 from paxos_engine.storage.wal import SEAL
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.storage.wal_salvage import SalvagedLog, salvage_log
+from paxos_engine.system_files import without_system_files
 from paxos_engine.trace.wording import counted
 
 _SECTOR_BYTES: Final = 4096
@@ -48,7 +49,7 @@ def read_remains(cluster: str, *directories: Path) -> Remains:
     remains = Remains()
     for directory in directories:
         with suppress(OSError):
-            for path in sorted(directory.glob("*log-*")):
+            for path in sorted(without_system_files(directory.glob("*log-*"))):
                 _add_log(remains, path, cluster)
     return remains
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import secrets
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
@@ -41,6 +40,7 @@ from paxos_engine.storage.manifest import (
 )
 from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
+from paxos_engine.system_files import without_system_files
 
 
 def disk_record(records: Iterable[Record]) -> DisksRecord:
@@ -210,11 +210,14 @@ class DataDir:
 
     def _refuse_foreign(self) -> None:
         own = {"lock", NAME, TEMP_NAME, REACHED, *self._nodes}
-        foreign = [path.name for path in self.path.iterdir() if path.name not in own]
+        foreign = [
+            path.name for path in without_system_files(self.path.iterdir()) if path.name not in own
+        ]
         for directory in (self.path / node for node in self._nodes):
             if directory.is_dir():
                 ours = {"lock", *(p.name for p in [*log_files(directory), *temp_files(directory)])}
-                foreign += [f"{directory.name}/{n}" for n in os.listdir(directory) if n not in ours]
+                names = {path.name for path in without_system_files(directory.iterdir())}
+                foreign += [f"{directory.name}/{name}" for name in names - ours]
         if foreign:
             raise StorageError(
                 f"{self.path} holds {min(foreign)} and no cluster: give an empty or a new"
@@ -234,7 +237,11 @@ class DataDir:
         path = self.path / NAME
         found = read_manifest(self.path)
         if found is None:
-            nodes = [p.name for p in self.path.iterdir() if p.is_dir() and log_files(p)]
+            nodes = [
+                p.name
+                for p in without_system_files(self.path.iterdir())
+                if p.is_dir() and log_files(p)
+            ]
             if nodes:
                 raise StorageError(
                     f"{path} is missing beside {min(nodes)}: restore it, or give a new --data-dir"
@@ -267,7 +274,7 @@ class DataDir:
 
     def _refuse_if_used(self) -> None:
         """Refuse to recreate WALs that contain records: a half-created cluster has none."""
-        for directory in self.path.iterdir():
+        for directory in without_system_files(self.path.iterdir()):
             for file in log_files(directory) if directory.is_dir() else ():
                 # An attempt that failed may have left seals, which are no records.
                 if set(read_log(file.read_bytes(), str(file)).bodies) - {SEAL}:

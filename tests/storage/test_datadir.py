@@ -217,3 +217,14 @@ def test_a_cluster_that_found_no_room_can_be_made_once_there_is_some(tmp_path: P
         assert not data.broken
         assert {disk.held for disk in data.disks.values()} == {0}
         data.close()
+
+
+@pytest.mark.parametrize("folder", ["", "A1"])
+def test_a_fresh_volume_may_hold_the_files_of_its_system(tmp_path: Path, folder: str) -> None:
+    (tmp_path / folder / "lost+found").mkdir(parents=True)
+    for name in (".DS_Store", "desktop.ini", "._lock", "lost+found/log-00000001"):
+        (tmp_path / folder / name).write_text("x")
+    for _ in range(2):
+        data = open_dir(tmp_path)
+        data.close()
+        assert not data.broken

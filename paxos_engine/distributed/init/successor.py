@@ -46,6 +46,7 @@ from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.wal import log_files
+from paxos_engine.system_files import without_system_files
 
 PENDING_FILE: Final = f"{CLUSTER_FILE}.pending"
 
@@ -225,7 +226,11 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
         return []
     # It may import its neighbours. It comes last, so that an interrupted copy is repeated.
     others = {*old.glob("*.py"), *(path.parent for path in old.glob("*/__init__.py"))} - set(own)
-    return [path for path in (*sorted(others), *own) if not (spec.directory / path.name).exists()]
+    return [
+        path
+        for path in (*without_system_files(sorted(others)), *own)
+        if not (spec.directory / path.name).exists()
+    ]
 
 
 @contextmanager
