@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue, SavedMemory
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.storage.saved_memory import renaming_command, renaming_text
 
 _RECOVER: Final = ("recover {} with the key r in", "attach")
 _BRING_BACK: Final = {
@@ -80,13 +81,8 @@ def advice_steps(spec: ClusterSpec, advice: Advice, *, put_back: bool = True) ->
 def renaming_steps(spec: ClusterSpec, saved: Sequence[SavedMemory]) -> list[Step]:
     """Return the steps that start nodes from the memory that they have saved."""
     nodes = [memory.node for memory in saved]
-    moves = (shlex.join(["mv", str(memory.path), str(memory.target)]) for memory in saved)
-    subject = "that node has" if len(nodes) == 1 else "those nodes have"
-    text = (
-        f"the memory of {_names(nodes)} was saved at the last stop: unless {subject} run"
-        " elsewhere since, rename it with"
-    )
-    steps = [Step(text, " && ".join(moves))]
+    command = renaming_command((memory.path, memory.target) for memory in saved)
+    steps = [Step(renaming_text([node.name for node in nodes]), command)]
     if held := [node for node in nodes if node.status != "unreachable"]:
         steps.append(Step("then run", restart_command(spec, held)))
     if len(held) < len(nodes):

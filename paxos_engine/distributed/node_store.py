@@ -33,7 +33,8 @@ from paxos_engine.storage.disk import DamagedLog, Disk, InUse, StorageError
 from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks
 from paxos_engine.storage.memory import MemoryDisk
-from paxos_engine.storage.wal import DurableDisk, log_files, saved_files, unpack_records
+from paxos_engine.storage.saved_memory import newest_saved_file
+from paxos_engine.storage.wal import DurableDisk, log_files, unpack_records
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.system_files import without_system_files
 
@@ -334,9 +335,8 @@ class NodeStore:
     def saved_memory(self) -> tuple[Path, StoredDisk] | None:
         """Return the file and the disk that the node saved when it last ran, if it needs them."""
         with storage_errors(self._data_dir):
-            if not (files := saved_files(self._data_dir)):
+            if (path := newest_saved_file(self._data_dir)) is None:
                 return None
-            path = max(files, key=lambda file: file.stat().st_mtime_ns)
             # Each start that gets as far as voting writes the mark.
             if (self._state_dir / REACHED).stat().st_mtime_ns > path.stat().st_mtime_ns:
                 return None

@@ -47,21 +47,23 @@ class LogWatch:
         self._fault = fault
 
     def save_memory(self) -> None:
-        """Before the node ends, write its memory to a file if its log is lost."""
+        """Before the node ends, write its memory to a file unless its log is in order.
+
+        A log that is only absent or displaced may be gone too, apart from a hard link elsewhere.
+        """
         node = self._node
-        fault = self._verify()
-        if fault is None or fault.kind != "lost":
+        if self._verify() is None:
             return
         if node.status == "broken" and not isinstance(node.error, LostLog):
             return  # its memory may be incomplete
         try:
             path = node.disk.save_aside(node.role.checkpoint())
         except StorageError as error:
-            _log.error("%s has lost its log, and cannot save its memory: %s", node.name, error)
+            _log.error("%s is without its log, and cannot save its memory: %s", node.name, error)
             return
         if path is not None:
             _log.error(
-                "%s has lost its log, and has saved its memory as %s: to start from that, rename"
+                "%s is without its log, and has saved its memory as %s: to start from that, rename"
                 " it to log%s first",
                 node.name,
                 path,

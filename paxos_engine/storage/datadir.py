@@ -38,7 +38,21 @@ from paxos_engine.storage.manifest import (
     read_manifest,
     write_manifest,
 )
-from paxos_engine.storage.wal import SEAL, DurableDisk, log_files, temp_files, unpack_records
+from paxos_engine.storage.saved_memory import (
+    mark_outdated,
+    newest_saved_file,
+    renaming_command,
+    renaming_text,
+)
+from paxos_engine.storage.wal import (
+    SEAL,
+    DurableDisk,
+    log_files,
+    mark_of,
+    next_log_file,
+    temp_files,
+    unpack_records,
+)
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.system_files import without_system_files
 
@@ -284,28 +298,60 @@ class DataDir:
                     )
 
     def _open(self, allow_empty: bool) -> None:
+        problems = {}
         for node in self._nodes:
             try:
                 self.disks[node] = self._open_existing(node, allow_empty)
             except InUse:
                 raise
-            except (StorageError, OSError) as error:
-                reason = str(error)
-                if isinstance(error, OSError):
-                    reason = f"{self.path / node} cannot be used: {error.strerror or error}"
-                self.broken[node] = reason
-                self.disks[node] = BrokenDisk(reason)
+            except StorageError as error:
+                problems[node] = str(error)
+            except OSError as error:
+                problems[node] = f"{self.path / node} cannot be used: {error.strerror or error}"
+        self._require_quorum(problems)
+        for node in self.disks:
+            mark_outdated(self.path / node, self._device)
+        for node, problem in problems.items():
+            self.broken[node] = self._with_saved_memory(problem, [node])
+            self.disks[node] = BrokenDisk(self.broken[node])
+
+    def _require_quorum(self, problems: dict[str, str]) -> None:
+        """Raise StorageError if too few nodes are left without those that have `problems`."""
         waiting = {node: f"the new disk of {node} has not been admitted" for node in self._joining}
-        unusable = self.broken | waiting
+        unusable = problems | waiting
         acceptors = sum(node not in unusable for node in self._acceptors)
         leaders = sum(node not in unusable for node in self._leaders)
         needed = max(self._quorums)
         if acceptors < needed or not leaders:
-            raise StorageError(
+            problem = (
                 f"{acceptors} of {len(self._acceptors)} acceptors and {leaders} of"
                 f" {len(self._leaders)} leaders can be used, and {needed} and 1 are needed: "
                 + "; ".join(unusable.values())
             )
+            raise StorageError(self._with_saved_memory(problem, problems))
+
+    def _with_saved_memory(self, problem: str, nodes: Iterable[str]) -> str:
+        """Put the way that loses nothing before `problem`, if any of `nodes` has one."""
+        saved = {node: path for node in nodes if (path := self._saved_memory(node))}
+        if not saved:
+            return problem
+        command = renaming_command((path, next_log_file(path.parent)) for path in saved.values())
+        return f"{renaming_text(list(saved))} {command}; then start again. As it is, {problem}"
+
+    def _saved_memory(self, node: str) -> Path | None:
+        """Return the file that the node saved when it last ran, if it could start from that."""
+        assert self._high_water is not None
+        try:
+            if (path := newest_saved_file(self.path / node)) is None:
+                return None
+            log = read_log(path.read_bytes(), str(path))
+            table = disk_record(unpack_records(log.bodies, path)).disks
+            is_complete = mark_of(log) >= (self._high_water.get(node) or 0)
+        except (StorageError, OSError):
+            return None
+        is_own = (log.header.cluster, log.header.node) == (self.cluster, node)
+        is_replaced = disk_of(table, node) < disk_of(self._numbers, node)
+        return path if is_own and is_complete and not is_replaced else None
 
     def _open_existing(self, node: str, allow_empty: bool) -> DurableDisk:
         directory = self.path / node

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import re
+import shlex
 import shutil
 from pathlib import Path
 from unittest import mock
@@ -174,3 +175,67 @@ def test_a_cluster_without_free_descriptors_goes_on_and_compacts_later(data: Pat
         until(lambda: not any(log.exists() for log in logs))
     with start(data) as cluster:
         assert cluster.submit("get n").result().result == "50"
+
+
+def follow_renaming(message: str) -> None:
+    first_step = message.partition(";")[0]
+    for move in re.search("mv .*", first_step)[0].split(" && "):
+        _, saved, target = shlex.split(move)
+        Path(saved).rename(target)
+
+
+@pytest.mark.parametrize("has_links", [False, True])
+@pytest.mark.parametrize("tamper", [tampering.delete, tampering.replace_with_copies])
+def test_the_next_start_names_the_saved_memory_first(tmp_path: Path, tamper, has_links) -> None:
+    data = tmp_path / "my data"
+    with start(data) as cluster:
+        submit_all(cluster, ["incr n"] * 5)
+        for log in tampering.logs_in(data) if has_links else ():
+            (tmp_path / log.parent.name).hardlink_to(log)
+        tamper(data)
+        submit_all(cluster, ["incr n"] * 3)
+    # A leader syncs lazily, so its copy may hold all that it has synced.
+    with pytest.raises(StorageError, match=r"^the memory of (L. )*A1 A2 A3 was saved") as refusal:
+        start(data)
+    follow_renaming(str(refusal.value))
+    with start(data) as cluster:
+        assert cluster.submit("get n").result().result == "8"
+
+
+@pytest.fixture
+def saved(data: Path) -> Path:
+    """The memory of A1, which alone has lost its log."""
+    with start(data) as cluster:
+        submit_all(cluster, ["incr n"] * 10)
+        tampering.delete(data / "A1")
+    return next(data.glob("A1/saved-*"))
+
+
+@pytest.mark.usefixtures("saved")
+def test_a_node_that_stays_down_names_its_saved_memory(data: Path) -> None:
+    for _ in range(2):
+        with start(data) as cluster:
+            submit_all(cluster, ["incr n"])
+            reason = cluster.why_down("A1")
+    follow_renaming(reason)
+    with start(data) as cluster:
+        assert statuses(cluster) == {"up"}
+
+
+@pytest.mark.parametrize("change", ["voted", "started empty", "replaced", "cut", "foreign"])
+def test_saved_memory_that_may_lack_a_vote_is_not_named(data, saved: Path, change: str) -> None:
+    memory = saved.read_bytes()
+    if change == "voted":
+        saved.rename(saved.with_name("log-00000002"))
+    with start(data, allow_empty_disk=change == "started empty") as cluster:
+        if change == "replaced":
+            cluster.new_disk("A1").result()
+        submit_all(cluster, ["incr n"])
+    for log in data.glob("A1/log-*"):
+        log.unlink()
+    foreign = tampering.logs_in(data / "A2")[0].read_bytes()
+    if content := {"voted": memory, "cut": memory[:-20], "foreign": foreign}.get(change):
+        saved.write_bytes(content)
+    with start(data) as cluster:
+        assert cluster.status("A1") == "broken"
+        assert "was saved" not in cluster.why_down("A1")
