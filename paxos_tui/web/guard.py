@@ -21,7 +21,8 @@ def guard(temporary: str, event: str, args: tuple[Any, ...]) -> None:
     """
     if event == "open" and args[2] & (os.O_WRONLY | os.O_RDWR) and not isinstance(args[0], int):
         path = os.fsdecode(args[0])
-        if args[2] & os.O_EXCL and temporary in (path, os.path.dirname(path)):
+        # `TemporaryFile` names the folder itself, which no other call can open for writing.
+        if path == temporary or (args[2] & os.O_EXCL and os.path.dirname(path) == temporary):
             return
     elif event not in FORBIDDEN_EVENTS:
         return

@@ -7,6 +7,7 @@ import os
 import random
 import subprocess
 import sys
+from unittest.mock import Mock
 
 import pytest
 
@@ -62,3 +63,34 @@ held = SpilledBytes(bytes({CHUNK_BYTES}))
     command = [sys.executable, "-Werror", "-c", program]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     assert (done.stdout, done.stderr) == (f"{CHUNK_BYTES}\n", "")
+
+
+def test_a_failure_is_logged_once(monkeypatch: pytest.MonkeyPatch, caplog) -> None:
+    monkeypatch.setattr(os, "pwrite", Mock(side_effect=OSError(errno.EDQUOT, "over the quota")))
+    for _ in range(2):
+        SpilledBytes(DATA)
+    assert caplog.text.count("a temporary file failed: over the quota") == 1
+
+
+@pytest.mark.parametrize("has_unnamed_files", [True, False], ids=["Linux", "macOS"])
+def test_the_guard_of_a_visitor_allows_spilling_but_no_other_file(tmp_path, has_unnamed_files):
+    program = f"""
+import functools, sys, tempfile
+from paxos_engine.trace.store.block_store import BlockStore
+from paxos_engine.trace.store.spill import SpilledBytes
+from paxos_tui.web.guard import guard
+tempfile._O_TMPFILE_WORKS &= {has_unnamed_files}
+sys.addaudithook(functools.partial(guard, tempfile.gettempdir()))
+BlockStore(100).append(b"events")
+spilled = SpilledBytes(bytes({CHUNK_BYTES}))
+print(len(spilled.read()), len(spilled._rest))
+try:
+    open(tempfile.gettempdir() + "/export.txt", "w")
+except PermissionError:
+    print("refused")
+"""
+    command = [sys.executable, "-c", program]
+    environment = os.environ | {"TMPDIR": str(tmp_path)}
+    done = subprocess.run(command, capture_output=True, text=True, check=False, env=environment)
+    assert (done.stdout, done.stderr) == (f"{CHUNK_BYTES} 0\nrefused\n", "")
+    assert not list(tmp_path.iterdir())

@@ -5,14 +5,17 @@ All of them share one file, because a long run has more than a process may open.
 
 from __future__ import annotations
 
-import contextlib
+import logging
 import os
 import tempfile
 import weakref
+from functools import cache
 from itertools import count
 from typing import Final
 
 CHUNK_BYTES: Final = 16 << 10
+
+_log = logging.getLogger(__name__)
 
 
 class _SpillFile:
@@ -40,6 +43,11 @@ _open_files: Final[weakref.WeakValueDictionary[int, _SpillFile]] = weakref.WeakV
 """By process id, because a forked process must not write to its parent's file."""
 
 
+@cache
+def _warn_once(reason: str) -> None:
+    _log.warning("old checkpoints stay in memory, because a temporary file failed: %s", reason)
+
+
 class SpilledBytes:
     """Bytes in the temporary file, whose space is reused once this object is dropped.
 
@@ -49,8 +57,10 @@ class SpilledBytes:
     def __init__(self, data: bytes) -> None:
         self._offsets: list[int] = []
         if len(data) >= CHUNK_BYTES:
-            with contextlib.suppress(OSError):
+            try:
                 self._write(memoryview(data))
+            except OSError as error:
+                _warn_once(error.strerror or str(error))
         self._rest = data[len(self._offsets) * CHUNK_BYTES :]
 
     def read(self) -> bytes:
