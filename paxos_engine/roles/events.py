@@ -458,7 +458,7 @@ class Restarted(Event, frozen=True):
     `note` begins with `UNSAFE` if an option allowed something that may break agreement. `newest`
     and `disk` are used only at the start of a trace. `newest` has the node's latest instances in
     order, as many as the writer chooses: an acceptor's votes, or what a leader knows as chosen.
-    Checkers ignore it.
+    A leader's list tells checkers which values it may pass on without votes in this trace.
     """
 
     name: ClassVar[str] = "restarted"

@@ -245,7 +245,12 @@ HARMLESS: dict[str, dict[str, str]] = {
     "submitted": {"node": DISPLAY},
     "sent reply": dict.fromkeys(("client", "sequence"), HINT),
     "answered": {"node": DISPLAY, "seconds": DISPLAY, "outcome": "`unknown` promises nothing"},
-    "restarted": {"node": SCRIPT, "disk": SCRIPT, "note": DISPLAY, "newest": DISPLAY},
+    "restarted": {
+        "node": SCRIPT,
+        "disk": SCRIPT,
+        "note": DISPLAY,
+        "newest": "it matters only in a run that continues from disks, which has tests of its own",
+    },
     "admitted": dict.fromkeys(("node", "disk", "has_history"), SCRIPT) | {"mark": DISK},
 }
 """Event or message -> field -> why a change of it alone cannot make a run unsafe."""
