@@ -30,6 +30,7 @@ class _Submitter(NamedTuple):
 
     name: str
     id: str
+    email: str
 
 
 def _blackboard_students(uploads: Sequence[Upload], entries: Sequence[Entry]) -> list[Upload]:
@@ -82,7 +83,9 @@ def _gradescope_students(uploads: Sequence[Upload], entries: Sequence[Entry]) ->
     for folder, submitters in _gradescope_submitters(metadata).items():
         upload = unclaimed.pop(folder, without_files)
         for submitter in submitters:
-            student = upload.student._replace(name=submitter.name or folder, id=submitter.id)
+            student = upload.student._replace(
+                name=submitter.name or folder, id=submitter.id, email=submitter.email
+            )
             tiebreak = "" if submitter.id else folder
             named.append(replace(upload, student=student, tiebreak=tiebreak))
     return [*named, *unclaimed.values()]
@@ -106,8 +109,8 @@ def _gradescope_submitters(file: File) -> dict[str, list[_Submitter]]:
 
 def _submitter(person: Any) -> _Submitter:
     name = person.get(":name", "")
-    identifier = person.get(":sid") or person.get(":email", "")
-    return _Submitter(name.strip(), identifier.strip())
+    email = person.get(":email", "").strip()
+    return _Submitter(name.strip(), person.get(":sid", "").strip() or email, email)
 
 
 class Layout(NamedTuple):

@@ -2,7 +2,8 @@
 
 A wrong mark is worse than a missing one, since nobody notices it. So a row is taken only for an id
 of the right kind, or for a name that is equal after the course system's own change of names, and
-only if no other row fits. Similar names are merely candidates, which the teacher gets to see.
+only if no other row fits. Separators count in the names of groups, but not in those of people.
+Similar names are merely candidates, which the teacher gets to see.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from paxos_tui.marking.names import (
     loose_words,
     moodle_group_name,
     moodle_zip_name,
+    person_key,
     spelling_of,
 )
 from paxos_tui.marking.rosters import Enrolled
@@ -133,32 +135,43 @@ class _Names:
 
     def __init__(self, students: Sequence[Enrolled], spelling: Spelling) -> None:
         self._spelling = spelling
-        expected = spelling.expected
-        self._family_first = _Index(students, lambda row: [expected(_family_first(row))])
-        self._usual = _Index(students, lambda row: map(expected, [row.name, _given_first(row)]))
-        if spelling.is_family_first:
-            self._usual = self._family_first
+        self._given_first = self._index(students, _given_first)
+        self._family_first = self._index(students, _family_first)
+
+    def _index(self, students: Sequence[Enrolled], name_of: Callable[[Enrolled], str]) -> _Index:
+        return _Index(students, lambda row: [person_key(self._spelling.expected(name_of(row)))])
+
+    def _key(self, name: str) -> str:
+        return person_key(self._spelling.found(name))
 
     def usual(self, name: str) -> list[Enrolled]:
-        """Return the rows with a name in the usual order, or in that of the gradebook."""
-        return self._usual[self._spelling.found(name)]
+        """Return the rows with a name in the system's order, or in the one that a comma shows."""
+        if self._spelling.is_family_first:
+            return self.family_first(name)
+        as_written = self._given_first[self._key(name)]
+        family_name, comma, given_name = name.partition(",")
+        if not comma:
+            return as_written
+        # A worksheet does not say where a family name of several words begins.
+        turned = self._given_first[self._key(f"{given_name} {family_name}")]
+        with_suffix = [row for row in as_written if "," in _given_first(row)]  # "Al Roy, Jr."
+        return _merged(self.family_first(name), turned, with_suffix)
 
     def family_first(self, name: str) -> list[Enrolled]:
         """Return the rows with a name that begins with the family name."""
-        return self._family_first[self._spelling.found(name)]
+        return self._family_first[self._key(name)]
 
     def find_all(self, names: Sequence[str]) -> list[list[Enrolled]]:
         """Return the rows for each name of a download.
 
         Li Wei is not Wei Li. So the family name comes first only if most of the class has it so.
         """
-        usual = [self.usual(name) for name in names]
-        family_first = [self.family_first(name) for name in names]
-        usual_count = sum(map(bool, usual))
-        family_first_count = sum(map(bool, family_first))
-        if family_first_count > max(1, len(names) // 2, usual_count):
-            return family_first
-        return usual
+        unclear = [name for name in names if "," not in name]
+        usual_count = sum(bool(self.usual(name)) for name in unclear)
+        family_first_count = sum(bool(self.family_first(name)) for name in unclear)
+        if family_first_count > max(1, len(unclear) // 2, usual_count):
+            return [self.usual(name) if "," in name else self.family_first(name) for name in names]
+        return [self.usual(name) for name in names]
 
 
 class _Matcher:
@@ -234,7 +247,8 @@ class _Matcher:
         if not rows or self._has_id_and_name(student):
             return _single(rows)
         namesakes = self._names_for("Moodle").usual(student.name)
-        if is_participant_id and not namesakes and not self._members(student):
+        is_somebody_else = bool(namesakes) and set(rows).isdisjoint(namesakes)
+        if is_participant_id and not is_somebody_else and not self._members(student):
             return _single(rows)
         return Match(rows, _OTHER_NAME)
 
@@ -254,12 +268,18 @@ class _Matcher:
         """Match by a login, a student number or an email address, or else by the name."""
         # Without a course system, the name of a file may be any of these.
         keys = [_id_key(student.id if system else student.name) for student in students]
-        by_alias = [self._aliases[key] for key in keys]
+        by_alias = [
+            _merged(self._aliases[key], self._aliases[_id_key(student.email)])
+            for student, key in zip(students, keys, strict=True)
+        ]
         is_known = [bool(rows) for rows in by_alias]
         if system == "GitHub Classroom" and not _is_most(is_known):
             return [Match()] * len(students)  # names on GitHub, which anybody may have chosen
         matches = []
         by_name = self._match_names(system, students)
+        shares_numbers = any(self._are_known(map(_number_of, students)))
+        # Many use a private address, so a few equal ones say nothing about the rest.
+        shares_emails = _is_most(self._are_known(student.email for student in students))
         for student, key, rows, name_match in zip(students, keys, by_alias, by_name, strict=True):
             if rows and not system:
                 matches.append(_single(_merged(rows, self._ids[key], name_match.rows)))
@@ -267,11 +287,14 @@ class _Matcher:
                 matches.append(Match(_merged(rows, name_match.rows), _OTHER_NAME))
             elif rows:
                 matches.append(_single(rows))
-            elif student.id and any(is_known):
+            elif (shares_numbers and _number_of(student)) or (shares_emails and student.email):
                 matches.append(Match())  # both sides have such ids, so this is somebody else
             else:
                 matches.append(name_match)
         return matches
+
+    def _are_known(self, aliases: Iterable[str]) -> list[bool]:
+        return [bool(self._aliases[_id_key(alias)]) for alias in aliases if alias]
 
     def _match_names(self, system: str, students: Sequence[Student]) -> list[Match]:
         found = self._names_for(system).find_all([student.name for student in students])
@@ -293,6 +316,8 @@ class _Matcher:
     def _has_similar_name(self, student: Student) -> bool:
         """Return whether a student's name has all the words of the row with their id."""
         row, *_ = self._rows_with_id(student)
+        if row in self._names_for(student.system).usual(student.name):
+            return True
         words = set(loose_words(student.name))
         row_words = set(loose_words(row.name))
         return self._has_id_and_name(student) or (bool(row_words) and row_words <= words)
@@ -309,6 +334,11 @@ def _given_first(row: Enrolled) -> str:
 
 def _family_first(row: Enrolled) -> str:
     return f"{row.family_name} {row.given_name}"
+
+
+def _number_of(student: Student) -> str:
+    """Return a student's number or login, or "" if their email address stands in for it."""
+    return "" if student.id == student.email else student.id
 
 
 def _id_key(text: str) -> str:

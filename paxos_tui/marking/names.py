@@ -70,6 +70,16 @@ def typed_name(name: str) -> str:
     return " ".join(composed(name).casefold().replace("_", " ").split())
 
 
+def person_key(name: str) -> str:
+    """Return a person's name without case and separators. Accents stay, and 1-11 is not 11-1."""
+    spaced = "".join(" " if _is_separator(letter) else letter for letter in typed_name(name))
+    return re.sub(r"(?<!\d) | (?!\d)", "", " ".join(spaced.split()))
+
+
+def _is_separator(letter: str) -> bool:
+    return letter in ",.'\u2019" or unicodedata.category(letter) == "Pd"  # any dash
+
+
 def loose_words(name: str) -> list[str]:
     """Return the words of a name without accents. Different people can have the same ones."""
     without_apostrophes = re.sub(r"['\u2019]", "", folded(name))

@@ -124,7 +124,7 @@ def _worksheet(header: Sequence[str], rows: _Rows) -> Roster | None:
     for index, row in enumerate(rows[1:], 1):
         if participant := _PARTICIPANT.fullmatch(row[columns.identifier]):
             name = row[columns.identifier if columns.name is None else columns.name]
-            given_name, _, family_name = name.rpartition(" ")
+            given_name, family_name = _split_full_name(name)
             student = Enrolled(
                 index,
                 name,
@@ -138,6 +138,15 @@ def _worksheet(header: Sequence[str], rows: _Rows) -> Roster | None:
             students.append(student)
     points = rows[1][columns.maximum] if students and columns.maximum is not None else ""
     return Roster("Moodle", students, {columns.grade: points})
+
+
+def _split_full_name(name: str) -> tuple[str, str]:
+    """Return the given and the family name of "Ada Adams" or "Adams, Ada"."""
+    if "," in name:
+        family_name, _, given_name = name.partition(",")
+    else:
+        given_name, _, family_name = name.rpartition(" ")
+    return given_name.strip(), family_name
 
 
 def _columns_by_heading(header: Sequence[str]) -> _WorksheetColumns | None:

@@ -12,6 +12,7 @@ class Student(NamedTuple):
         raw_name: the bytes of the name, if the download does not say how they are encoded.
         other_reading: who else the file names can stand for; see `canvas.py`.
         is_guess: whether the download gives no reason to prefer this reading to the other.
+        email: their address, if the download has it. Without a student number it is the `id` too.
     """
 
     name: str
@@ -20,3 +21,4 @@ class Student(NamedTuple):
     raw_name: bytes = b""
     other_reading: Student | None = None
     is_guess: bool = False
+    email: str = ""

@@ -141,11 +141,16 @@ def _random_download(rng, system, people):
     return files
 
 
+def _compared_name(system, person):
+    name = _written_name(system, person).strip()
+    return name if person.group else re.sub("[-' ]", "", name).lower()
+
+
 def _random_export(rng, system, people):
     """Return a tutor's part of a class. Equal names stay together: nothing tells them apart."""
-    names = sorted({_written_name(system, person).strip() for person in people})
+    names = sorted({_compared_name(system, person) for person in people})
     absent = rng.sample(names, len(names) // 4)
-    return [person for person in people if _written_name(system, person).strip() not in absent]
+    return [person for person in people if _compared_name(system, person) not in absent]
 
 
 @pytest.mark.parametrize(
@@ -185,6 +190,89 @@ def test_no_mark_reaches_another_row(tmp_path, system, has_groups, rows_of, min_
                 assert marked <= set(owners), (seed, submission.student)
             outcomes[bool(marked)] += 1
     assert outcomes[True] >= min_share * outcomes.total()
+
+
+ORDINARY_NAMES = [
+    *SIMILAR_NAMES[0],
+    *SIMILAR_NAMES[-1],
+    ("Wei", "Li"),
+    ("Li", "Wei"),
+    ("Al", "O'Neil"),
+    ("Ann-Marie", "Roy"),
+    ("Eva", "van der Berg"),
+    ("John F.", "Díaz"),
+    ("रीना", "राय"),
+]
+"""No two differ only in their separators."""
+
+
+def _code_of(person):
+    return f"{BOTH}# {person.id}"
+
+
+def _moodle_download(rng, people):
+    form = rng.choice(["{0.given} {0.family}", "{0.family}, {0.given}", "{0.given}{0.family}"])
+    prefixes = [f"{_in_moodle(form.format(person))}_{person.id}" for person in people]
+    return dict(zip(_moodle_files(*prefixes), map(_code_of, people), strict=True))
+
+
+def _typed_download(rng, people):
+    files = {}
+    for person in people:
+        name = rng.choice([person.name, f"{person.family}, {person.given}"])
+        name = re.sub("[-' ]", rng.choice(["", " ", "_", "-", "."]), name)
+        files[f"{rng.choice([name, name.lower()])}.py"] = _code_of(person)
+    return files
+
+
+def _gradescope_files(submitters):
+    """Return an export. Each submitter is a person, their student number and their address."""
+    files = {"export/submission_metadata.yml": ""}
+    for person, number, email in submitters:
+        files[f"export/submission_{person.id}/mine.py"] = _code_of(person)
+        files["export/submission_metadata.yml"] += (
+            f"submission_{person.id}:\n  :submitters:\n  - :name: {person.name}\n"
+            f"    :sid: '{number}'\n    :email: {email}\n"
+        )
+    return files
+
+
+def _gradescope_download(rng, people):
+    return _gradescope_files((p, rng.choice(["", p.id + 1]), f"s{p.id}@x.edu") for p in people)
+
+
+def _export_with_emails(people):
+    header = ["First name", "Last name", "Email address", "Assignment: Paxos (Real)"]
+    return [header] + [[p.given, p.family, f"s{p.id}@x.edu", "-"] for p in people]
+
+
+def _worksheet_with_commas(people):
+    header = ["Identifier", "Full name", "Grade", "Maximum grade"]
+    return [header] + [[f"Participant {p.id}", f"{p.family}, {p.given}", "", "6"] for p in people]
+
+
+@pytest.mark.parametrize("download_of", [_moodle_download, _typed_download, _gradescope_download])
+@pytest.mark.parametrize(
+    "rows_of",
+    [_canvas_gradebook, _moodle_export, _export_with_emails, _worksheet, _worksheet_with_commas],
+)
+@pytest.mark.parametrize("seeds", [6, pytest.param(200, marks=pytest.mark.soak)])
+def test_in_an_ordinary_class_everybody_gets_their_own_mark(tmp_path, download_of, rows_of, seeds):
+    for seed in range(seeds):
+        rng = random.Random(seed)
+        names = rng.sample(ORDINARY_NAMES, 10)
+        people = [Person(*name, number) for number, name in enumerate(names, 1)]
+        submitters = people[:-1]
+        exported = people[1:]
+        download = zipped(download_of(rng, submitters))
+        submissions, gradebook = _open(tmp_path, download, rows_of(exported))
+        id_in = {row.row: p.id for row, p in zip(gradebook.students, exported, strict=True)}
+        matching = match_students([submission.student for submission in submissions], gradebook)
+        owners = {}
+        for submission, match in zip(submissions, matching.matches, strict=True):
+            owner = int(submission.solutions[0].main.read().decode().partition("#")[2])
+            owners.update({id_in[row]: owner for row in match.certain_rows})
+        assert owners == {person.id: person.id for person in people[1:-1]}, seed
 
 
 def _transfer(tmp_path, download, rows, encoding="utf-8"):
@@ -263,6 +351,23 @@ def test_a_similar_name_is_only_a_candidate(tmp_path):
     assert marked == ["Al"]
     assert "Hùng Nguyễn (1), who may be: Hưng Nguyễn (2)" in report
     assert "Li Wei (3), who may be: Wei Li (4)" in report
+
+
+@pytest.mark.parametrize(
+    ("name", "marked"),
+    [("AnnMarieRoy", []), ("Wei, Li", []), ("Al Roy, Jr", ["Al"]), ("Seat 11-1", [])],
+)
+def test_a_name_without_its_separators_must_still_be_one_persons(tmp_path, name, marked):
+    names = [*SIMILAR_NAMES[3], ("Wei", "Li"), ("Al", "Roy, Jr."), ("Seat", "1-11")]
+    rows = _moodle_export([Person(*parts, number) for number, parts in enumerate(names)])
+    assert _transfer(tmp_path, [f"{name}.py"], rows)[0] == marked
+
+
+@pytest.mark.parametrize("rows_of", [_moodle_export, _export_with_emails])
+def test_a_namesake_with_other_ids_gets_no_mark(tmp_path, rows_of):
+    ada, ben, cleo = TEAMS[:3]
+    files = _gradescope_files([(ada, 2, "s1@x.edu"), (ben, 3, "s2@x.edu"), (cleo, 9, "s9@x.edu")])
+    assert _transfer(tmp_path, zipped(files), rows_of(TEAMS))[0] == ["Ada", "Ben"]
 
 
 def test_a_site_may_put_all_family_names_first(tmp_path):
