@@ -144,6 +144,7 @@ def _parse_top(top: TomlTable) -> Scenario:
         wrong=wrong,
         puzzle=puzzle,
         code=None,
+        edition=1,
         about=_subject(top, parser.start),
         **texts,
     )
