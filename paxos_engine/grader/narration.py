@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, message_name
+from paxos_engine.grader.cited_rules import CitedRule
 from paxos_engine.grader.log.causes import LOG_RULES, log_breach, log_cause
 from paxos_engine.grader.log.repeats import Repeat, find_repeats
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message, Number, method_name, number_text
@@ -61,7 +62,7 @@ class Focus:
     node: str
     method: str
     line: int
-    rule: str
+    rule: CitedRule | None
     detail: str
     before: NodeText | None
     after: NodeText | None

@@ -88,7 +88,7 @@ def test_a_breach_before_a_failure_is_named_with_its_slot_and_lines(cluster_with
     cluster.give("L2", TIMEOUT, "A1")
     _, text = cluster.report()
     assert "Step 14 is the first to break the rule that a promise hides no vote." in text
-    assert text.endswith("the slot #2 lines run 10, 13, 16-18")
+    assert "the slot #2 lines run 10, 13, 16-18 See lesson" in text
 
 
 def test_whole_slots_and_takeovers_go_from_a_story(cluster_with):

@@ -20,6 +20,7 @@ from paxos_engine.grader.blame.execution_trace import (
 from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
 from paxos_engine.grader.blame.statements import is_attribute
 from paxos_engine.grader.blame.tallies import has_answered, reading
+from paxos_engine.grader.cited_rules import CodeRule
 from paxos_engine.grader.messages import Kind, Message, Number, number_text
 from paxos_engine.grader.steps import acceptor_names
 from paxos_engine.trace.wording import counted, listed
@@ -36,12 +37,9 @@ _ANSWERS: Final = {"accept": _Answer("promise", "promise"), "learn": _Answer("ac
 """The answers that each action needs."""
 
 _RULES: Final = {
-    "accept": "a majority promises a number before a value is proposed under it",
-    "learn": "a majority accepts a value under one number before it is learned",
+    "accept": CodeRule.MAJORITY_PROMISES,
+    "learn": CodeRule.MAJORITY_VOTES,
 }
-
-_ONCE: Final = "each acceptor counts once"
-_OWN_NUMBER: Final = "an answer counts only for its own number"
 
 
 def answers_to(evidence: Evidence, action: Sent, number: Number) -> list[int]:
@@ -79,10 +77,14 @@ def too_few(evidence: Evidence, action: Sent, number: Number) -> Cause:
         ):
             # A log may hold a message twice. It is the count that has to go by sender.
             return Cause(
-                action.step, f"repeated {noun}", text, lines_of(test, recorder, action), _ONCE
+                action.step,
+                f"repeated {noun}",
+                text,
+                lines_of(test, recorder, action),
+                CodeRule.COUNTS_ONCE,
             )
         lines = lines_of(recorder, test, action)
-        return Cause(repeats[0], f"repeated {noun}", text, lines, _ONCE)
+        return Cause(repeats[0], f"repeated {noun}", text, lines, CodeRule.COUNTS_ONCE)
     if test is None:
         lines = lines_of(last_test(evidence.ran(action)), action)
         return Cause(action.step, "no quorum", f"{node} {outcome}", lines, _RULES[kind])
@@ -218,7 +220,13 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
             text = f"{node} keeps {answer}{where} when it sends {message_name(begin.message)}"
             keeper = copier or _reuser(evidence, begin, step) or missing_reset(trace, begin, kept)
             lines = lines_of(keeper, begin, recorder, action)
-            return Cause(begin.step, f"kept {noun}", f"{text}, so it {outcome}", lines, _OWN_NUMBER)
+            return Cause(
+                begin.step,
+                f"kept {noun}",
+                f"{text}, so it {outcome}",
+                lines,
+                CodeRule.COUNTS_BY_NUMBER,
+            )
     text = f"{node} counts {answer}, so it {outcome}"
     # Some code keeps every answer with its number, and selects among them when it counts.
     selection = number_test(evidence.ran(action), number)
@@ -227,13 +235,15 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
         names = changed_by(trace.of(step))
         count = trace.caller(test)
         lines = lines_of(selection if is_loose else None, trace.reader(count, names), count, action)
-        return Cause(action.step, f"stale {noun}", text, lines, _OWN_NUMBER)
+        return Cause(action.step, f"stale {noun}", text, lines, CodeRule.COUNTS_BY_NUMBER)
     before = [
         point for point in trace.of(step) if recorder is None or point.index <= recorder.index
     ]
     check = number_test(before, message.number) or (selection if is_loose else None)
     check = check or _missing_check(trace, before if recorder else [], message.number)
-    return Cause(step, f"stale {noun}", text, lines_of(check, recorder, action), _OWN_NUMBER)
+    return Cause(
+        step, f"stale {noun}", text, lines_of(check, recorder, action), CodeRule.COUNTS_BY_NUMBER
+    )
 
 
 def _missing_check(trace: ExecutionTrace, ran: list[Point], number: Number) -> Point | None:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from paxos_engine.grader.alone.rules import RuleChecker
 from paxos_engine.grader.blame.execution_trace import ExecutionTrace, Point
+from paxos_engine.grader.cited_rules import CitedRule
 from paxos_engine.grader.messages import Kind, Message, number_text
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.story import Move, Played
@@ -28,7 +29,7 @@ class Cause(NamedTuple):
     kind: str
     text: str
     lines: tuple[int, ...]
-    rule: str = ""
+    rule: CitedRule | None = None
 
 
 class Sent(NamedTuple):

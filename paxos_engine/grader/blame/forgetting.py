@@ -14,13 +14,14 @@ from paxos_engine.grader.blame.execution_trace import (
     occurrences,
     written_by,
 )
+from paxos_engine.grader.cited_rules import CodeRule
 from paxos_engine.grader.messages import CRASH, Number, number_text
 
 _SUBJECTS: Final = {
-    "promise": ("its promise of {}", "a promise survives a crash"),
-    "accepted": ("its vote under {}", "a vote survives a crash"),
-    "prepare": ("its number {}", "a number is not used again after a crash"),
-    "accept": ("its proposal under {}", "a number has only one value, even after a crash"),
+    "promise": ("its promise of {}", CodeRule.SAVES_PROMISE),
+    "accepted": ("its vote under {}", CodeRule.SAVES_VOTE),
+    "prepare": ("its number {}", CodeRule.SAVES_NUMBER),
+    "accept": ("its proposal under {}", CodeRule.SAVES_PROPOSAL),
 }
 """What a node has to remember of each kind of message, and the rule that says so."""
 

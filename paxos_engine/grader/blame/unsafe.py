@@ -24,11 +24,9 @@ from paxos_engine.grader.blame.execution_trace import (
 )
 from paxos_engine.grader.blame.forgetting import failed_restart, forgotten
 from paxos_engine.grader.blame.statements import is_attribute
+from paxos_engine.grader.cited_rules import CodeRule
 from paxos_engine.grader.messages import CRASH, NO_NUMBER, Message, Number, number_text, vote_in
 from paxos_engine.grader.steps import VALUES
-
-TRUE_REPORT: Final = "a promise reports the vote with the highest number"
-TAKES_HIGHEST: Final = "the reported value with the highest number is proposed"
 
 _ACCEPT: Final = re.compile(r"\.accept\(|getattr\(")
 _PLAIN: Final = re.compile(r" (not )?[\w.()]+ [<>]=? [\w.()]+")
@@ -294,7 +292,7 @@ def _broken_promise(evidence: Evidence, said: Sent, vote: Sent) -> Cause:
         text = f"{node} accepts {high} without raising its promise,"
         text += f" so it accepts the lower {low} in step {vote.step}"
         lines = lines_of(*notes[:1], said, test)
-        return Cause(said.step, "vote is no promise", text, lines, "accepting a number promises it")
+        return Cause(said.step, "vote is no promise", text, lines, CodeRule.VOTE_PROMISES)
     # A misspelt name makes an attribute that `__init__` does not have.
     known = _initial_attributes(trace)
     is_lost = not any(known & set(point.changed) for point in notes) and reader is None
@@ -372,7 +370,7 @@ def _hidden_vote(evidence: Evidence, vote: Sent, promise: Sent) -> Cause:
         if point and promise.message not in evidence.without(promise, [step]):
             text = f"{node} loses its vote here, so it reports {report} in step {promise.step}"
             lines = lines_of(point, promise)
-            return Cause(step, "vote lost", text, lines, TRUE_REPORT)
+            return Cause(step, "vote lost", text, lines, CodeRule.REPORTS_HIGHEST)
     return _false_report(evidence, promise)
 
 
@@ -407,7 +405,7 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
             return cause
         text = f"{node} reports {report}, but it has accepted nothing"
         lines = lines_of(_inventor(evidence, promise), promise)
-        return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
+        return Cause(promise.step, "false report", text, lines, CodeRule.REPORTS_HIGHEST)
     vote = votes[-1]
     trace = evidence.trace(node)
     number = vote.message.number
@@ -431,7 +429,7 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
         writers = [point for point in ran if outdated & point.statement.writes]
         tests = [point for point in _after_check(evidence, vote) if point.statement.is_condition]
         lines = lines_of(*tests[-1:], *writers, trace.recorder(vote.step, reads), vote, promise)
-        return Cause(vote.step, "vote not noted", text, lines, TRUE_REPORT)
+        return Cause(vote.step, "vote not noted", text, lines, CodeRule.REPORTS_HIGHEST)
     text = f"{node} reports {report}, but it has accepted {truth} in step {vote.step}"
     picks = [
         trace.writer(point, name)
@@ -439,7 +437,7 @@ def _false_report(evidence: Evidence, promise: Sent) -> Cause:
         if not is_attribute(name) and is_reported(point.text(name))
     ]
     lines = lines_of(_overwriter(evidence, promise, promise.step), *picks[:1], promise)
-    return Cause(promise.step, "false report", text, lines, TRUE_REPORT)
+    return Cause(promise.step, "false report", text, lines, CodeRule.REPORTS_HIGHEST)
 
 
 def _keeps_older_vote(ran: list[Point], vote: Sent, promise: Sent) -> bool:
@@ -483,7 +481,7 @@ def _invented_by_restart(evidence: Evidence, promise: Sent) -> Cause | None:
                 text = f"{node} restores a vote that it never gave,"
                 text += f" so it reports {_report_text(promise)} in step {promise.step}"
                 lines = lines_of(writer, promise)
-                return Cause(writer.step, "false report", text, lines, TRUE_REPORT)
+                return Cause(writer.step, "false report", text, lines, CodeRule.REPORTS_HIGHEST)
     return None
 
 
@@ -525,7 +523,7 @@ def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent
     first = (point and _own_number_noted(evidence, point, number)) or point
     step = first.step if first else proposal.step
     text = f"{node} {what}, although {fact}"
-    return Cause(step, kind, text, lines_of(first, point, proposal), TAKES_HIGHEST)
+    return Cause(step, kind, text, lines_of(first, point, proposal), CodeRule.TAKES_HIGHEST)
 
 
 def _own_number_noted(evidence: Evidence, test: Point, number: Number) -> Point | None:

@@ -11,6 +11,7 @@ from typing import Final
 
 from paxos_engine.grader.alone.rules import FirstBreach, Rule, RuleChecker
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.cited_rules import CitedRule, LogRule
 from paxos_engine.grader.log.first_slot import FirstSlot, played_in_slot
 from paxos_engine.grader.log.guesses import first_slot_guess
 from paxos_engine.grader.messages import NO_OP, Vote, number_text, vote_in
@@ -19,18 +20,14 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.story import Move, Run, Story
 from paxos_engine.trace.wording import counted, listed
 
-LOG_RULES: Final = {rule: str(rule) for rule in Rule} | {
-    Rule.ONE_VALUE: "a leader proposes one command for a number and a slot",
-    Rule.ALLOWED_VALUE: "a leader proposes for a slot only what a majority of promises allows",
-    Rule.LEARNS_CHOSEN: "a leader applies only what a majority has voted for in one slot",
-    Rule.OWN_NUMBERS: "leaders share no number",
+LOG_RULES: Final[dict[Rule, CitedRule]] = {
+    **{rule: rule for rule in Rule},
+    Rule.ONE_VALUE: LogRule.ONE_COMMAND,
+    Rule.ALLOWED_VALUE: LogRule.ALLOWED_COMMAND,
+    Rule.LEARNS_CHOSEN: LogRule.APPLIES_CHOSEN,
+    Rule.OWN_NUMBERS: LogRule.OWN_NUMBERS,
 }
 """The rules for each node, in the words of a log."""
-
-FREE_SLOT: Final = "a new command gets a slot that no promise reports and no proposal uses"
-IN_ORDER: Final = "a leader applies the slots in their order, and waits at an open one"
-OUTBIDS: Final = "a leader that is refused tries again with a higher number"
-FINISHES: Final = "a new leader proposes each unfinished slot again, and the no-op for a gap"
 
 
 def log_breach(program: Program, run: Run) -> FirstBreach | None:
@@ -117,7 +114,7 @@ def _broken_rule(run: Run, breach: FirstBreach) -> Cause:
     return Cause(breach.step, _kind_of(breach.rule), f"{node} {detail}", (), rule)
 
 
-def _objection_to_proposal(run: Run, breach: FirstBreach) -> tuple[str, str]:
+def _objection_to_proposal(run: Run, breach: FirstBreach) -> tuple[str, CitedRule]:
     """Return why a leader may not send an accept, and the rule to show with that."""
     rule = LOG_RULES[breach.rule]
     promises = _promises_before(run, breach)
@@ -127,7 +124,7 @@ def _objection_to_proposal(run: Run, breach: FirstBreach) -> tuple[str, str]:
     if breach.rule is Rule.OWN_NUMBERS:
         return "another leader has proposed another command there under that number", rule
     if run.played[breach.step - 1].move.message.kind == "request":
-        rule = FREE_SLOT
+        rule = LogRule.FREE_SLOT
     if breach.rule is Rule.ONE_VALUE:
         return "it has proposed another command there under that number", rule
     reports = [move for move in promises if move.message.value]
@@ -150,17 +147,17 @@ def _wrongly_applied(fault: Fault, run: Run) -> Cause:
     *earlier, command = run.log.applied[node]
     if fault is Fault.APPLIED_NO_OP:
         text = "passes None to node.apply"
-        rule = "a leader skips no-ops"
+        rule = LogRule.SKIPS_NO_OPS
     elif fault is Fault.APPLIED_TWICE:
         slots = [str(slot) for slot in run.slots if command in run.log.chosen.get(slot, ())]
         text = f"applies {command} again, which is chosen in {_slots_text(slots)}"
-        rule = "a leader applies a command once, even if it is in several slots"
+        rule = LogRule.APPLIES_ONCE
     elif fault is Fault.APPLIED_UNCHOSEN:
         text = f"applies {command}, but no majority has voted for it in one slot under one number"
         vote = run.played[-1].move.message
         if vote.kind == "accepted" and vote.value != command:
             text += f". The vote that it has just got is for {_command_text(vote.value)}"
-        rule = LOG_RULES[Rule.LEARNS_CHOSEN]
+        rule = LogRule.APPLIES_CHOSEN
     else:
         skipped = run.log.next_slot(earlier)
         text = f"applies {command} from slot {run.log.slot_of(command)}, but"
@@ -168,7 +165,7 @@ def _wrongly_applied(fault: Fault, run: Run) -> Cause:
             text += f" has not applied {run.log.command_in(skipped)} from slot {skipped}"
         else:
             text += f" nothing is chosen in slot {skipped} yet"
-        rule = IN_ORDER
+        rule = LogRule.IN_ORDER
     return Cause(len(run.played), _kind_of(fault), f"{node} {text}", (), rule)
 
 
@@ -202,17 +199,17 @@ def _stall(evidence: Evidence, run: Run, leader: str, begin: int, end: int) -> C
     promises = evidence.steps(leader, max(prepared, default=begin), end, "promise")
     if len({evidence.move(step).sender for step in promises}) < run.majority:
         text = f"{leader} gets no majority of promises after this timeout, nor after a later one"
-        return Cause(begin, "no takeover", text, (), OUTBIDS)
+        return Cause(begin, "no takeover", text, (), LogRule.OUTBIDS)
     text = f"{leader} has a majority of promises, but proposes nothing for slot {slot}"
     if slot in run.log.chosen:
         text += f", so it never applies {run.log.command_in(slot)}, which is chosen there"
-        return Cause(promises[-1], "slot left out", text, (), FINISHES)
+        return Cause(promises[-1], "slot left out", text, (), LogRule.FINISHES)
     if any(sent.message.slot > slot for sent in accepts):
-        return Cause(promises[-1], "gap", f"{text}, so the log has a gap", (), FINISHES)
+        return Cause(promises[-1], "gap", f"{text}, so the log has a gap", (), LogRule.FINISHES)
     requests = evidence.steps(leader, begin, end, "request")
     step = requests[-1] if requests else promises[-1]
     text = f"{leader} has a majority of promises, but does not propose {run.waiting(leader)[0]}"
-    return Cause(step, "not proposed", text, (), "a leader proposes what it has not applied")
+    return Cause(step, "not proposed", text, (), LogRule.PROPOSES)
 
 
 def _unfinished(evidence: Evidence, accept: Sent, end: int) -> Cause:
@@ -230,7 +227,7 @@ def _unfinished(evidence: Evidence, accept: Sent, end: int) -> Cause:
         if len(voters) == evidence.majority:
             text = f"{node} has a majority of votes for slot {vote.slot},"
             text += f" but does not apply {vote.value}"
-            rule = "a leader applies every chosen command, and passes over no-ops and repeats"
+            rule = LogRule.APPLIES_ALL
             return Cause(step, "not applied", text, (), rule)
     return Cause(accept.step, "endless", f"{accept.node} begins an exchange that does not end", ())
 
@@ -243,9 +240,9 @@ def _refused(evidence: Evidence, accept: Sent, step: int) -> Cause:
     if any(sent.step < step and sent.message.number > number for sent in answers):
         text = f"{accept.node} keeps proposing under {number_text(number)}"
         text += f", although {acceptor} has promised a higher number"
-        return Cause(accept.step, "low number", text, (), OUTBIDS)
+        return Cause(accept.step, "low number", text, (), LogRule.OUTBIDS)
     text = f"{acceptor} does not vote for slot {accept.message.slot} under {number_text(number)}"
-    rule = "an acceptor votes unless it has promised a higher number"
+    rule = LogRule.VOTES
     return Cause(step, "accept refused", text, (), rule)
 
 

@@ -19,6 +19,7 @@ from rich.text import Text
 
 from paxos_engine.grader.alone.doubts import Doubt
 from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.lessons import lesson_for
 from paxos_engine.grader.log.causes import LOG_RULES
 from paxos_engine.grader.log.first_slot import FirstSlot
 from paxos_engine.grader.log.repeats import Repeat
@@ -213,6 +214,7 @@ class GradeReport:
         if self.narration is not None:
             yield from _story_lines(self.narration, self.program)
             yield from self._focus_lines(self.narration)
+            yield from _lesson_lines(self.narration, with_command=with_command)
             if with_command and self.opens_in_lab:
                 yield from self._command_lines()
         elif self.grade.error:
@@ -309,10 +311,8 @@ class GradeReport:
 
     def _command_lines(self) -> Iterator[str]:
         name = visible(shlex.quote(str(self.program.path)), full=True)
-        label = "To step through it:"
         command = f"paxos-tui grade {name}{effort_option(self.effort)} --lab"
-        # A command that is wrapped cannot be copied.
-        yield from [line] if _fits(line := f"{label} {command}") else [label, f"  {command}"]
+        return _labelled_command("To step through it:", command)
 
     def _source_line(self, line: int) -> Iterator[str]:
         if found := self.program.sources.place(line):
@@ -335,6 +335,23 @@ def effort_hint(effort: int) -> str:
     if effort > 1:
         return f"This was --effort {effort}. A rare bug in a log may need still more runs."
     return "A rare bug in a log may need more runs: --effort 10 searches for longer."
+
+
+def _labelled_command(label: str, command: str) -> Iterator[str]:
+    if _fits(line := f"{label} {command}"):
+        yield line
+    else:
+        yield from wrapped("", label)
+        yield f"  {command}"  # a command that is wrapped cannot be copied
+
+
+def _lesson_lines(narration: Narration, *, with_command: bool) -> Iterator[str]:
+    if lesson := lesson_for(narration):
+        text = f'See lesson {lesson.label}, "{lesson.title}"'
+        if with_command:
+            yield from _labelled_command(f"{text}:", f"paxos-tui learn {lesson.id}")
+        else:
+            yield from wrapped("", f"{text}.")
 
 
 def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
@@ -566,6 +583,7 @@ def _search_data(searched: Searched) -> dict[str, Any]:
 def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
     story = narration.story
     focus = narration.focus
+    lesson = lesson_for(narration)
     return {
         "proposers": story.proposers,
         "acceptors": story.acceptors,
@@ -576,7 +594,8 @@ def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
         "applied": narration.applied,
         "step": focus.step,
         "node": focus.node,
-        "rule": focus.rule or None,
+        "rule": focus.rule,
+        "lesson": lesson and lesson.id,
         "breach": narration.breach and _breach_data(narration.breach),
         "detail": focus.detail or None,
         "kind": focus.kind,

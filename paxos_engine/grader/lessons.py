@@ -1,0 +1,103 @@
+"""The lesson of the built-in course that explains each mistake.
+
+Numbers and titles are repeated here, so that a process that grades need not load the course.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
+from paxos_engine.grader.narration import Narration
+from paxos_engine.grader.outcomes import Fault
+
+
+class CitedLesson(NamedTuple):
+    """A lesson, with the `rules` that it states, and `kinds` of cause that it is about."""
+
+    label: str
+    id: str
+    title: str
+    rules: tuple[CitedRule, ...] = ()
+    kinds: tuple[str, ...] = ()
+
+
+_FIRST: Final = CitedLesson("1", "two-phases", "Agree on one value")
+
+LESSONS: Final = (
+    _FIRST,
+    CitedLesson("2", "majority", "A majority is enough", kinds=("large quorum",)),
+    CitedLesson(
+        "3",
+        "overlap",
+        "Less than a majority",
+        rules=(Rule.LEARNS_CHOSEN, CodeRule.MAJORITY_PROMISES, CodeRule.MAJORITY_VOTES),
+    ),
+    CitedLesson(
+        "4",
+        "adopt",
+        "A second leader",
+        rules=(Rule.HIDES_NO_VOTE, Rule.TRUE_REPORT, CodeRule.REPORTS_HIGHEST),
+        kinds=("report ignored",),
+    ),
+    CitedLesson("5", "replace", "Accepted is not chosen", kinds=("none proposed",)),
+    CitedLesson("6", "highest", "Two reports", rules=(Rule.ALLOWED_VALUE, CodeRule.TAKES_HIGHEST)),
+    CitedLesson(
+        "7",
+        "stale-accept",
+        "A message from the past",
+        rules=(Rule.KEEPS_PROMISE, LogRule.VOTES),
+        kinds=("accept refused",),
+    ),
+    CitedLesson("7b", "vote-promises", "A vote is a promise too", rules=(CodeRule.VOTE_PROMISES,)),
+    CitedLesson(
+        "8", "disk", "A forgotten promise", rules=(CodeRule.SAVES_PROMISE, CodeRule.SAVES_VOTE)
+    ),
+    CitedLesson(
+        "9",
+        "duplicate",
+        "A repeated message",
+        rules=(Rule.PROMISES_AS_ASKED, CodeRule.COUNTS_ONCE, CodeRule.COUNTS_BY_NUMBER),
+    ),
+    CitedLesson(
+        "10",
+        "restart",
+        "A number used twice",
+        rules=(
+            Rule.ONE_VALUE,
+            Rule.OWN_NUMBERS,
+            CodeRule.SAVES_NUMBER,
+            CodeRule.SAVES_PROPOSAL,
+            LogRule.ONE_COMMAND,
+            LogRule.OWN_NUMBERS,
+        ),
+    ),
+    CitedLesson(
+        "11",
+        "duel",
+        "Duelling leaders",
+        rules=(LogRule.OUTBIDS,),
+        kinds=("low number", "gives up", "not reset"),
+    ),
+    CitedLesson(
+        "12", "commands", "Many decisions", rules=(LogRule.APPLIES_CHOSEN, LogRule.PROPOSES)
+    ),
+    CitedLesson("13", "log", "Commands in order", rules=(LogRule.IN_ORDER, LogRule.APPLIES_ALL)),
+    CitedLesson(
+        "14", "gap", "Fill a gap", rules=(LogRule.FREE_SLOT, LogRule.SKIPS_NO_OPS, LogRule.FINISHES)
+    ),
+    CitedLesson("15", "no-op", "Why a no-op is safe", rules=(LogRule.ALLOWED_COMMAND,)),
+    CitedLesson("16", "retry", "Pay only once", rules=(LogRule.APPLIES_ONCE,)),
+)
+
+
+def lesson_for(narration: Narration) -> CitedLesson | None:
+    """Return the lesson about a story's cause. An error that breaks no rule of Paxos has none."""
+    focus = narration.focus
+    by_kind = [lesson for lesson in LESSONS if focus.kind in lesson.kinds]
+    by_rule = [lesson for lesson in LESSONS if focus.rule in lesson.rules]
+    if fitting := by_kind or by_rule:
+        return fitting[0]
+    # Any other stall lacks a message of the two phases.
+    return _FIRST if narration.story.fault is Fault.STUCK else None

@@ -1,0 +1,100 @@
+"""Every rule by which a file can fail is stated in a lesson, and the report names that lesson."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
+from paxos_engine.grader.lessons import LESSONS
+from paxos_engine.grader.narration import narrate
+from paxos_engine.grader.stages import Grade
+from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.course.pages import pseudocode
+from tests.grader.files import loaded
+from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
+from tests.tui.lessons import COURSE
+from tests.tui.vocabulary import introduction_of
+
+STATEMENTS = {
+    Rule.KEEPS_PROMISE: "refuses those numbers from then on",
+    Rule.PROMISES_AS_ASKED: "An answer names the number that was asked for",
+    Rule.HIDES_NO_VOTE: "reports the acceptor's last vote: its number and its value",
+    Rule.TRUE_REPORT: "reports the acceptor's last vote: its number and its value",
+    Rule.ONE_VALUE: "proposes only once under it",
+    Rule.ALLOWED_VALUE: "takes the value with the highest number",
+    Rule.LEARNS_CHOSEN: "learns a value only after a majority has voted for that proposal",
+    Rule.OWN_NUMBERS: "no two leaders share a number",
+    CodeRule.VOTE_PROMISES: "an acceptor that votes also raises its promise to that number",
+    CodeRule.REPORTS_HIGHEST: "reports the acceptor's last vote: its number and its value",
+    CodeRule.TAKES_HIGHEST: "takes the value with the highest number",
+    CodeRule.MAJORITY_PROMISES: "proposes only after a majority has promised its number",
+    CodeRule.MAJORITY_VOTES: "learns a value only after a majority has voted for that proposal",
+    CodeRule.COUNTS_ONCE: "keeps the set of acceptors that have answered",
+    CodeRule.COUNTS_BY_NUMBER: "counts for no other",
+    CodeRule.SAVES_PROMISE: "promises go to disk before the answer is sent",
+    CodeRule.SAVES_VOTE: "before the answer is sent, just like votes",
+    CodeRule.SAVES_NUMBER: "saves its round before it sends prepare",
+    CodeRule.SAVES_PROPOSAL: "a number must stand for one value",
+    LogRule.ONE_COMMAND: "a number must stand for one value",
+    LogRule.ALLOWED_COMMAND: "applies the rule for reports to each instance",
+    LogRule.APPLIES_CHOSEN: "each instance is a Paxos of its own, whose votes are counted apart",
+    LogRule.OWN_NUMBERS: "no two leaders share a number",
+    LogRule.FREE_SLOT: "New commands go after all instances that were reported or proposed in",
+    LogRule.IN_ORDER: "apply it once all earlier instances are applied",
+    LogRule.SKIPS_NO_OPS: "passes over the no-op",
+    LogRule.APPLIES_ONCE: "They skip the second copy",
+    LogRule.APPLIES_ALL: "applies the chosen commands",
+    LogRule.PROPOSES: "propose its command in the next free instance",
+    LogRule.FINISHES: "propose the highest-numbered reported value, or else a no-op",
+    LogRule.OUTBIDS: "tries again with a higher number",
+    LogRule.VOTES: "vote, unless you have promised a higher number",
+}
+"""The words in which its lesson states each rule."""
+
+RULES_OF_PAXOS = [rule for rule in (*Rule, *CodeRule, *LogRule) if rule is not Rule.NO_ERROR]
+
+
+@pytest.mark.parametrize("rule", RULES_OF_PAXOS, ids=lambda rule: rule.name)
+def test_a_rule_is_stated_where_no_student_can_miss_it(rule: CitedRule) -> None:
+    (lesson,) = (COURSE.find(cited.id) for cited in LESSONS if rule in cited.rules)
+    code = [paragraph.text for paragraph in pseudocode(lesson, "right")]
+    assert STATEMENTS[rule] in " ".join([introduction_of(lesson), *code, lesson.scenario.answer])
+    assert lesson in COURSE.required
+    assert isinstance(rule, LogRule) or lesson.number <= 11, "the guide says that these are enough"
+
+
+def test_lessons_are_cited_by_their_own_numbers_and_titles() -> None:
+    for cited in LESSONS:
+        lesson = COURSE.find(cited.id)
+        assert (cited.label, cited.title) == (lesson.label, lesson.scenario.title)
+
+
+OLD_ACCEPT_COMES_LATE = (
+    f"{L1_ASKS}, {asks('L2', 'A1', 'A2')}, {L2_WINS}, accept L1 A3,"
+    f" {asks('L1', 'A1', 'A3')}, {L1_WINS}"
+)
+TAKEOVER = f"{L1_ASKS}, {L1_WINS}, {L2_ASKS}, {L2_WINS}"
+
+
+@pytest.mark.usefixtures("forked_children")
+@pytest.mark.parametrize(
+    ("edits", "script", "name"),
+    [
+        ({"self.promised = self.voted =": "self.voted ="}, OLD_ACCEPT_COMES_LATE, "vote-promises"),
+        ({"value or self.node.value": "self.node.value"}, TAKEOVER, "adopt"),
+        ({" // 2 + 1": ""}, ALONE, "majority"),
+        ({"self.node.learn(": "print("}, ALONE, "two-phases"),
+        ({"self.node.prepare(": "missing("}, "L1", None),
+    ],
+    ids=["a rule", "a kind", "a stall", "a missing call", "an error"],
+)
+def test_the_report_names_the_lesson(tmp_path: Path, edits, script: str, name: str | None) -> None:
+    with loaded(tmp_path, edits) as program:
+        story = play(program, script)
+        report = GradeReport(program, Grade(story=story), narrate(program, story))
+        assert report.as_data()["story"]["lesson"] == name
+        assert (f"paxos-tui learn {name}" in " ".join(report.lines())) == bool(name)
+        assert ("See lesson" in " ".join(report.lines(with_command=False))) == bool(name)
