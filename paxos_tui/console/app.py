@@ -43,7 +43,7 @@ from paxos_tui.console.frame_rate import (
 from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.registry import Handlers
 from paxos_tui.console.keyboard import Keyboard, KeyOrPaste
-from paxos_tui.console.keymap import Keymap, key_event
+from paxos_tui.console.keymap import Keymap, is_non_latin_letter, key_event
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.loop import ThrottledLoop
@@ -330,7 +330,9 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             isinstance(self.screen, DialogScreen) and self.screen.TAKES_TEXT
         )
         action = self._added_keys.action_for(event, is_typing=is_typing)
-        if action is None or action.keys:
+        if action is None and not is_typing and is_non_latin_letter(event):
+            self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")
+        elif action is None or action.keys:
             await super().on_event(event if action is None else key_event(action))
         else:
             await self.run_action(action.call)

@@ -62,6 +62,9 @@ _NAMED_KEY: Final = (
     r"(f([1-9]|1\d|2[0-4])|up|down|left|right|home|end|pageup|pagedown|insert|delete)"
 )
 
+_FIRST_GREEK: Final = "\u0370"
+"""Before it, Unicode has only what Latin keyboards type, such as accents and the micro sign."""
+
 
 class Keymap:
     """The added keys. A key is a character, or a name such as "f5" or "ctrl+g"."""
@@ -97,6 +100,15 @@ class Keymap:
         if event.is_printable or edits or not action.keys or key_event(action).is_printable:
             return None
         return action
+
+
+def is_non_latin_letter(event: events.Key) -> bool:
+    """Return whether a key is a letter or a vowel sign of a script that has no built-in keys."""
+    character = event.character or ""
+    if len(character) != 1 or character < _FIRST_GREEK:
+        return False
+    is_letter = unicodedata.category(character).startswith(("L", "M"))
+    return is_letter and not unicodedata.name(character, "").startswith("LATIN")
 
 
 def key_event(action: Action) -> events.Key:
