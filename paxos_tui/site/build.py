@@ -1,6 +1,7 @@
-"""Writes the site: `index.html`, and a folder with all else that is named after its content.
+"""Writes the site: `index.html`, a folder with the program, and one with the manual.
 
-So a browser cannot mix the files of two versions, and replacing one file publishes a new one.
+The program's folder is named after its content. So a browser cannot mix the files of two versions,
+and replacing one file publishes a new one.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.system_files import is_system_file
 from paxos_tui.site import parts
 from paxos_tui.site.identity import site_id
-from paxos_tui.site.manual import write_manual
+from paxos_tui.site.manual import MANUAL_FOLDER, redirect_for, write_manual
 from paxos_tui.site.page import complete_page
 from paxos_tui.site.parts import BuildError
 from paxos_tui.site.wheel import PACKAGE, data_folder, write_wheel
@@ -72,9 +73,10 @@ def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None
         (assets := work / "assets").mkdir()
         _pack_python(work, assets)
         _add_page(work, assets, course_path)
-        write_manual(assets, write_wheel(assets))
+        (manual := work / MANUAL_FOLDER).mkdir()
+        _add_manual(work, assets, manual)
         complete_page(assets, course)
-        _publish(assets, out, site_id(index, course))
+        _publish(assets, manual, out, site_id(index, course))
 
 
 def _copy_folder(source: Path, target: Path) -> None:
@@ -141,11 +143,6 @@ def _add_page(work: Path, assets: Path, course_path: str) -> None:
     for name, pattern in COPIED.items():
         found = sorted((work / "node_modules").glob(pattern))
         (assets / name).write_bytes(b"\n".join(path.read_bytes() for path in found))
-    own = metadata.distribution("paxos-tui").read_text("licenses/LICENSE") or ""
-    licences = (
-        f"===== {name}\n\n{text}" for name, text in [("paxos-tui", own), *parts.licences(work)]
-    )
-    (assets / "licences.txt").write_text("\n\n".join(licences), encoding="utf-8-sig")
     large = ("pyodide.asm.wasm", "pyodide-lock.json", "python_stdlib.zip", "code.zip")
     site = {
         "course": course_path,
@@ -156,7 +153,20 @@ def _add_page(work: Path, assets: Path, course_path: str) -> None:
     (assets / "built.js").write_text(f"export default {json.dumps(site)};\n", encoding="utf-8")
 
 
-def _publish(assets: Path, out: Path, identity: str) -> None:
+def _add_manual(work: Path, assets: Path, manual: Path) -> None:
+    """Write the manual, which must need no file from the program's folder."""
+    shutil.move(assets / "manual.css", manual)
+    for name in ("page.css", "mono.ttf"):
+        shutil.copyfile(assets / name, manual / name)
+    own = metadata.distribution("paxos-tui").read_text("licenses/LICENSE") or ""
+    licences = (
+        f"===== {name}\n\n{text}" for name, text in [("paxos-tui", own), *parts.licences(work)]
+    )
+    (manual / "licences.txt").write_text("\n\n".join(licences), encoding="utf-8-sig")
+    write_manual(manual, write_wheel(manual))
+
+
+def _publish(assets: Path, manual: Path, out: Path, identity: str) -> None:
     digest = hashlib.sha256(b"".join(path.read_bytes() for path in sorted(assets.iterdir())))
     folder = out / f"paxos-{digest.hexdigest()[:12]}"
     page = assets / "index.html"
@@ -164,12 +174,29 @@ def _publish(assets: Path, out: Path, identity: str) -> None:
     page.write_bytes(text.replace(b"SITE_ID", identity.encode(), 1))
     out.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".paxos-", dir=out) as staging:
-        staged = shutil.copytree(assets, Path(staging, folder.name))
-        index = (staged / page.name).replace(Path(staging, page.name))
-        folder.mkdir(exist_ok=True)
-        for file in staged.iterdir():
-            file.replace(folder / file.name)
+        staged_assets = shutil.copytree(assets, Path(staging, folder.name))
+        staged_manual = shutil.copytree(manual, Path(staging, MANUAL_FOLDER))
+        index = (staged_assets / page.name).replace(Path(staging, page.name))
+        _move_files(staged_assets, folder)
+        _move_files(staged_manual, out / MANUAL_FOLDER)
         index.replace(out / page.name)
     for old in out.iterdir():
         if old != folder and re.fullmatch(r"paxos-[0-9a-f]{12}", old.name):
-            shutil.rmtree(old)
+            _retire(old)
+
+
+def _move_files(source: Path, target: Path) -> None:
+    """Replace each file in one step. Others stay, since a link may lead to an earlier wheel."""
+    target.mkdir(exist_ok=True)
+    for file in source.iterdir():
+        file.replace(target / file.name)
+
+
+def _retire(folder: Path) -> None:
+    """Delete an earlier version of the program, but keep links to a manual in it working."""
+    names = [file.name for file in folder.iterdir()]
+    shutil.rmtree(folder)
+    for name in names:
+        if redirect := redirect_for(name):
+            folder.mkdir(exist_ok=True)
+            (folder / name).write_text(redirect, encoding="utf-8")

@@ -16,6 +16,9 @@ from paxos_engine.system_files import is_system_file
 from paxos_tui.commands.help import sections, title_of
 from paxos_tui.site.wheel import data_folder
 
+MANUAL_FOLDER: Final = "paxos-manual"
+"""People share links to its pages, so this name and theirs must stay."""
+
 TEMPLATE: Final = """\
 <!doctype html>
 <html lang="en">
@@ -26,9 +29,19 @@ TEMPLATE: Final = """\
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="page.css">
 <link rel="stylesheet" href="manual.css">
-<header><a href="../index.html">Paxos in your browser</a><a href="manual.html">Manual</a></header>
+<header><a href="../index.html">Paxos in your browser</a><a href="index.html">Manual</a></header>
 <main>
 {body}</main>
+</html>
+"""
+
+REDIRECT: Final = """\
+<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<title>This page has moved</title>
+<script>location.replace("{target}" + location.hash)</script>
+<a href="{target}">This page has moved.</a>
 </html>
 """
 
@@ -49,22 +62,29 @@ paxos-tui
 """
 
 
-def write_manual(assets: Path, wheel: str) -> None:
-    """Write the pages and their pictures. `manual.html` lists them, and offers `wheel`."""
+def write_manual(folder: Path, wheel: str) -> None:
+    """Write the pages and their pictures. `index.html` lists them, and offers `wheel`."""
     for picture in (data_folder("docs") / "pictures").iterdir():
         if not is_system_file(picture.name):
-            shutil.copyfile(picture, assets / picture.name)
+            shutil.copyfile(picture, folder / picture.name)
     texts = {}
     contents = [CONTENTS.format(wheel=wheel)]
     for heading, files in sections().items():
         contents.append(f"\n## {heading}\n")
         for name, file in files.items():
-            texts[f"manual-{name}.html"] = file.read_text(encoding="utf-8")
+            texts[f"{name}.html"] = file.read_text(encoding="utf-8")
             contents.append(f"- [{title_of(file)}]({name}.md)")
-    texts["manual.html"] = "\n".join(contents)
-    published = {*texts, *(path.name for path in assets.iterdir())}
+    texts["index.html"] = "\n".join(contents)
+    published = {*texts, *(path.name for path in folder.iterdir())}
     for name, text in texts.items():
-        (assets / name).write_text(_render(text, published), encoding="utf-8")
+        (folder / name).write_text(_render(text, published), encoding="utf-8")
+
+
+def redirect_for(name: str) -> str | None:
+    """Return what replaces a page that 0.6.0 kept among the program's files; None for the rest."""
+    if found := re.fullmatch(r"manual(?:-([\w-]+))?\.html", name):
+        return REDIRECT.format(target=f"../{MANUAL_FOLDER}/{found[1] or 'index'}.html")
+    return None
 
 
 def _render(text: str, published: Collection[str]) -> str:
@@ -93,7 +113,7 @@ def _retarget(token: Token, published: Collection[str]) -> None:
     if not path or "://" in path:
         return
     file = PurePosixPath(path)
-    name = f"manual-{file.stem}.html" if file.suffix == ".md" else file.name
+    name = f"{file.stem}.html" if file.suffix == ".md" else file.name
     if name in published:
         token.attrs[attribute] = f"{name}{mark}{anchor}"
     else:

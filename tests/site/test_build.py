@@ -24,7 +24,9 @@ def publish(folder, out, version):
     folder.mkdir(exist_ok=True)
     (folder / "index.html").write_bytes(build.MARK + b"ASSETS/code.zip")
     (folder / "code.zip").write_text(version)
-    build._publish(folder, out, "id")
+    (manual := folder.with_name("manual")).mkdir(exist_ok=True)
+    (manual / "tour.html").write_text(version)
+    build._publish(folder, manual, out, "id")
     return (out / "index.html").read_bytes().removeprefix(build.MARK).decode()
 
 
@@ -34,7 +36,20 @@ def test_a_new_version_replaces_the_old_one_and_nothing_else(tmp_path):
     assert publish(tmp_path / "assets", out, "1") == old
     new = publish(tmp_path / "assets", out, "2")
     assert new != old
-    assert set(files_in(out)) == {"CNAME", "index.html", new}
+    assert set(files_in(out)) == {"CNAME", "index.html", new, "paxos-manual/tour.html"}
+    assert (out / "paxos-manual/tour.html").read_text() == "2"
+
+
+def test_links_to_the_manual_of_0_6_0_lead_to_the_new_one_after_every_publication(tmp_path):
+    (old := tmp_path / "out/paxos-0123456789ab").mkdir(parents=True)
+    for name in ("manual.html", "manual-trace-format.html", "manual.css", "code.zip"):
+        (old / name).touch()
+    for version in "12":
+        publish(tmp_path / "assets", old.parent, version)
+        left = files_in(old)
+        assert set(left) == {"manual.html", "manual-trace-format.html"}
+        assert b'"../paxos-manual/index.html"' in left["manual.html"]
+        assert b'"../paxos-manual/trace-format.html"' in left["manual-trace-format.html"]
 
 
 @pytest.mark.parametrize(
@@ -81,7 +96,8 @@ def test_a_site_keeps_its_id_only_in_the_same_folder_with_the_same_course(tmp_pa
     assert site_id(index, read_course()) != first
     (assets := tmp_path / "assets").mkdir()
     shutil.copy(build.PACKAGE / "site/static/index.html", assets)
-    build._publish(assets, index.parent, first)
+    (manual := tmp_path / "manual").mkdir()
+    build._publish(assets, manual, index.parent, first)
     assert site_id(index, read_course()) == first
     assert site_id(index, read_course(tmp_path)) != first
 

@@ -13,7 +13,7 @@ import sys
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
-from paxos_tui.site.manual import write_manual
+from paxos_tui.site.manual import MANUAL_FOLDER, write_manual
 from paxos_tui.site.page import complete_page
 from paxos_tui.site.wheel import PACKAGE, write_wheel
 from tests.tui.lessons import EXAMPLE
@@ -47,11 +47,11 @@ def test_every_link_of_the_manual_and_to_it_leads_to_a_file_and_a_heading(tmp_pa
     (tmp_path / "program.whl").touch()
     write_manual(tmp_path, "program.whl")
     pages = {path.name: path.read_text(encoding="utf-8") for path in tmp_path.glob("*.html")}
-    assert 'href="program.whl"' in pages["manual.html"]
-    assert 'href="manual-tour.html"' in pages["manual.html"]
-    assert 'src="submit.svg"' in pages["manual-tour.html"]
+    assert 'href="program.whl"' in pages["index.html"]
+    assert 'href="tour.html"' in pages["index.html"]
+    assert 'src="submit.svg"' in pages["tour.html"]
     index = (PACKAGE / "site/static/index.html").read_text(encoding="utf-8")
-    links = re.findall(r'"ASSETS/((?:manual|failover)[^"]*)"', index)
+    links = re.findall(rf'"{MANUAL_FOLDER}/((?!licences)[^"]*)"', index)
     assert len(links) == 3
     for name, page in pages.items():
         found = re.findall(r'(?:href|src)="(?!https?:)([^"]*)"', page.partition("<main>")[2])
