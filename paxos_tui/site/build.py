@@ -25,7 +25,7 @@ from paxos_engine.system_files import is_system_file
 from paxos_tui.site import parts
 from paxos_tui.site.identity import site_id
 from paxos_tui.site.manual import MANUAL_FOLDER, redirect_for, write_manual
-from paxos_tui.site.page import complete_page
+from paxos_tui.site.page import complete_page, write_still_picture
 from paxos_tui.site.parts import BuildError
 from paxos_tui.site.wheel import PACKAGE, data_folder, write_wheel
 
@@ -75,6 +75,7 @@ def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None
         _add_page(work, assets, course_path)
         (manual := work / MANUAL_FOLDER).mkdir()
         _add_manual(work, assets, manual)
+        write_still_picture(manual)
         complete_page(assets, course)
         _publish(assets, manual, out, site_id(index, course))
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
+import re
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios.shipped import shipped_scenarios
+from paxos_tui.site.wheel import data_folder
 
 VIEW_TITLES: Final = {
     "course": "The course",
@@ -21,6 +23,9 @@ VIEW_TITLES: Final = {
 
 NEEDED_SUFFIXES: Final = (".js", ".wasm", ".zip", ".json")
 """The files without which the site does not start."""
+
+MOVING_PARTS: Final = re.compile(r'(?m)^(#\w+\{animation:|<g id="\w+" visibility="hidden">).*\n')
+"""The lines of a picture from `docs/tools/svg.py` that its still frame does not need."""
 
 
 def complete_page(assets: Path, course: Course) -> None:
@@ -37,6 +42,12 @@ def complete_page(assets: Path, course: Course) -> None:
     page = page.replace("STARTUP_SCRIPT", script)
     page = page.replace("PAGE_DATA", json.dumps(data).replace("<", r"\u003c"))
     index.write_text(page, encoding="utf-8")
+
+
+def write_still_picture(folder: Path) -> None:
+    """Write the introduction's picture as it looks without motion."""
+    moving = (data_folder("docs") / "pictures/failover.svg").read_text(encoding="utf-8")
+    (folder / "failover-still.svg").write_text(MOVING_PARTS.sub("", moving), encoding="utf-8")
 
 
 def titles(course: Course) -> dict[str, str]:

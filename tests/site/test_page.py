@@ -9,13 +9,14 @@ import re
 import shutil
 import subprocess
 import sys
+from xml.etree import ElementTree as ET
 
 import pytest
 
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.site.manual import MANUAL_FOLDER, write_manual
-from paxos_tui.site.page import complete_page
-from paxos_tui.site.wheel import PACKAGE, write_wheel
+from paxos_tui.site.page import complete_page, write_still_picture
+from paxos_tui.site.wheel import PACKAGE, data_folder, write_wheel
 from tests.tui.lessons import EXAMPLE
 
 
@@ -43,16 +44,27 @@ def test_a_link_preview_gets_a_title_and_a_description_that_it_does_not_cut():
     assert len(preview["description"]) <= 160
 
 
+def test_the_still_picture_has_all_that_is_visible_and_no_animation(tmp_path):
+    write_still_picture(tmp_path)
+    still = tmp_path / "failover-still.svg"
+    assert "animation" not in still.read_text(encoding="utf-8")
+    layers = ET.parse(data_folder("docs") / "pictures/failover.svg").findall(".//*[@id]")
+    visible = [layer.get("id") for layer in layers if layer.get("visibility") != "hidden"]
+    assert visible
+    assert [layer.get("id") for layer in ET.parse(still).findall(".//*[@id]")] == visible
+
+
 def test_every_link_of_the_manual_and_to_it_leads_to_a_file_and_a_heading(tmp_path):
     (tmp_path / "program.whl").touch()
     write_manual(tmp_path, "program.whl")
+    write_still_picture(tmp_path)
     pages = {path.name: path.read_text(encoding="utf-8") for path in tmp_path.glob("*.html")}
     assert 'href="program.whl"' in pages["index.html"]
     assert 'href="tour.html"' in pages["index.html"]
     assert 'src="submit.svg"' in pages["tour.html"]
     index = (PACKAGE / "site/static/index.html").read_text(encoding="utf-8")
     links = re.findall(rf'"{MANUAL_FOLDER}/((?!licences)[^"]*)"', index)
-    assert len(links) == 3
+    assert len(links) == 4
     for name, page in pages.items():
         found = re.findall(r'(?:href|src)="(?!https?:)([^"]*)"', page.partition("<main>")[2])
         links += [name + link if link.startswith("#") else link for link in found]

@@ -11,7 +11,7 @@ import pytest
 
 @pytest.mark.real_time
 @pytest.mark.skipif(shutil.which("node") is None, reason="there is no node on the PATH")
-@pytest.mark.parametrize("name", ["python.test.mjs", "storage.test.mjs"])
+@pytest.mark.parametrize("name", ["picture.test.mjs", "python.test.mjs", "storage.test.mjs"])
 def test_the_script(name):
     script = Path(__file__).with_name(name)
     result = subprocess.run(["node", script], capture_output=True, text=True, check=False)

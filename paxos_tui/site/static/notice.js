@@ -1,5 +1,7 @@
 // What covers the view: the introduction until the first view is ready, and later a short notice.
 
+import { Picture } from "./picture.js";
+
 const SCROLLED_PIXELS = 40;
 
 /** @param {string} selector */
@@ -14,6 +16,7 @@ export class Notice {
   #text = $("#status p[role=status]");
   #bar = /** @type {HTMLProgressElement} */ ($("#status progress"));
   #button = $("#status button");
+  #picture = new Picture(/** @type {HTMLImageElement} */ ($("#introduction img")));
   #onToggle;
 
   /** @param {(isShown: boolean) => void} onToggle */
@@ -29,19 +32,20 @@ export class Notice {
     this.#element.scrollTop = 0;
     this.isBusy = true;
     this.#bar.hidden = false;
-    this.#bar.removeAttribute("value");
+    this.#bar.value = 0; // without a value, it would move all the time
+    this.#picture.setMoving(false);
   }
 
   /**
    * @param {string} text
-   * @param {number | null} share null if the rest cannot be measured
+   * @param {number} share of the download
    */
   showProgress(text, share) {
     if (!this.isBusy) return;
     this.#text.textContent = text;
-    this.#text.ariaBusy = String(share !== null); // or every number would be read out
-    if (share === null) this.#bar.removeAttribute("value");
-    else this.#bar.value = share;
+    this.#text.ariaBusy = String(share < 1); // or every number would be read out
+    this.#bar.value = share;
+    this.#picture.followDownload(share);
   }
 
   /**
@@ -77,6 +81,7 @@ export class Notice {
   #offerView(text, label) {
     this.showMessage(text, { label, action: () => this.#hide() });
     this.#isReady = true;
+    this.#picture.setMoving(true);
   }
 
   /** @param {string} text */

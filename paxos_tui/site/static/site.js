@@ -136,7 +136,7 @@ function showLoading({ loadedBytes, totalBytes }) {
     ? "Starting Python. This takes a few seconds."
     : `Loading Python: ${megabytes(loadedBytes)} of ${megabytes(totalBytes)} MB`;
   if (view === "grade") grader?.showProgress(0, text);
-  else notice.showProgress(text, isComplete ? null : loadedBytes / totalBytes);
+  else notice.showProgress(text, loadedBytes / totalBytes);
 }
 
 async function explainMissingFile() {
