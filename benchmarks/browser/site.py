@@ -204,7 +204,7 @@ async def watch_memory(link: str, seconds: float) -> Sample:
     """Return the memory of a tab whose cluster runs under load for so long."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         async with chromium(Path(folder), Page) as browser:
-            page = await _open(browser, link)
+            page = await _open(browser, f"{link}#live")
             await _start_load(page)
             tab = _tab_process(browser)
             sizes = []

@@ -229,7 +229,7 @@ async def test_an_iframe_takes_the_wheel_and_swipes_only_after_a_tap(site, tmp_p
 @pytest.mark.parametrize("copy", ["paxos", "old"])
 @pytest.mark.soak
 async def test_a_failover_its_lab_and_a_search_that_is_cancelled(site, tmp_path, copy):
-    async with visit(tmp_path, site.replace("paxos", copy)) as page:
+    async with visit(tmp_path, site.replace("paxos", copy) + "#live") as page:
         await opened(page, "#live")
         first = (await see(page, r"(L\d) is primary"))[1]
         await see(page, "load 0.5/s")
@@ -373,6 +373,22 @@ async def test_the_page_is_worth_reading_before_its_scripts_arrive(root, tmp_pat
             released.set()
 
 
+async def test_the_introduction_waits_for_its_reader_only_at_the_first_visit(site, tmp_path):
+    picture = "document.querySelector('img').src"
+    async with visit(tmp_path, site) as page:
+        await see(page, "Starting Python")
+        assert (await page.evaluate(picture)).endswith("/failover-still.svg")
+        await see(page, "(?s)Paxos lets them agree.*Take the course.*Everything has loaded")
+        assert (await page.evaluate(picture)).endswith("/failover.svg")
+        assert await page.evaluate("location.hash") == ""
+        await press(page, "enter")
+        await opened(page, "#live")
+        await see_hint(page, "is CHOSEN", "#guide")
+        await page.evaluate("history.replaceState(null, '', location.pathname)")
+        await reload(page)
+        await opened(page, "#live")
+
+
 async def test_the_progress_bar_counts_megabytes(root, tmp_path):
     released = threading.Event()
 
@@ -487,7 +503,7 @@ async def test_a_link_that_cannot_be_copied_is_shown(site, tmp_path):
 
 @pytest.mark.soak
 async def test_the_guide_leads_to_the_course_and_then_stays_away(site, tmp_path):
-    async with visit(tmp_path, site) as page:
+    async with visit(tmp_path, f"{site}#live") as page:
         for text in ("is CHOSEN", "is the primary", "took over, and"):
             await see_hint(page, text, "#guide")
             await click(page, "#proceed")
@@ -506,7 +522,7 @@ async def test_a_hidden_tab_paints_nothing_and_keeps_its_primary(site, tmp_path)
             Object.defineProperty(document, "hidden", {{ value: {value}, configurable: true }});
             document.dispatchEvent(new Event("visibilitychange"));""")
 
-    async with visit(tmp_path, site) as page:
+    async with visit(tmp_path, f"{site}#live") as page:
         await see(page, "work-1")
         await click(page, "#dismiss")
         await see_hint(page, "Press p")

@@ -1,4 +1,4 @@
-// What covers the view: the introduction until the first view is ready, and later a short notice.
+// What covers the view: first the introduction, and later a short notice.
 
 import { Picture } from "./picture.js";
 
@@ -10,6 +10,8 @@ const $ = (selector) => /** @type {HTMLElement} */ (document.querySelector(selec
 export class Notice {
   /** Whether a view is being opened. */
   isBusy = false;
+  /** Whether the introduction stays when the view is ready. */
+  awaitsChoice = false;
   /** Whether the view behind the introduction can be used. */
   #isReady = false;
   #element = $("#notice");
@@ -23,7 +25,9 @@ export class Notice {
   constructor(onToggle) {
     this.#onToggle = onToggle;
     $("#about").onclick = () => this.#toggleIntroduction();
-    this.#element.onkeydown = ({ key }) => key === "Escape" && this.#isReady && this.#hide();
+    this.#element.onkeydown = ({ key }) => {
+      if (key === "Escape") this.dismiss();
+    };
   }
 
   /** @param {string} text */
@@ -58,18 +62,26 @@ export class Notice {
     this.#button.textContent = button.label;
     this.#button.onclick = button.action;
     this.#button.hidden = false;
-    if (document.hasFocus()) this.#button.focus({ preventScroll: true });
+    const isChoosing = $("#introduction").contains(document.activeElement);
+    if (document.hasFocus() && !isChoosing) this.#button.focus({ preventScroll: true });
   }
 
   /** Uncovers the view, unless the visitor is in the middle of the introduction. */
   finish() {
-    if (this.#element.scrollTop > SCROLLED_PIXELS)
+    if (this.awaitsChoice || this.#element.scrollTop > SCROLLED_PIXELS)
       this.#offerView("Everything has loaded.", "Start");
     else this.#hide();
   }
 
+  /** Uncovers the view if it is ready, and returns whether it was. */
+  dismiss() {
+    if (!this.#isReady) return false;
+    this.#hide();
+    return true;
+  }
+
   #toggleIntroduction() {
-    if (this.#isReady) return this.#hide();
+    if (this.awaitsChoice || this.dismiss()) return;
     this.#element.classList.add("introducing");
     if (this.#element.hidden) this.#offerView("", "Back to where you were");
   }

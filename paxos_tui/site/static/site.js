@@ -29,6 +29,7 @@ const FILE_KINDS = "Choose a recording, a scenario, a saved branch or a Python f
 const MISSING =
   "A part of the site could not be loaded. Check the connection, and reload the page.";
 const NOT_SAVED = "This browser lets the page save nothing, so your progress and code end with it.";
+const INTRODUCTION_SEEN = "introduction seen";
 /** @type {Record<string, string>} */
 const MENU_ENTRIES = {
   lesson: "course",
@@ -73,8 +74,11 @@ const progress = new Progress(store, (statuses) => python.sendIfRunning("statuse
 const notice = new Notice((isShown) => {
   frame.inert = isShown;
   $("#grader").inert = isShown;
-  if (!isShown) offerFocus(view === "grade" && grader ? grader.editor : terminal);
+  if (isShown) return;
+  noteChoice();
+  offerFocus(view === "grade" && grader ? grader.editor : terminal);
 });
+notice.awaitsChoice = !location.hash && store.load(INTRODUCTION_SEEN) === null;
 const guide = new Guide(store, {
   proceed() {
     python.sendIfRunning("proceed", null);
@@ -127,6 +131,20 @@ const python = new Python({
       details,
     ),
 });
+
+/** The visitor has pressed Start, or chosen a view. */
+function noteChoice() {
+  if (!notice.awaitsChoice) return;
+  notice.awaitsChoice = false;
+  store.save(INTRODUCTION_SEEN, "yes");
+  if (address && !location.hash) history.replaceState(null, "", `#${address}`);
+  reportVisibility();
+}
+
+/** The cluster rests in a hidden tab, and behind an introduction that waits for its reader. */
+function reportVisibility() {
+  python.sendIfRunning("hidden", document.hidden || (notice.awaitsChoice && !notice.isBusy));
+}
 
 /** @param {{ loadedBytes: number, totalBytes: number }} download */
 function showLoading({ loadedBytes, totalBytes }) {
@@ -192,10 +210,11 @@ function markMenu(name) {
 function showAddress(shown) {
   if (view === "grade") return;
   address = shown;
-  if (address) history.replaceState(null, "", `#${address}`);
+  if (address && !notice.awaitsChoice) history.replaceState(null, "", `#${address}`);
   if (address && view !== "single") markMenu(address.split("=")[0]);
   showViewHint();
   if (notice.isBusy) notice.finish();
+  if (notice.awaitsChoice) reportVisibility();
 }
 
 /**
@@ -204,6 +223,7 @@ function showAddress(shown) {
  * @param {File[]} [files]
  */
 async function open(name, argument = "", files = []) {
+  if (location.hash || files.length) noteChoice();
   const isGrader = name === "grade";
   // The Python that has graded a file is good only for its story, and the grader needs no other.
   if (["grade", "story"].includes(view) !== ["grade", "story"].includes(name)) python.stop();
@@ -221,7 +241,7 @@ async function open(name, argument = "", files = []) {
     const file = (files.find(({ name }) => /\.toml$/i.test(name)) ?? files[0])?.name;
     if (file) python.send("files", files);
     python.send("resize", [terminal.cols, terminal.rows]);
-    python.send("hidden", document.hidden);
+    reportVisibility();
     python.send("open", {
       view,
       argument,
@@ -249,6 +269,7 @@ async function open(name, argument = "", files = []) {
 }
 
 function route() {
+  if (notice.awaitsChoice && location.hash === "#live" && notice.dismiss()) return; // it is open
   const [[name, argument] = ["live"]] = new URLSearchParams(location.hash.slice(1));
   open(name.toLowerCase(), argument);
 }
@@ -307,9 +328,7 @@ function openStory() {
 terminal.onData((keys) => python.sendIfRunning("keys", keys));
 terminal.onResize(({ cols, rows }) => python.sendIfRunning("resize", [cols, rows]));
 mirrorScreen(terminal, $("#mirror"));
-document.addEventListener("visibilitychange", () =>
-  python.sendIfRunning("hidden", document.hidden),
-);
+document.addEventListener("visibilitychange", reportVisibility);
 addEventListener("hashchange", route);
 addEventListener(
   "popstate",
