@@ -491,6 +491,25 @@ async def test_code_of_0_5_0_survives_two_tabs_starting_again_and_a_move(site, t
         assert older.errors == newer.errors == []
 
 
+@pytest.mark.parametrize("script", ["", NO_STORAGE], ids=["storage", "no storage"])
+async def test_trying_again_loads_a_new_publication_and_keeps_the_code(root, tmp_path, script):
+    public = shutil.copytree(root / "a/paxos", tmp_path / "public")
+    index = public / "index.html"
+    old = next(public.glob("*/site.js")).parent
+    with hosted(public) as link:
+        async with visit(tmp_path, f"{link}#grade", script) as page:
+            await opened(page, "#grade")
+            await type_code(page, "# an hour of work\n")
+            new = old.rename(public / "paxos-0123456789ab")
+            index.write_bytes(index.read_bytes().replace(old.name.encode(), new.name.encode()))
+            await click(page, "#grade")
+            await see(page, "(?s)has been updated.*Try again")
+            await click(page, "#status button")
+            await until(lambda: f"{link}{new.name}/ace.js" in page.requests)
+            await opened(page, "#grade")
+            assert await page.evaluate(code_has("# an hour of work"))
+
+
 async def test_a_link_that_cannot_be_copied_is_shown(site, tmp_path):
     refuse = "navigator.clipboard.writeText = Promise.reject; document.execCommand = () => false;"
     async with visit(tmp_path, f"{site}#grade", refuse) as page:

@@ -11,6 +11,7 @@ import { Store } from "./storage.js";
 import { openButtons } from "./buttons.js";
 import { shareScrolling } from "./scrolling.js";
 import { copy, download, hasTouch, openTerminal } from "./terminal.js";
+import { isOutdated, reloadWithWork, restoreWork } from "./update.js";
 
 /** @import { Grader } from "./grader.js" */
 
@@ -28,6 +29,7 @@ const NOT_COPIED = "The browser refused to copy the link. Copy it from here:";
 const FILE_KINDS = "Choose a recording, a scenario, a saved branch or a Python file.";
 const MISSING =
   "A part of the site could not be loaded. Check the connection, and reload the page.";
+const OUTDATED = "The site has been updated, and has to load again. Your code and results stay.";
 const NOT_SAVED = "This browser lets the page save nothing, so your progress and code end with it.";
 const INTRODUCTION_SEEN = "introduction seen";
 /** @type {Record<string, string>} */
@@ -70,6 +72,7 @@ const store = new Store({
   siteId: document.documentElement.dataset.site ?? "",
   onRefused: () => Object.assign($("#warning"), { textContent: NOT_SAVED, hidden: false }),
 });
+restoreWork(store);
 const progress = new Progress(store, (statuses) => python.sendIfRunning("statuses", statuses));
 const notice = new Notice((isShown) => {
   frame.inert = isShown;
@@ -123,8 +126,8 @@ const python = new Python({
     showAddress(beforeFile.address);
     showHint(text);
   },
-  missing: async () => showFailure(await explainMissingFile()),
-  unusable: (reason) => showFailure(reason),
+  missing: () => showLoadFailure(),
+  unusable: (reason) => showLoadFailure(reason),
   failed: (details) =>
     showFailure(
       `Python has stopped in this browser: ${details.trim().split("\n").at(-1)}`,
@@ -157,16 +160,30 @@ function showLoading({ loadedBytes, totalBytes }) {
   else notice.showProgress(text, loadedBytes / totalBytes);
 }
 
-async function explainMissingFile() {
-  return (await window.explainMissingFile?.()) ?? MISSING;
+/**
+ * Says why a file has not arrived whole. Some hosts send another page in place of a deleted file.
+ * @param {string} [reason]
+ */
+async function showLoadFailure(reason) {
+  if (await isOutdated()) {
+    grader?.showVerdict({ text: "" });
+    notice.showMessage(OUTDATED, { label: "Try again", action: tryAgain });
+  } else {
+    showFailure(reason ?? (await window.explainMissingFile?.()) ?? MISSING);
+  }
+}
+
+async function tryAgain() {
+  if (await isOutdated()) reloadWithWork(store);
+  else route();
 }
 
 /**
  * Shows why the view has ended, with a button that opens it again.
  * @param {string} text
  */
-function showSetback(text, label = "Continue") {
-  notice.showMessage(text, { label, action: route });
+function showSetback(text) {
+  notice.showMessage(text, { label: "Continue", action: route });
 }
 
 /** Shows the guide in the live cluster, or else the view's own hint. */
@@ -184,7 +201,7 @@ function showHint(text = "") {
 function showFailure(text, details = text) {
   console.error(details);
   if (view === "grade" && grader) grader.showVerdict({ text });
-  else showSetback(text, "Try again");
+  else notice.showMessage(text, { label: "Try again", action: tryAgain });
 }
 
 /**
@@ -255,7 +272,7 @@ async function open(name, argument = "", files = []) {
     if (!grader) notice.showBusy("Loading the editor.");
     graderLoading ??= openGrader(python, store).catch(async () => {
       graderLoading = null;
-      showFailure(await explainMissingFile());
+      await showLoadFailure();
     });
     grader = (await graderLoading) ?? null;
     if (!grader || view !== "grade") return;

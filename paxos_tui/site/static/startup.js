@@ -79,11 +79,19 @@
     $("#status").classList.add("failed");
   }
 
+  // A cache may have kept this page from before a new publication, and an iframe has no Reload.
+  function offerReload() {
+    const button = $("#status button");
+    button.textContent = "Try again";
+    button.onclick = () => location.reload();
+    button.hidden = false;
+  }
+
   /** @param {ErrorEvent} event */
   function onError(event) {
     if (hasFailed || document.body.classList.contains("started")) return;
     if (event.target instanceof HTMLScriptElement && window.explainMissingFile) {
-      fail(window.explainMissingFile());
+      fail(window.explainMissingFile()).then(offerReload);
     } else if (event.error instanceof SyntaxError) {
       fail(
         `The site cannot start. This browser is too old for its scripts, or one is damaged: ${event.error.message}`,

@@ -35,6 +35,11 @@ export class Store {
     }
   }
 
+  /** The names and texts that would end with the page. */
+  get unsaved() {
+    return [...this.#unsaved];
+  }
+
   /** @param {string} name */
   load(name) {
     const own = this.#unsaved.get(name) ?? this.#read(this.#prefix + name);
