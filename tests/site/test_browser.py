@@ -22,7 +22,7 @@ from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.client import until
-from tests.web.phone import SIDEWAYS, on_phone
+from tests.web.phone import SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = [
     pytest.mark.slow,
@@ -167,6 +167,9 @@ async def test_a_lesson_is_solved_by_taps(site, tmp_path):
         assert await phone.small_controls() == []
         await phone.resize(*SIDEWAYS)
         assert await phone.small_controls() == []
+        await phone.see(".{70}")
+        await phone.resize(*UPRIGHT)
+        await phone.see("^(?![^]*.{70})")  # a screen reader gets nothing of the wider screen
 
 
 @pytest.mark.soak

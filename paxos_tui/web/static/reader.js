@@ -49,11 +49,7 @@ export function mirrorScreen(terminal, mirror) {
   let timer = null;
   const update = () => {
     timer = null;
-    const rows = Array.from({ length: terminal.rows }, (_, y) => terminal.buffer.active.getLine(y));
-    // Lines and boxes would be read out one character at a time.
-    const lines = rows.map((row) =>
-      (row?.translateToString() ?? "").replace(/[\s\u2500-\u259f]+/g, " ").trim(),
-    );
+    const lines = Array.from({ length: terminal.rows }, (_, y) => wordsInRow(terminal, y));
     lines.forEach((line, y) => {
       const child = mirror.children[y] ?? mirror.appendChild(element("div", ""));
       if (child.textContent !== line) child.textContent = line;
@@ -63,4 +59,15 @@ export function mirrorScreen(terminal, mirror) {
   terminal.onWriteParsed(() => {
     timer ??= setTimeout(update, MIRROR_MS);
   });
+}
+
+/**
+ * @param {Terminal} terminal
+ * @param {number} y
+ */
+function wordsInRow(terminal, y) {
+  // A terminal that has become narrower keeps the old cells beyond its last column.
+  const text = terminal.buffer.active.getLine(y)?.translateToString(false, 0, terminal.cols) ?? "";
+  // Lines and boxes would be read out one character at a time.
+  return text.replace(/[\s\u2500-\u259f]+/g, " ").trim();
 }
