@@ -7,6 +7,7 @@ import json
 import shutil
 import threading
 from contextlib import asynccontextmanager
+from itertools import pairwise
 
 import pytest
 
@@ -390,6 +391,35 @@ async def test_the_introduction_waits_for_its_reader_only_at_the_first_visit(sit
         await page.evaluate("history.replaceState(null, '', location.pathname)")
         await reload(page)
         await opened(page, "#live")
+
+
+async def resize(page, size, zoom=1):
+    await page.resize(*size, zoom=zoom)
+    for _ in range(3):  # the layout, its observers, and the terminal's answer
+        await page.evaluate("new Promise(requestAnimationFrame)")
+
+
+async def test_zooming_in_never_makes_letters_smaller_or_cuts_off_the_console(root, tmp_path):
+    measure = """[
+      terminal.options.fontSize,
+      ...[...document.querySelectorAll("h1, p, nav")].map((e) => getComputedStyle(e).fontSize),
+    ].map((size) => parseFloat(size) * devicePixelRatio)"""
+    is_whole = """terminal.cols >= 60 && terminal.rows >= 16
+      && ["offsetWidth", "offsetHeight"].every((side) =>
+        document.querySelector(".xterm-screen")[side] <= terminal.element.parentElement[side] + 1)"""
+    idle = Answer(200, SCRIPT)
+    with faulty_host(root, lambda path: idle if path.endswith("/worker.js") else None) as link:
+        async with visit(tmp_path, f"{link}a/paxos/#live") as page:
+            await see(page, "Loading Python")
+            for size in ((1366, 657), (1920, 950), (700, 900)):
+                steps = []
+                for zoom in (1, 1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4):
+                    await resize(page, size, zoom)
+                    steps.append(await page.evaluate(measure))
+                    assert await page.evaluate(is_whole), (size, zoom)
+                for sizes in zip(*steps, strict=True):
+                    # The emulated window is rounded to whole pixels.
+                    assert all(after > 0.995 * before for before, after in pairwise(sizes)), sizes
 
 
 async def test_the_progress_bar_counts_megabytes(root, tmp_path):

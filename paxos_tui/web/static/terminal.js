@@ -4,10 +4,7 @@
 /** @import { Terminal } from "@xterm/xterm" */
 
 const FONT_SIZE = 16;
-const MIN_FONT_SIZE = 6;
 const MIN_SIZE = { cols: 60, rows: 16 }; // MIN_SIZE in console/screens/main.py
-const TOUCH_ROWS = 24; // the least that lessons are written for
-const TOUCH_FONT_SIZE = 10; // the least to which the font shrinks for those rows
 const CLICK_PIXELS = 5;
 const CONTROLS = "a, button, input, textarea, summary, .card";
 
@@ -76,25 +73,18 @@ function canReadCanvas() {
 }
 
 /**
- * The font shrinks only where the console could not run otherwise. More would undo the zoom.
- * A pinch does not change the layout, so on a touch screen it also shrinks to gain rows.
+ * Fills the element, in the size of font that page.css gives it.
  * @param {Terminal} terminal
  * @param {HTMLElement} element
  * @param {FitAddon} addon
  */
 function keepFitted(terminal, element, addon) {
-  /** @param {number} size */
-  const isCramped = (size) => {
-    const { cols, rows } = addon.proposeDimensions() ?? MIN_SIZE;
-    const minRows = hasTouch() && size > TOUCH_FONT_SIZE ? TOUCH_ROWS : MIN_SIZE.rows;
-    return cols < MIN_SIZE.cols || rows < minRows;
-  };
   const fit = () => {
-    for (let size = FONT_SIZE; size >= MIN_FONT_SIZE; size--) {
-      terminal.options.fontSize = size;
-      if (!isCramped(size)) break;
-    }
-    addon.fit();
+    if (element.hidden) return;
+    terminal.options.fontSize = parseFloat(getComputedStyle(element).fontSize);
+    const { cols, rows } = addon.proposeDimensions() ?? MIN_SIZE;
+    // A hidden iframe has no size.
+    terminal.resize(Math.max(cols || 0, MIN_SIZE.cols), Math.max(rows || 0, MIN_SIZE.rows));
   };
   terminal.loadAddon(addon);
   fit();
