@@ -406,7 +406,8 @@ async def test_zooming_in_never_makes_letters_smaller_or_cuts_off_the_console(ro
     ].map((size) => parseFloat(size) * devicePixelRatio)"""
     is_whole = """terminal.cols >= 60 && terminal.rows >= 16
       && ["offsetWidth", "offsetHeight"].every((side) =>
-        document.querySelector(".xterm-screen")[side] <= terminal.element.parentElement[side] + 1)"""
+        document.querySelector(".xterm-screen")[side]
+          <= document.querySelector("#terminal")[side] + 1)"""
     idle = Answer(200, SCRIPT)
     with faulty_host(root, lambda path: idle if path.endswith("/worker.js") else None) as link:
         async with visit(tmp_path, f"{link}a/paxos/#live") as page:
@@ -420,6 +421,23 @@ async def test_zooming_in_never_makes_letters_smaller_or_cuts_off_the_console(ro
                 for sizes in zip(*steps, strict=True):
                     # The emulated window is rounded to whole pixels.
                     assert all(after > 0.995 * before for before, after in pairwise(sizes)), sizes
+
+
+async def test_a_long_verdict_begins_on_the_screen_at_every_size(root, tmp_path):
+    message = json.dumps(["verdict", {"text": "NOT SAFE" + "\nstep" * 200, "hasStory": True}])
+    worker = Answer(200, SCRIPT, f"postMessage({json.dumps(message)})".encode())
+    report = "document.querySelector('#report')"
+    sizes = (UPRIGHT, SIDEWAYS, (320, 480), (820, 1180), (1366, 657), (340, 170))
+    first_line = f"{report}.getBoundingClientRect().top - {report}.scrollTop"
+    with faulty_host(root, lambda path: worker if path.endswith("/worker.js") else None) as link:
+        async with on_phone(tmp_path, f"{link}a/paxos/#grade") as phone:
+            await opened(phone, "#grade")
+            for width, height in sizes:
+                await resize(phone, (width, height))
+                await click(phone, "#grade")
+                await see_hint(phone, "NOT SAFE", "#report")
+                assert 0 <= await phone.evaluate(first_line) < height - 50, (width, height)
+                await phone.evaluate(f"{report}.scrollTop = 9999")
 
 
 async def test_the_progress_bar_counts_megabytes(root, tmp_path):

@@ -184,11 +184,14 @@ export class Grader {
 
   /** @param {Verdict} verdict */
   showVerdict({ text, line, hasStory }) {
+    const wasAwaited = this.#isGrading;
     if (!hasStory) this.python.stop();
     this.showProgress(null, "");
     $("#report").textContent = text;
     $("#story").hidden = !hasStory;
     this.#mark(this.editor.getValue() === this.#gradedText ? line : null);
+    $("#report").scrollTop = 0;
+    if (wasAwaited) $("#report").scrollIntoView({ block: "nearest" });
   }
 
   /** @param {number | null | undefined} line */
