@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import gzip
 import re
-import statistics
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -14,7 +13,7 @@ from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 import psutil  # type: ignore[import-untyped]
 
@@ -35,6 +34,9 @@ LOADED: Final = f"live, {WORKLOAD}"
 DOWNLOAD: Final = "MB with gzip"
 START: Final = "CPU s to first screen"
 MEDIAN: Final = "ms to paint, median"
+HEAP: Final = "heap MB"
+FILES: Final = "spill and journal MB"
+GROWTH_PER_COMMAND: Final = "kB a command"
 
 SECONDS: Final = {"quick": 10.0, "usual": 1_800.0, "long": 7_200.0}
 
@@ -44,6 +46,29 @@ NOTES: Final = (
     "a key is painted when the terminal has drawn its effect, without a GPU",
     "the keys deliver a message and undo that in the lab, and go back in time and return when live",
 )
+
+MEMORY_NOTES: Final = (
+    "the heap is what Python has taken of its 1 GiB; a browser keeps temporary files in memory too",
+    "grown, and kB a command: heap and files together, in the second half",
+    "the peak is the resident size of the tab's process, which swings by some 50 MB",
+)
+
+MEMORY_PROBE: Final = """
+const probe = new BroadcastChannel("memory");
+probe.onmessage = async () => {
+  const { python } = await started;
+  const streams = python.FS.streams.filter((stream) => stream?.path.startsWith("/tmp/"));
+  const files = new Set(streams.map((stream) => stream.node));
+  probe.postMessage([python._module._sbrk(0), [...files].map((file) => file.usedBytes)]);
+};
+"""
+"""Appended to `worker.js`, it answers `READ_MEMORY` with the bytes of the heap and of each file."""
+
+READ_MEMORY: Final = """new Promise((resolve) => {
+  globalThis.probe ??= new BroadcastChannel("memory");
+  probe.onmessage = ({ data }) => resolve(data);
+  probe.postMessage(null);
+})"""
 
 KEEP_TERMINAL: Final = """
 let Kept;
@@ -92,9 +117,9 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
             yield visits(site, link, scale, progress)
             seconds = SECONDS[scale.name]
             progress(f"{WORKLOAD} for {seconds:,.0f} s")
+            add_memory_probe(site)
             rows = make_rows({WORKLOAD: [asyncio.run(watch_memory(link, seconds))]})
-            notes = ["the resident size of the tab's process; grown: as in `uptime`"]
-            yield Table(f"{MEMORY_TITLE} for {seconds:,.0f} s", rows, notes)
+            yield Table(f"{MEMORY_TITLE} for {seconds:,.0f} s", rows, list(MEMORY_NOTES))
 
 
 def visits(site: Path, link: str, scale: Scale, progress: Progress) -> Table:
@@ -200,20 +225,58 @@ async def _visit(link: str, view: str, is_loaded: bool, pairs: int) -> Sample:
     }
 
 
+def add_memory_probe(site: Path) -> None:
+    """Make a built site's worker tell its memory, which no interface of the browser does."""
+    (worker,) = site.glob("*/worker.js")
+    with worker.open("a", encoding="utf-8") as file:
+        file.write(MEMORY_PROBE)
+
+
+class MemoryReading(NamedTuple):
+    """The megabytes that Python holds after so many commands."""
+
+    heap: float
+    files: float
+    commands: int
+
+
+async def _read_memory(page: Page) -> MemoryReading:
+    heap_bytes, file_sizes = await page.evaluate(READ_MEMORY)
+    screen = (await see(page, r"work-\d")).string
+    commands = max(map(int, re.findall(r"work-(\d+)", screen)))
+    return MemoryReading(heap_bytes / 1e6, sum(file_sizes) / 1e6, commands)
+
+
 async def watch_memory(link: str, seconds: float) -> Sample:
-    """Return the memory of a tab whose cluster runs under load for so long."""
+    """Return the memory of a tab whose cluster runs under load for so long. It needs the probe."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         async with chromium(Path(folder), Page) as browser:
             page = await _open(browser, f"{link}#live")
             await _start_load(page)
             tab = _tab_process(browser)
-            sizes = []
-            for _ in range(READINGS):
-                await asyncio.sleep(seconds / READINGS)
-                sizes.append(tab.memory_info().rss / 1e6)
+            first_peak = await _peak_size(tab, seconds / 2)
+            middle = await _read_memory(page)
+            second_peak = await _peak_size(tab, seconds / 2)
+            end = await _read_memory(page)
             await see(page, "SAFE")
-            rate = float((await see(page, r"(\d+) answers/s"))[1])
-    half = READINGS // 2
-    part = READINGS // 20
-    growth = statistics.median(sizes[-part:]) - statistics.median(sizes[half - part : half])
-    return {PEAK: max(sizes), GROWTH: growth, "answers/s at the end": rate}
+    growth = (end.heap - middle.heap) + (end.files - middle.files)
+    commands = end.commands - middle.commands
+    if commands <= 0:
+        raise RuntimeError("the site's cluster has chosen nothing in the second half")
+    return {
+        HEAP: end.heap,
+        FILES: end.files,
+        GROWTH: growth,
+        GROWTH_PER_COMMAND: 1e3 * growth / commands,
+        "commands/s": commands / (seconds / 2),
+        PEAK: max(first_peak, second_peak),
+    }
+
+
+async def _peak_size(process: psutil.Process, seconds: float) -> float:
+    """Wait for so long, and return the largest resident size in megabytes."""
+    sizes: list[int] = []
+    for _ in range(READINGS):
+        await asyncio.sleep(seconds / READINGS)
+        sizes.append(process.memory_info().rss)
+    return max(sizes) / 1e6
