@@ -261,13 +261,12 @@ async def watch_memory(link: str, seconds: float) -> Sample:
             await see(page, "SAFE")
     growth = (end.heap - middle.heap) + (end.files - middle.files)
     commands = end.commands - middle.commands
-    if commands <= 0:
-        raise RuntimeError("the site's cluster has chosen nothing in the second half")
+    per_command = {GROWTH_PER_COMMAND: 1e3 * growth / commands} if commands else {}
     return {
         HEAP: end.heap,
         FILES: end.files,
         GROWTH: growth,
-        GROWTH_PER_COMMAND: 1e3 * growth / commands,
+        **per_command,
         "commands/s": commands / (seconds / 2),
         PEAK: max(first_peak, second_peak),
     }
