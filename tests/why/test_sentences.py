@@ -13,13 +13,14 @@ from paxos_engine.why.sentences import (
     commands,
     instances,
     nodes,
+    stretches,
     unseen,
     waits,
 )
 
 
 def test_no_kind_of_sentence_stands_in_two_tables() -> None:
-    modules = (admissions, breaches, commands, instances, nodes, unseen, waits)
+    modules = (admissions, breaches, commands, instances, nodes, stretches, unseen, waits)
     assert sum(len(module.SENTENCES) for module in modules) == len(SENTENCES)
 
 

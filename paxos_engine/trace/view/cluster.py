@@ -25,6 +25,7 @@ from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.holes import HoleTracker, count_instances
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand, PendingCommands
+from paxos_engine.trace.view.absences import REVIEW_EVENTS, AbsenceLog
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
 from paxos_engine.trace.view.historyview import HistoryView
 from paxos_engine.trace.view.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
@@ -109,6 +110,7 @@ class ClusterView(HistoryView):
         self._gaps = GapLog()
         self._holes = HoleTracker()
         self.takeovers = Takeovers()
+        self.absences = AbsenceLog()
         self.pending = PendingCommands()
         self.answered = 0
         self.unknown = 0
@@ -141,6 +143,8 @@ class ClusterView(HistoryView):
             entry.node in self.nodes or type(entry.event) in ANY_NODE_EVENTS
         ):
             handler(self, entry, entry.event)
+        if entry.t >= self.absences.sample_due or type(entry.event) in REVIEW_EVENTS:
+            self.absences.review(entry, self.nodes, self.faults, self.matrix)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
@@ -161,6 +165,7 @@ class ClusterView(HistoryView):
         clone._gaps = self._gaps.copy()
         clone._holes = self._holes.copy()
         clone.takeovers = self.takeovers.copy()
+        clone.absences = self.absences.copy()
         clone.pending = PendingCommands(self.pending)
         clone.latencies = self.latencies.copy()
         clone.answers = self.answers.copy()
@@ -248,7 +253,7 @@ class ClusterView(HistoryView):
             self.nodes.setdefault(name, NodeView(name, "client", ports[name]))
         for node in self.leaders:
             node.phase = "following"
-        self.matrix.begin(tuple(self.nodes), event.quorum[1])
+        self.matrix.begin(tuple(self.nodes), event.quorum[1], (*event.leaders, *event.acceptors))
         self._holes.on_header(entry, event)
         self.faults = event.faults
 
@@ -385,6 +390,8 @@ class ClusterView(HistoryView):
 
     def _gap_filled(self, entry: ev.Entry, event: ev.GapFilled) -> None:
         self._gaps.on_filled(entry.t, entry.node, event)
+        if event.outcome == "found":
+            self.matrix.coverage.add_origin(event.instance, entry.node)
 
     def _submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
         self.pending.on_submitted(entry, event)

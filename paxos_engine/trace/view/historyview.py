@@ -61,6 +61,9 @@ class HistoryView:
             return Cell(CellState.UNSEEN)
         if cell.value is None and instance <= self.before_trace and instance not in matrix.chosen:
             return Cell(CellState.UNSEEN)
+        is_pending = cell.state in (CellState.GAP, CellState.PROPOSED)
+        if is_pending and instance <= holder.applied_up_to and instance in matrix.chosen:
+            return self._leaders_cell(holder, instance)
         if cell.state is not CellState.EMPTY:
             return cell
         if holder.role == "leader":

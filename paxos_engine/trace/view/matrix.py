@@ -18,6 +18,7 @@ from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Proposed
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import MAX_INSTANCE, NOOP, Command, NoOp, ProposalNumber, Value
+from paxos_engine.trace.view.coverage import Coverage
 from paxos_engine.trace.view.pages import PagedMap
 
 
@@ -115,7 +116,8 @@ class Matrix:
         self.duplicates: dict[int, dict[Command, int]] = {}  # instance -> command -> original
         self.version = 0
         self.complete_from = 0  # events about lower instances may be missing
-        self._quorum = 1
+        self.coverage = Coverage()
+        self.quorum = 1
         self._cells: dict[str, PagedMap[Cell]] = {}
         self._ranges: dict[str, _RangePromises] = {}
         self._unsynced_ranges: dict[str, list[Promised]] = {}
@@ -130,6 +132,7 @@ class Matrix:
         clone = Matrix(self._kept)
         copy_attributes(clone, self)
         clone.chosen = self.chosen.copy()
+        clone.coverage = self.coverage.copy()
         clone.conflicts = {instance: list(others) for instance, others in self.conflicts.items()}
         clone.duplicates = {instance: done.copy() for instance, done in self.duplicates.items()}
         clone._cells = {node: cells.copy() for node, cells in self._cells.items()}
@@ -145,9 +148,10 @@ class Matrix:
         """The oldest instance that is kept."""
         return max(1, self._oldest)
 
-    def begin(self, nodes: tuple[str, ...], quorum: int) -> None:
-        """Set the node names and the phase 2 quorum size."""
-        self._quorum = quorum
+    def begin(self, nodes: tuple[str, ...], quorum: int, members: Iterable[str] = ()) -> None:
+        """Set the node names, the phase 2 quorum size, and the nodes that `coverage` follows."""
+        self.coverage = Coverage(members)
+        self.quorum = quorum
         for name in nodes:
             self._reset_node(name)
 
@@ -258,6 +262,10 @@ class Matrix:
                 self._cells[node].put(written.instance, written.before)
             else:
                 self._cells[node].drop(written.instance)
+            if written.instance >= self._oldest:
+                self._cover(node, written.instance, written.before)
+            elif written.vote is None and self.coverage.chosen.span_of(written.instance):
+                self.coverage.mark(node, written.instance, is_held=False)
         self._unsynced_ranges[node].clear()
         self.version += 1
         return votes
@@ -265,6 +273,7 @@ class Matrix:
     def forget_all(self, node: str) -> None:
         """Clear all state of `node` after a disk wipe."""
         self._reset_node(node)
+        self.coverage.wipe(node)
         self.version += 1
 
     # --- leader events -------------------------------------------------------------------
@@ -279,6 +288,8 @@ class Matrix:
             before = self._cells[node].get(event.instance)
             self._unsynced[node].append(_UnsyncedWrite(event.mark, event.instance, before, None))
         self._put(node, event.instance, decided_cell(event.number, event.value))
+        if event.instance < self._oldest:
+            self.coverage.mark(node, event.instance, is_held=True)
 
     def applied(self, event: Applied) -> None:
         """Record an applied command if it was suppressed as a duplicate."""
@@ -309,7 +320,7 @@ class Matrix:
         for instance, number, value in reports:
             if chosen:
                 if instance not in self.chosen:
-                    self.chosen.put(instance, (number, value))
+                    self._choose(instance, number, value)
                 self.highest_chosen = max(self.highest_chosen, instance)
                 self._put(node, instance, decided_cell(number, value))
             else:
@@ -348,22 +359,43 @@ class Matrix:
             self._dirty[node][instance] = writes - 1
 
     def _count(self, node: str, vote: AcceptedValue) -> None:
+        if vote.instance < self._oldest and (span := self.coverage.chosen.span_of(vote.instance)):
+            # The chosen value is evicted, but all proposals from its number on carry it.
+            if span.label is None or vote.number >= span.label:
+                self.coverage.mark(node, vote.instance, is_held=True)
+            return
         before = self.chosen.get(vote.instance)
         if before is not None and before[1] == vote.value:
             return
         proposal = vote.instance, vote.number, vote.value
         voters = self._votes.setdefault(proposal, set())
         voters.add(node)
-        if before is not None and len(voters) == self._quorum:
+        if before is not None and len(voters) == self.quorum:
             self.conflicts.setdefault(vote.instance, []).append((vote.number, vote.value))
-        elif before is None and len(voters) >= self._quorum:
-            self.chosen.put(vote.instance, (vote.number, vote.value))
+            self.coverage.disputed.add(vote.instance)
+        elif before is None and len(voters) >= self.quorum:
+            self._choose(vote.instance, vote.number, vote.value)
             self.chosen_count += 1
             self.highest_chosen = max(self.highest_chosen, vote.instance)
             del self._votes[proposal]
 
+    def _choose(self, instance: int, number: ProposalNumber, value: Value) -> None:
+        self.chosen.put(instance, (number, value))
+        self.coverage.choose(instance, number, value)
+        for node, lacking in self.coverage.lacking.items():
+            if not _holds(self._cells[node].get(instance), value):
+                lacking.add(instance)
+
+    def _cover(self, node: str, instance: int, cell: Cell | None) -> None:
+        """Tell the coverage of a changed cell, if its instance is chosen."""
+        decision = self.chosen.get(instance)
+        if decision is not None:
+            self.coverage.mark(node, instance, is_held=_holds(cell, decision[1]))
+
     def _put(self, node: str, instance: int, cell: Cell) -> None:
         self._cells[node].put(instance, cell)
+        if instance <= self.highest_chosen:
+            self._cover(node, instance, cell)
         if instance > self.highest:
             self.highest = instance
         self.version += 1
@@ -386,6 +418,11 @@ class Matrix:
 def decided_cell(number: ProposalNumber | None, value: Value) -> Cell:
     """Return the cell of a node that has learned `value`."""
     return Cell(_decided(value), number, value)
+
+
+def _holds(cell: Cell | None, value: Value) -> bool:
+    """Return whether a node with this cell has accepted or learned `value`."""
+    return cell is not None and cell.state is not CellState.PROPOSED and cell.value == value
 
 
 def _decided(value: Value) -> CellState:

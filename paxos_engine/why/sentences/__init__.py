@@ -14,6 +14,7 @@ from paxos_engine.why.sentences import (
     commands,
     instances,
     nodes,
+    stretches,
     unseen,
     waits,
 )
@@ -24,6 +25,7 @@ SENTENCES: Final = {
     **instances.SENTENCES,
     **nodes.SENTENCES,
     **commands.SENTENCES,
+    **stretches.SENTENCES,
     **unseen.SENTENCES,
     **waits.SENTENCES,
 }

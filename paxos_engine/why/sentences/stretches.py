@@ -1,0 +1,33 @@
+"""Sentences about a stretch of instances."""
+
+from __future__ import annotations
+
+from typing import Final
+
+SENTENCES: Final = {
+    "stretch": "{span}: {counts}.",
+    "stretch complete": "Every node has all that is chosen here.",
+    "missed while absent": "{node} missed {missed} in {span}: it was {cause} from {t} on.",
+    "missed while silent": "{node} missed {missed} in {span}. No recorded fault explains it.",
+    "lost with the disk": "{node} lacks {missed} in {span}: its disk was wiped at {t}.",
+    "made up for": "{node} was {cause} at {t}, but has what is chosen in {span} by now.",
+    "missed otherwise": "Missed{besides}: {counts}.",
+    "unreliable network": "From {t} on, the network could lose or delay messages.",
+    "votes stay missed": "A leader stops asking once a quorum has voted, so a vote may never come.",
+    "leaders fetch": "A leader fetches what it has missed once it hears of later values.",
+    "stretch compacted": (
+        "The new disk of {node} has no votes up to #{instance}. It calls them compacted, so a"
+        " leader must take those values from a snapshot."
+    ),
+    "stretch dropped": "Snapshots cover all up to #{instance}, so those votes are needed no more.",
+    "shares unseen": "What {nodes} got of these instances was not seen in full.",
+    "stretch open": "An instance is open until {votes} acceptors have voted for one proposal.",
+    "stretch of no-ops": "{span}: a no-op, which a primary proposes to fill a gap.",
+    "stretch found": "{span}: found by {leader} in a promise, and proposed again.",
+    "stretch safe": (
+        "The values are safe all the same: each got at least {votes} of {acceptors} votes. A new"
+        " primary needs promises from {promises}, so it hears from a voter, and keeps the value."
+    ),
+    "lost disks wait": "An acceptor that has lost its disk promises nothing until it is admitted.",
+    "stretch unsafe": "This run departs from the rules, so a chosen value may be lost.",
+}
