@@ -28,6 +28,7 @@ def instance_row(
     which: int = 0,
     *,
     note: str = "",
+    finder: str = "",
 ) -> list[Part]:
     """Render the row of one instance.
 
@@ -38,13 +39,9 @@ def instance_row(
         glyphs: the glyph set to draw with.
         which: the index of the chosen value; there are several only after a safety violation.
         note: stands in place of the value, unless it is empty.
+        finder: the leader that found the value in a promise, which the cells may not show.
     """
-    canvas = Canvas(columns.label_x)
-    name = f"#{instance}"
-    free = columns.ends[0] - 2
-    if len(name) > free:  # keep the last digits, which distinguish neighbouring rows
-        name = f"…{name[1 - free :]}"
-    canvas.write(1, name.rjust(free - 1), "plain")
+    canvas = numbered_canvas(view, instance, columns)
     width = columns.width - columns.label_x
     value = view.chosen_value(instance)
     if value is None and instance <= view.before_trace:
@@ -57,8 +54,23 @@ def instance_row(
         x = columns.positions[name]
         if len(number) + 2 <= min(columns.step, columns.label_x - x):
             canvas.write(x + 1, number, "dim")
-    label = [Part(fit(note, width), "dim")] if note else _label(view, instance, which, width)
+    label = (
+        [Part(fit(note, width), "dim")] if note else _label(view, instance, which, width, finder)
+    )
     return [*canvas.parts(), *label]
+
+
+def numbered_canvas(view: ClusterView, instance: int, columns: Columns, suffix: str = "") -> Canvas:
+    """Return the canvas of a row, with its number. A long one reaches into the clients' columns."""
+    members = view.matrix.coverage.lacking
+    cells = (x for name, x in columns.positions.items() if name in members)
+    free = next(cells, columns.label_x) - 2 - len(suffix)
+    name = f"#{instance}"
+    if len(name) > free:  # keep the last digits, which distinguish neighbouring rows
+        name = f"…{name[1 - free :]}"
+    canvas = Canvas(columns.label_x)
+    canvas.write(1, name.rjust(columns.ends[0] - 3) + suffix, "plain")
+    return canvas
 
 
 def row_glyphs(
@@ -147,7 +159,7 @@ def _row_value(view: ClusterView, instance: int, which: int) -> Value | None:
     return chosen[which][1] if chosen else view.candidate(instance)
 
 
-def _label(view: ClusterView, instance: int, which: int, width: int) -> list[Part]:
+def _label(view: ClusterView, instance: int, which: int, width: int, finder: str) -> list[Part]:
     value = view.chosen_value(instance)
     remark = ""
     paint = "dim"
@@ -165,7 +177,7 @@ def _label(view: ClusterView, instance: int, which: int, width: int) -> list[Par
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
         paint = "fault"
-    elif found := _found_by(view, instance):
+    elif found := _found_by(view, instance) or finder:
         remark = f"found by {found}"
     elif isinstance(value, Command) and value in view.done_before(instance):
         remark = "a duplicate: does nothing"

@@ -47,6 +47,8 @@ NOTATION: Final = {
     "L1 heard": "whose replies have reached L1; a leader acts only on what it has heard",
     "[CHOSEN]": "a quorum has accepted it under one number: no other value can be chosen any more",
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
+    "#43…": "a stretch: all instances from #43 up to the next row of the instance table",
+    "63%": "a node has this share of what is chosen in a stretch; with ?, a part was not seen",
     "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",
     "no-op": "a value that does nothing, and fills a gap",
     "open session": (

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.roles.events import Entry, Proposed, Submitted
 from paxos_engine.roles.messages import Reply
-from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
+from paxos_engine.roles.values import MAX_INSTANCE, Command, ProposalNumber, Value, commands_of
 from paxos_engine.trace.holes import Spans
 
 LOAD_PREFIX: Final = "work-"
@@ -64,6 +64,7 @@ class NotableCommands:
 
     def __init__(self) -> None:
         self.has_load = False  # whether any command so far was part of a load
+        self.load_from = MAX_INSTANCE  # the first instance that was proposed with a load
         self.version = 0  # grows when an earlier answer may have changed
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
@@ -88,6 +89,12 @@ class NotableCommands:
         numbered = [proposal for proposal in found if proposal.number == number]
         return [proposal for proposal in numbered if self._is_in(proposal.value)]
 
+    def latest_proposals(self, last: int, max_count: int) -> list[NotableProposal]:
+        """Return up to `max_count` notable proposals, the highest up to instance `last`."""
+        end = bisect_right(self._proposals, last, key=_INSTANCE)
+        found = self._proposals[max(0, end - max_count) : end]
+        return [proposal for proposal in found if self._is_in(proposal.value)]
+
     def on_submitted(self, entry: Entry, event: Submitted) -> list[CommandKey]:
         """Classify a new command; return the earlier ones that turn out to have begun a load."""
         command = event.command
@@ -105,6 +112,8 @@ class NotableCommands:
     def on_proposed(self, event: Proposed) -> bool:
         """Remember a proposal if it is notable; return whether it is."""
         if not self._is_in(event.value):
+            if self.has_load and event.instance < self.load_from:
+                self.load_from = event.instance
             return False
         proposal = NotableProposal(event.instance, event.number, event.value)
         insort(self._proposals, proposal, key=_INSTANCE)

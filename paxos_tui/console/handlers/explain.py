@@ -17,6 +17,7 @@ from paxos_engine import (
     explain_node,
 )
 from paxos_engine.roles.events import Sent
+from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.seek import SeekHandler
@@ -26,7 +27,7 @@ from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.gap_pane import GapPane
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
-from paxos_tui.console.widgets.instances import InstanceTable, NodeTable
+from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
@@ -54,6 +55,9 @@ class ExplainHandler(Handler):
         in_focus = main.selected_node
         if table is None:
             self._row()
+        elif isinstance(table, Instances) and (stretch := table.stretch_at_cursor):
+            if not table.open_stretch():
+                self._stretch(stretch)
         elif isinstance(table, InstanceTable) and table.instance_at_cursor:
             of_node = isinstance(table, NodeTable)
             self._instance(table.instance_at_cursor, in_focus if of_node else "")
@@ -139,6 +143,11 @@ class ExplainHandler(Handler):
         # The details name commands and clients, which the textbook case does not have.
         details = [] if evidence.wording.is_textbook else [InstanceText(facts)]
         self._show(explain_instance(evidence, instance), *details)
+
+    def _stretch(self, instances: range) -> None:
+        view = self.timeline.view
+        is_wrong = bool(self.timeline.rules_played.name)
+        self._show(explain_stretch(view, instances[0], instances[-1], has_wrong_rule=is_wrong))
 
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""

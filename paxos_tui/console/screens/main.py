@@ -262,6 +262,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._activity.show(timeline)
         self._gap_summary.show(timeline)
         self._instances.columns = columns
+        self._instances.set_run(timeline)
         self._fit_instance_table(timeline)
         for table in self._lists.values():
             if view_changed or not timeline.follows:
@@ -475,6 +476,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def _mark_active(self, name: str) -> None:
         self.active = name
+        for other, table in self._lists.items():
+            table.set_active(other == name)
         if name in CODE_SIDE:
             self._bring_to_front(name)
         self.set_class(name in CODE_SIDE, "-aside")
@@ -537,7 +540,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.table() is None:
             drawn = self.ladder.line_at_cursor().parts
         elif self.table() is self._instances and self._instances.row_count():
-            drawn = self._instances.row(self._instances.cursor, self.size.width)
+            return self._instances.glyphs_at_cursor
         if self._columns is None:
             return ""
         first, last = self._columns.ends
@@ -567,6 +570,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         field = self.query_one("#filter", Input)
         if self.is_explaining:
             self.close_explanation()
+        elif self._instances.has_focus and self._instances.has_open_stretch:
+            self._instances.close_stretch()
         elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
             field.value = ""
             self.ladder.cleared_seq = 0

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
-from typing import ClassVar, Final
+from typing import ClassVar, Final, Self
 
 from textual import events
 
 from paxos_engine import CellState, ClusterView, Value, words
+from paxos_engine.trace.view.coverage import NO_OP
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.console.widgets.line_table import LineTable, column
+from paxos_tui.console.widgets.instance_rows import InstanceRow, InstanceRows
+from paxos_tui.console.widgets.line_table import STOPPED, LineTable, column
 from paxos_tui.picture.columns import Columns, lay_out
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.instances import (
@@ -20,10 +23,17 @@ from paxos_tui.picture.instances import (
     instance_row,
     row_glyphs,
 )
-from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part, width_of
+from paxos_tui.picture.stretch_layout import divide
+from paxos_tui.picture.stretches import stretch_row
 from paxos_tui.text import fit, visible
+from paxos_tui.timeline.notable_commands import NotableCommands
+from paxos_tui.timeline.timeline import Timeline
 
 TITLE: Final = "instance table"
+
+PROPOSALS_PER_ROW: Final = 4
+"""Notable proposals that are looked up for each row, since not all of them are chosen."""
 
 
 def value_text(value: Value | None, width: int) -> str:
@@ -36,27 +46,39 @@ class InstanceTable(LineTable):
 
     CHRONOLOGICAL: ClassVar = True
     glyphs: Glyphs = GLYPHS
+    _selected_version: int | None = None  # of the view in which `select` was called
 
     def row_count(self) -> int:
         """Return how many instances have been touched."""
         return self.view.highest_instance if self.view is not None else 0
 
-    def instance_of_row(self, number: int) -> tuple[int, int]:
-        """Return the instance in row `number`, and the index of the chosen value shown."""
-        assert self.view is not None
-        return self.view.highest_instance - number, 0
+    def instance_of_row(self, number: int) -> int:
+        """Return the instance in row `number`."""
+        return self.row_count() - number
+
+    def reveal(self, instance: int) -> int:
+        """Return the number of the row of `instance`, which has one from now on."""
+        return self.row_count() - instance
 
     @property
     def instance_at_cursor(self) -> int:
         """The instance under the cursor; 0 while there is none."""
-        return self.instance_of_row(self.cursor)[0] if self.row_count() else 0
+        return self.instance_of_row(self.cursor) if self.row_count() else 0
 
     def select(self, instance: int) -> None:
         """Put the cursor on an instance, and scroll to it."""
-        for row in range(self.row_count()):
-            if self.instance_of_row(row)[0] == instance:
-                self.action_move(self.cursor - row)
-                return
+        if self.view is not None and 1 <= instance <= self.view.highest_instance:
+            number = self.reveal(instance)
+            self.action_move(self.cursor - number)
+            self._selected_version = self.view.version
+
+    def show(self, view: ClusterView) -> Self:
+        """Paint `view`. Unless the user works in the table, a selection ends when time moves."""
+        if self._selected_version not in (None, view.version):
+            self._selected_version = None
+            if not self._is_active:
+                self.go_to_newest()
+        return super().show(view)
 
     def on_click(self, event: events.Click) -> None:
         """Explain the instance on a double click."""
@@ -66,75 +88,264 @@ class InstanceTable(LineTable):
 
 
 class Instances(InstanceTable):
-    """A table of each instance's state, with one column per node."""
+    """A table of each instance's state, with one column per node.
+
+    When a load has made more instances than fit, rows are stretches of them. While the table does
+    not follow, the stretches keep their bounds, and the user can open them.
+    """
 
     HEADING_MARGIN: ClassVar[int] = 0  # a rule runs to the edge
 
     columns: Columns = lay_out(["L1"], 80)
     startup_instance = 0  # a lesson leaves out the value of this instance
 
+    def __init__(self, name: str) -> None:
+        super().__init__(name)
+        self._commands: NotableCommands | None = None  # None until a load has begun
+        self._violated: list[int] = []
+        self._typed: dict[int, Value] = {}
+        self._stretches: list[range] = []  # empty while each instance has a row
+        self._opened: list[range] = []
+        self._rows = InstanceRows({})
+
+    # --- the rows ------------------------------------------------------------------------
+
+    def set_run(self, timeline: Timeline) -> None:
+        """Take what a view does not know: which commands are load, and the checker's verdict."""
+        is_scripted = timeline.takes_moves or timeline.header.is_scripted
+        commands = timeline.notable_commands
+        has_load = commands.load_from <= timeline.view.highest_instance and not is_scripted
+        self._commands = commands if has_load else None
+        violation = timeline.verdict.violation if has_load else None
+        named = dict(violation.fields).get("instance", "") if violation else ""
+        self._violated = [int(named)] if re.fullmatch(r"[0-9]{1,19}", named) else []
+
+    def load(self, view: ClusterView) -> None:
+        """Divide the instances among the rows, unless the user is reading those."""
+        super().load(view)
+        if self._stretches:
+            has_gone_back = view.highest_instance < self._stretches[-1].start
+            if has_gone_back or self._commands is None:
+                self.follow = True
+                self.set_reactive(LineTable.cursor, 0)  # a repaint would find stale rows
+        if self.follow:
+            self._opened.clear()
+            self._stretches = self._divide(view)
+        self._rows = InstanceRows(view.matrix.conflicts)
+        if not self._stretches:
+            self._rows.add_each(range(1, view.highest_instance + 1))
+        for stretch in self._stretches:
+            if len(stretch) > 1:
+                self._rows.add_stretch(stretch)
+            if len(stretch) == 1 or stretch in self._opened:
+                self._rows.add_each(stretch)
+
+    def _divide(self, view: ClusterView) -> list[range]:
+        room = self.size.height - 1
+        if self._commands is None or not 0 < room < view.highest_instance:
+            return []
+        self._typed = {}
+        proposals = self._commands.latest_proposals(view.highest_instance, PROPOSALS_PER_ROW * room)
+        for instance, number, value in proposals:
+            decision = view.matrix.coverage.chosen.span_of(instance)
+            if decision is not None and decision.label == number:
+                self._typed[instance] = value
+        return divide(view, room, self._typed, self._violated)
+
     def row_count(self) -> int:
         """Return how many rows there are: an instance with two chosen values has two."""
-        if self.view is None:
-            return 0
-        return super().row_count() + sum(map(len, self.view.matrix.conflicts.values()))
-
-    def on_resize(self) -> None:
-        """Keep the newest row in view, because a scenario changes the table's height."""
-        if self.follow:
-            self.go_to_newest()
+        return self._rows.count
 
     @staticmethod
     def rows_since(view: ClusterView, instance: int) -> int:
         """Return how many rows `instance` and the later ones take."""
-        conflicts = view.matrix.conflicts
-        extra = sum(len(values) for number, values in conflicts.items() if number >= instance)
-        return max(0, view.highest_instance - instance + 1) + extra
+        rows = InstanceRows(view.matrix.conflicts)
+        rows.add_each(range(min(instance, view.highest_instance + 1), view.highest_instance + 1))
+        return rows.count
 
-    def instance_of_row(self, number: int) -> tuple[int, int]:
-        """Return the instance in row `number`, and the index of the chosen value shown."""
-        assert self.view is not None
-        conflicts = self.view.matrix.conflicts
-        for instance in sorted(conflicts, reverse=True):
-            below = self.view.highest_instance - instance
-            if number < below:
-                break
-            if number <= below + len(conflicts[instance]):
-                return instance, len(conflicts[instance]) - (number - below)
-            number -= len(conflicts[instance])
-        return super().instance_of_row(number)
+    def instance_of_row(self, number: int) -> int:
+        """Return the first instance in row `number`."""
+        return self._rows.row(number).instances.start
 
     def fingerprint(self, view: ClusterView) -> object:
-        """Return a value that changes with the instances and the column layout."""
+        """Return a value that changes with the instances, their rows and the column layout."""
         return (
             view.matrix.version,
+            [(node.applied_up_to, node.floor, node.status) for node in view.nodes.values()],
+            self._stretches,
+            self._rows.count,
             self.columns,
             self.startup_instance,
             view.now // 1 if view.pending else 0,
         )
 
-    def heading(self, width: int) -> list[Part]:
-        """Return the title and the glyph legend."""
-        room = heading_room(TITLE, width)
-        legend = instance_legend(self._glyphs_on_screen(), self.glyphs, room, verbose=width >= 100)
-        return pane_heading(TITLE, width, legend, active=self.has_focus)
+    def _update(self) -> None:
+        if self.view is not None:
+            self.invalidate()
+            self.show(self.view)
 
-    def _glyphs_on_screen(self) -> set[str]:
+    # --- opening and closing stretches ---------------------------------------------------
+
+    @property
+    def stretch_at_cursor(self) -> range | None:
+        """The instances that the row under the cursor sums up; None if it shows one."""
+        row = self._rows.row(self.cursor) if self._rows.count else None
+        return row.instances if row is not None and row.is_stretch else None
+
+    def open_stretch(self) -> bool:
+        """List the instances of the stretch at the cursor below it; return whether that is new."""
+        stretch = self.stretch_at_cursor
+        if stretch is None or stretch in self._opened:
+            return False
+        self._opened.append(stretch)
+        self._update()
+        self.action_move(1)  # brings the first of them into view
+        self.action_move(-1)
+        return True
+
+    @property
+    def has_open_stretch(self) -> bool:
+        """Whether the instances of any stretch are listed."""
+        return bool(self._opened)
+
+    def close_stretch(self) -> None:
+        """Close the stretch at the cursor, or else the one that was opened last."""
+        here = self.instance_at_cursor
+        stretch = next((opened for opened in self._opened if here in opened), self._opened[-1])
+        self._opened.remove(stretch)
+        self._update()
+        self.scroll_home(animate=False, immediate=True, force=True)
+        self.action_move(self.cursor - self._rows.number_of(stretch.start))
+
+    def reveal(self, instance: int) -> int:
+        """Return the number of the row of `instance`, after opening its stretch."""
+        self.go_to_newest()
+        self.action_move(-self._rows.number_of(instance))
+        self.open_stretch()
+        return self._rows.number_of(instance)
+
+    # --- moving --------------------------------------------------------------------------
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether there are newer instances than those on the screen, or may be at any moment."""
+        return not self.follow if self._stretches else super().is_stopped
+
+    def action_move(self, rows: int) -> None:
+        """Move the cursor down by `rows`. On the last row, the stretches close and follow again."""
+        super().action_move(rows)
+        self._update()
+
+    def go_to_newest(self) -> None:
+        """Close all stretches, and follow new instances."""
+        super().go_to_newest()
+        self._update()
+
+    def on_resize(self) -> None:
+        """Keep the newest row in view, and fit the stretches to the new height."""
+        if self.follow:
+            self.go_to_newest()
+        elif self._stretches and not self._opened:
+            instance = self.instance_at_cursor
+            self.go_to_newest()
+            self.action_move(-self._rows.number_of(instance))
+
+    def on_click(self, event: events.Click) -> None:
+        """Open the stretch under the mouse."""
+        position = event.get_content_offset(self)
+        if event.chain == 1 and position is not None and position.y > 0:
+            self.open_stretch()
+
+    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
+        """Move up among stretches."""
+        self._turn_wheel(event, -1)
+
+    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
+        """Move down among stretches."""
+        self._turn_wheel(event, 1)
+
+    def _turn_wheel(self, event: events.MouseEvent, rows: int) -> None:
+        """Move the cursor, because stretches that fit leave nothing to scroll."""
+        if self._stretches:
+            event.prevent_default().stop()
+            self.focus()
+            self.action_move(rows)
+
+    # --- painting ------------------------------------------------------------------------
+
+    def heading(self, width: int) -> list[Part]:
+        """Return the title, the keys that apply, and the glyph legend."""
+        inline = [Part(f" {STOPPED} ", "doubt")] if self.is_stopped else []
+        if inline and not self.has_focus:
+            inline.insert(0, Part(" "))
+        room = heading_room(TITLE, width) - width_of(inline)
+        hints = self._hints()
+        while len("  ".join(hints)) > room and hints:
+            del hints[0]
+        room -= sum(len(hint) + 2 for hint in hints)
+        used = self._glyphs_in(self.rows_on_screen())
+        legend = instance_legend(used, self.glyphs, room, verbose=width >= 100)
+        right = "  ".join(filter(None, (legend, *hints)))
+        return pane_heading(TITLE, width, right, inline, active=self.has_focus)
+
+    def _hints(self) -> list[str]:
+        if not self._stretches:
+            return []
+        if not self._is_active:
+            return ["a click opens"]
+        if self.follow:
+            return ["↑ selects" if self.glyphs is GLYPHS else "<up> selects", "enter opens"]
+        is_closed = self.stretch_at_cursor not in (None, *self._opened)
+        enter = "enter opens" if is_closed else "enter explains"
+        return [enter, "escape closes"] if self._opened else [enter]
+
+    @property
+    def glyphs_at_cursor(self) -> str:
+        """The glyphs that the explanation of the selected row has to define."""
+        return "".join(self._glyphs_in([self.cursor]))
+
+    def _glyphs_in(self, numbers: list[int]) -> set[str]:
+        view = self.view
+        assert view is not None
+        used = set()
+        for number in numbers if self._rows.count else ():
+            row = self._rows.row(number)
+            instance = row.instances.start
+            if self._is_counted(row):
+                used |= {self.glyphs.knows, self.glyphs.accepted}
+                if any(instance <= node.floor for node in view.acceptors):
+                    used.add(self.glyphs.compacted)
+            elif view.is_kept(instance):
+                drawn = row_glyphs(view, instance, self.columns, self.glyphs, row.which)
+                used |= {glyph for _, glyph, _ in drawn}
+        return used
+
+    def _is_counted(self, row: InstanceRow) -> bool:
+        """Return whether a row is drawn from counts, which outlive the cells."""
         assert self.view is not None
-        return {
-            glyph
-            for instance, which in map(self.instance_of_row, self.rows_on_screen())
-            if self.view.is_kept(instance)
-            for _, glyph, _ in row_glyphs(self.view, instance, self.columns, self.glyphs, which)
-        }
+        instance = row.instances.start
+        if row.is_stretch or not self._stretches:
+            return row.is_stretch
+        if self.follow:  # a frame must not wait for cells from the recording
+            return instance < self.view.matrix.oldest
+        return not self.view.is_kept(instance)
 
     def row(self, number: int, width: int) -> list[Part]:
-        """Return the row of one instance."""
-        assert self.view is not None
-        instance, which = self.instance_of_row(number)
+        """Return the row of one instance, or of a stretch."""
+        view = self.view
+        assert view is not None
+        row = self._rows.row(number)
+        instance = row.instances.start
         columns = replace(self.columns, width=width)
+        if self._is_counted(row):
+            value = None if row.is_stretch else self._typed.get(instance)
+            return stretch_row(view, row.instances, columns, self.glyphs, value)
         note = "used at startup" if instance == self.startup_instance else ""
-        return instance_row(self.view, instance, columns, self.glyphs, which, note=note)
+        origin = view.matrix.coverage.origins.span_of(instance) if self._stretches else None
+        finder = origin.label if origin is not None and origin.label != NO_OP else ""
+        return instance_row(
+            view, instance, columns, self.glyphs, row.which, note=note, finder=finder
+        )
 
 
 class NodeTable(InstanceTable):
@@ -157,7 +368,7 @@ class NodeTable(InstanceTable):
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one instance on this node."""
         assert self.view is not None
-        instance, _ = self.instance_of_row(number)
+        instance = self.instance_of_row(number)
         cell = self.view.cell(self.node, instance)
         name = column(f"#{instance}", 8, "strong")
         if instance > self.view.before_trace and not self.view.is_kept(instance):

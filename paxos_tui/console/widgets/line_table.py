@@ -21,6 +21,9 @@ from paxos_tui.text import fit
 MARGIN: Final = 1
 """Cells that stay empty at the right edge."""
 
+STOPPED: Final = "stopped: end follows"
+"""What a table says while its newest row is out of sight."""
+
 CURSOR_BINDINGS: Final = (
     Binding("up,k", "move(-1)", "Up", show=False),
     Binding("down,j", "move(1)", "Down", show=False),
@@ -50,6 +53,8 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self._painted: object = None
         self._count = 0
         self._titles = ("", "")
+        self._shown_title = ""
+        self._is_active = False
 
     # --- content, supplied by subclasses -------------------------------------------------
 
@@ -79,6 +84,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
             self._painted = stamp
             self._resize_to(self.row_count())
             self.refresh_changed()
+        self._show_title()
         return self
 
     def load(self, view: ClusterView) -> None:
@@ -91,11 +97,23 @@ class LineTable(ScrollView, Drawn, can_focus=True):
 
     def set_titles(self, head: str, foot: str) -> None:
         """Set the border title and subtitle if they differ; neither is parsed as markup."""
-        if head != self._titles[0]:
-            self.border_title = Content(f" {head} ")
         if foot != self._titles[1]:
             self.border_subtitle = Content(f" {foot} ") if foot else None
         self._titles = (head, foot)
+        self._show_title()
+
+    def _show_title(self) -> None:
+        title = f"{self._titles[0]}  {STOPPED if self.is_stopped else ''}".strip()
+        if title != self._shown_title:
+            self._shown_title = title
+            self.border_title = Content(f" {title} ") if title else None
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether there are newer rows than those on the screen."""
+        if self.follow or not self.CHRONOLOGICAL:
+            return False
+        return self._count > 0 and 0 not in self.rows_on_screen()
 
     def drawable_size(self) -> Size:
         """Return the size of the drawable area."""
@@ -163,6 +181,19 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self.follow = True
         self._show_cursor()
 
+    def set_active(self, is_active: bool) -> None:
+        """Note whether the user works in this table. One that is left follows again."""
+        is_left = self._is_active and not is_active
+        self._is_active = is_active
+        if is_left and self.CHRONOLOGICAL:
+            self.go_to_newest()
+
+    def on_leave(self) -> None:
+        """Follow again when the mouse leaves a table that it has only scrolled."""
+        is_on_scroll_bar = self.is_mouse_over or self.is_vertical_scrollbar_grabbed
+        if self.is_stopped and not (self._is_active or is_on_scroll_bar):
+            self.go_to_newest()
+
     def _show_cursor(self) -> None:
         position = self._row_at(self.cursor)
         visible_rows = max(1, self.size.height - 1)
@@ -192,6 +223,15 @@ class LineTable(ScrollView, Drawn, can_focus=True):
             position = self._row_at(self.cursor)
             visible_rows = max(1, self.size.height - 1)
             self.follow = new_value <= position < new_value + visible_rows
+        self._show_title()
+
+    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
+        """Follow again when the wheel reaches the newest row."""
+        if (
+            self.CHRONOLOGICAL
+            and self.scroll_y + self.app.scroll_sensitivity_y >= self.max_scroll_y
+        ):
+            self.go_to_newest()
 
 
 def column(text: str, width: int, paint: str = "plain") -> Part:

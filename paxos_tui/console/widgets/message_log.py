@@ -30,19 +30,30 @@ class MessageLogPane(LineTable):
     CHRONOLOGICAL = True
     filter = ""
     _rows: list[LogLine]
+    _rows_filter = ""  # the filter that `_rows` have passed
+    _is_holding = False  # the user reads rows, some of which the log has dropped
 
     def load(self, view: ClusterView) -> None:
         """Filter the rows again, if the log or the filter has changed."""
+        is_reading = not self.follow and view is self.view and self.filter == self._rows_filter
+        oldest = view.log[0].seq if view.log else 0
+        self._is_holding = is_reading and bool(self._rows) and self._rows[-1].seq < oldest
         super().load(view)
-        if self.fingerprint(view) != self._painted:
+        if self.fingerprint(view) != self._painted and not self._is_holding:
+            self._rows_filter = self.filter
             words = self.filter.lower().split()
             self._rows = list(reversed(view.log))
             if words:
                 self._rows = [row for row in self._rows if all(word in row.text for word in words)]
 
     def fingerprint(self, view: ClusterView) -> object:
-        """Return the log's version and the filter."""
-        return view.messages.version, self.filter
+        """Return a value that changes with the log and the filter."""
+        return view.messages.version, self.filter, self._is_holding
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether there are newer messages than those on the screen."""
+        return (self._is_holding and not self.follow) or super().is_stopped
 
     def row_count(self) -> int:
         """Return how many messages are shown."""

@@ -188,10 +188,11 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
 def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -> None:
     every = Instances("instances")
     one = NodeTable("node")
-    every.view = view_after("S04", wrong=True)
+    every.load(view_after("S04", wrong=True))
     one.view = every.view
-    assert [every.instance_of_row(row) for row in range(every.row_count())][:2] == [(3, 1), (3, 0)]
-    assert [one.instance_of_row(row) for row in range(one.row_count())] == [(3, 0), (2, 0), (1, 0)]
+    assert [every.instance_of_row(row) for row in range(every.row_count())][:2] == [3, 3]
+    assert every.row(0, 80) != every.row(1, 80)
+    assert [one.instance_of_row(row) for row in range(one.row_count())] == [3, 2, 1]
 
 
 def test_two_reasons_never_run_together() -> None:

@@ -56,7 +56,9 @@ async def test_a_submitted_value_is_chosen_reported_and_shown() -> None:
         await console.until(lambda: console.values()[3:] == list(HARMFUL))
         # The node pane shows L1, which may learn after L2 has answered, and after the last frame.
         await console.until(lambda: console.view.nodes["L1"].applied_up_to == 11)
-        await console.until(lambda: console.pane("instances").row_count() == 11)
+        await console.next_frame()
+        await console.press("tab", "up", "enter")  # they came so fast that they form a stretch
+        assert console.pane("instances").row_count() == 1 + 11
         for name in ("instances", "node", "log"):
             rows = console.rows(name, 120)
             assert all(cell_len(row) <= 120 and row.isprintable() for row in rows), name

@@ -1,0 +1,147 @@
+"""Where the rows of the instance table begin under a load, and what they say."""
+
+from __future__ import annotations
+
+import pytest
+
+from paxos_engine import ClusterView, Command, Entry, ProposalNumber
+from paxos_engine.faults.profiles import LinkFaults
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.values import NOOP
+from paxos_engine.trace.view.stretch import Share, count_stretch
+from paxos_tui.picture.parts import GLYPHS
+from paxos_tui.picture.stretch_layout import divide
+from paxos_tui.picture.stretches import share_cell
+from tests.tui.folding.runs import loaded_run, turn_hostile
+from tests.tui.folding.stretches import outage_run, stretch_texts, view_of, wipe_run
+
+VALUE = Command("C1", 1, "work-1")
+FIRST = ProposalNumber(1, 2)
+SECOND = ProposalNumber(2, 1)
+
+
+def emit(view: ClusterView, node: str, event: ev.Event) -> None:
+    view.apply(Entry(view.version, view.now, node, event))
+
+
+def choose(view: ClusterView, instances, number=FIRST, value=VALUE) -> None:
+    """Have every node accept or learn `value`, in ten instances a second."""
+    for instance in instances:
+        view.advance(view.now + 0.1)
+        for node in view.acceptors:
+            emit(view, node.name, ev.AcceptedValue(instance, number, value, view.version))
+            emit(view, node.name, ev.Synced(view.version, 1, 1))
+        for node in view.leaders:
+            emit(view, node.name, ev.Learned(instance, number, value, "votes"))
+
+
+@pytest.mark.parametrize("kept", [None, 3])
+def test_an_outage_has_a_row_also_after_its_cells_are_gone(kept: int | None) -> None:
+    assert stretch_texts(view_of(outage_run(), kept=kept), rows=4) == [
+        "#1… ■ ■ □ □ □ 11 chosen under 1.L2",
+        "#12… ■ ■ · □ □ 10 chosen under 1.L2 A1 was down",
+        "#22… ■ ■ □ □ □ 20 chosen under 1.L2",
+    ]
+
+
+def test_a_merged_row_still_says_who_missed_how_much() -> None:
+    (text,) = stretch_texts(view_of(outage_run()), rows=2)
+    assert text == "#1… ■ ■ 75% □ □ 41 chosen under 1.L2 A1 was down, missed 10"
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"),
+    [
+        (lambda faults: faults.partition([["A1"]]), "cut off"),
+        (lambda faults: faults.cut("L2", "A1"), "cut off"),
+        (lambda faults: faults.set_link("L2", "A1", LinkFaults(loss=1.0)), "silent"),
+    ],
+)
+def test_a_node_that_is_up_and_stops_voting_gets_a_row(fault, cause: str) -> None:
+    actions = {1: lambda cluster: fault(cluster.faults), 4: lambda cluster: cluster.faults.clear()}
+    texts = stretch_texts(view_of(loaded_run(5, 10, actions)), rows=4)
+    assert texts[1] == f"#12… ■ ■ · □ □ 30 chosen under 1.L2 A1 was {cause}"
+    assert texts[2].endswith("under 1.L2")
+
+
+def test_a_hostile_network_makes_no_rows() -> None:
+    actions = {1: turn_hostile, 4: lambda cluster: cluster.faults.clear()}
+    (text,) = stretch_texts(view_of(loaded_run(6, 20, actions)))
+    assert text.count("%") == 3
+    assert text.endswith("on a bad network")
+
+
+def test_what_a_new_disk_calls_compacted_is_not_missed() -> None:
+    assert stretch_texts(view_of(wipe_run("A1"), until=2))[0].startswith("#1… ■ ■ ■ · □ □")
+    assert stretch_texts(view_of(wipe_run("A1")))[0].startswith("#1… ■ ■ ■ ░ □ □")
+
+
+def test_what_was_not_seen_is_neither_missed_nor_open() -> None:
+    header, *entries = outage_run()
+    view = view_of([header, *(entry for entry in entries if entry.t > 2.6)])
+    assert stretch_texts(view)[0].endswith(" not seen")
+    stretch = count_stretch(view, 1, view.highest_instance)
+    assert not stretch.open
+    assert not any(share.missed for share in stretch.shares.values())
+
+
+def test_a_node_whose_events_are_missing_misses_nothing() -> None:
+    header, *entries = outage_run()
+    view = view_of([header, *(it for it in entries if it.t > 2.6 and it.node != "A2")])
+    assert count_stretch(view, 31, 40).shares["A2"] == Share(unseen=10)
+
+
+def test_takeovers_no_ops_found_values_and_open_instances_have_rows() -> None:
+    view = view_of(outage_run()[:1])
+    choose(view, range(1, 11))
+    choose(view, [11, 12], SECOND, NOOP)
+    choose(view, [*range(13, 21), *range(24, 51)], SECOND)
+    choose(view, range(51, 61), ProposalNumber(3, 2))
+    for instance in (13, 14):
+        emit(view, "L1", ev.GapFilled(instance, "takeover", "found", VALUE, FIRST))
+    assert stretch_texts(view) == [
+        "#1… ■ ■ □ □ □ 10 chosen under 1.L2",
+        "#11… ■ ■ □ □ □ 2 no-ops fill a gap",
+        "#13… ■ ■ □ □ □ 2 chosen under 2.L1 found by L1",
+        "#15… ■ ■ □ □ □ 6 chosen under 2.L1",
+        "#21… ◇ ◇ · · · 3 open",
+        "#24… ■ ■ □ □ □ 27 chosen under 2.L1",
+        "#51… ■ ■ □ □ □ 9 chosen under 3.L2",
+    ]
+    assert range(21, 24) in divide(view, 4)
+
+
+def test_old_rows_merge_first_and_the_others_stay_put() -> None:
+    view = view_of(outage_run()[:1])
+    choose(view, range(1, 40))
+    for instance in range(40, 90, 2):
+        choose(view, [instance + 1])  # the one before it is open for a moment
+        assert [row.start for row in divide(view, 4, typed=[10, 20])] == [1, 20, 21, instance + 1]
+        choose(view, [instance])
+
+
+def test_a_violation_never_merges() -> None:
+    view = view_of(outage_run()[:1], kept=10)
+    choose(view, range(1, 8))
+    choose(view, [5], SECOND, NOOP)
+    choose(view, range(8, 60))
+    rows = divide(view, 3, typed=[40, 50], violated=[20])
+    assert [row.start for row in rows] == [1, 5, 6, 20, 21, 59]
+
+
+@pytest.mark.parametrize(
+    ("share", "text"),
+    [
+        (Share(held=9), "□"),
+        (Share(missed=9), "·"),
+        (Share(held=99_999, missed=1), "99%"),
+        (Share(held=1, missed=99_999), "<1%"),
+        (Share(held=1, missed=1, compacted=8, unseen=8), "50%"),
+        (Share(held=1, compacted=8), "□░"),
+        (Share(held=1, unseen=8), "□?"),
+        (Share(compacted=8), "░"),
+        (Share(unseen=8), " "),
+    ],
+)
+def test_a_share_is_never_rounded_to_all_or_none(share: Share, text: str) -> None:
+    assert share_cell(share, GLYPHS.accepted, GLYPHS).text == text
