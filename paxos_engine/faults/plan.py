@@ -10,19 +10,15 @@ not affected by a change of the plan.
 from __future__ import annotations
 
 import random
-import re
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
-from typing import Any, Final, NamedTuple, TypeAlias
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import fields, replace
+from typing import Any, NamedTuple, TypeAlias
 
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
+from paxos_engine.faults.rules import CALM, FaultRules, Link
 
-Link: TypeAlias = tuple[str, str]
 Observer: TypeAlias = Callable[[dict[str, Any], str], None]
-
-CLIENT_NAME: Final = re.compile(r"C\d+")
-"""Matches client ids; a partition does not affect a client unless it names that client."""
 
 
 class DatagramCopy(NamedTuple):
@@ -44,45 +40,6 @@ class Fate(NamedTuple):
 
 
 UNTOUCHED = Fate("", (DatagramCopy(0.0),), untouched=True)
-
-
-@dataclass(frozen=True, slots=True)
-class FaultRules:
-    """An immutable snapshot of the plan; every change replaces it."""
-
-    everywhere: LinkFaults = PERFECT
-    links: Mapping[Link, LinkFaults] = field(default_factory=dict)
-    groups: tuple[frozenset[str], ...] = ()
-    cuts: frozenset[Link] = frozenset()
-    disk_delay: float = 0.0  # seconds that a sync takes
-    disk_delays: Mapping[str, float] = field(default_factory=dict)  # per-node overrides
-
-    @property
-    def profile(self) -> str:
-        """The name of the profile that matches these rules, or "custom"."""
-        named = [name for name, faults in PROFILES.items() if faults == self.everywhere]
-        return named[0] if named and not self.links else "custom"
-
-    def blocked(self, sender: str, to: str) -> str:
-        """Return "cut" or "partition" if `sender` cannot reach `to`, otherwise ""."""
-        if (sender, to) in self.cuts:
-            return "cut"
-        if self.groups:
-            sides = (self._side(sender), self._side(to))
-            if None not in sides and sides[0] != sides[1]:
-                return "partition"
-        return ""
-
-    def _side(self, node: str) -> int | None:
-        """Return the node's group index: -1 if unlisted, None for an unlisted client."""
-        for position, group in enumerate(self.groups):
-            if node in group:
-                return position
-        return None if CLIENT_NAME.fullmatch(node) else -1
-
-
-CALM: Final = FaultRules()
-"""The rules without faults; `fate` compares with this by identity, as a fast path."""
 
 
 class FaultPlan:
@@ -129,6 +86,11 @@ class FaultPlan:
     # --- changing the plan ---------------------------------------------------------------
 
     @property
+    def rules(self) -> FaultRules:
+        """The present faults, as a snapshot."""
+        return self._rules
+
+    @property
     def profile(self) -> str:
         """The name of the present profile, or "custom"."""
         return self._rules.profile
@@ -136,7 +98,7 @@ class FaultPlan:
     @property
     def is_partitioned(self) -> bool:
         """Whether any group or link is cut off."""
-        return bool(self._rules.groups or self._rules.cuts)
+        return self._rules.is_partitioned
 
     def set_profile(self, name: str) -> None:
         """Give every link the faults of a profile; ValueError if there is no such profile."""
@@ -151,7 +113,7 @@ class FaultPlan:
 
     def disk_delay_of(self, node: str) -> float:
         """Return how many seconds a sync takes on the disk of one node."""
-        return self._rules.disk_delays.get(node, self._rules.disk_delay)
+        return self._rules.disk_delay_of(node)
 
     def set_disk_delay(self, seconds: float, nodes: Iterable[str] = ()) -> None:
         """Make disks slow.
@@ -229,11 +191,8 @@ class FaultPlan:
                 f"{a}->{b}: {faults.describe()}" for (a, b), faults in sorted(rules.links.items())
             ]
         if rules.groups:
-            parts.append(" | ".join(",".join(sorted(group)) for group in rules.groups))
-        parts += [f"cut {sender}->{to}" for sender, to in sorted(rules.cuts)]
-        if rules.disk_delay:
-            parts.append(f"disks {rules.disk_delay:g} s slow")
-        parts += [f"disk of {node} {s:g} s slow" for node, s in sorted(rules.disk_delays.items())]
+            parts.append(rules.groups_text)
+        parts += rules.describe_cuts_and_disks()
         return ", ".join(parts)
 
     def to_dict(self) -> dict[str, Any]:

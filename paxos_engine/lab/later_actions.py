@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, Final, NamedTuple
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
 
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
 from paxos_engine.roles import events as ev
@@ -52,7 +53,7 @@ class LaterActions:
         self._progress = progress
         self._is_scripted = is_scripted
         self._suspecting: set[str] = set()  # leaders whose own timer has started a pre-vote
-        self._faults = lab.faults.to_dict()
+        self._faults = lab.faults.rules
         self._written_off = set(lab.written_off)
         self._actions: list[tuple[float, str | _Submission]] = []
         self._first_asked: dict[tuple[str, int], str] = {}  # (client, sequence) -> leader
@@ -133,8 +134,9 @@ class LaterActions:
             case ev.Crashed(kind):
                 yield f"{_CRASH_VERBS.get(kind, 'crash')} {node}"
             case ev.FaultsChanged(plan):
-                yield from _fault_actions(self._faults, plan)
-                self._faults = plan
+                rules = FaultRules.from_trace(plan)
+                yield from _fault_actions(self._faults, rules)
+                self._faults = rules
             case ev.WrittenOff(leaders):
                 if not event.by_wipe:  # the wipe itself writes the leader off
                     yield from (f"write-off {n}" for n in leaders if n not in self._written_off)
@@ -160,19 +162,15 @@ class LaterActions:
         return submit_move(value, asked or role.preferred_leader, client)
 
 
-def _fault_actions(before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[str]:
+def _fault_actions(before: FaultRules, after: FaultRules) -> Iterator[str]:
     """Yield the actions that change partitions, cuts and disks. Random faults are left out."""
-
-    def changed(*keys: str) -> bool:
-        return any(before.get(key) != after.get(key) for key in keys)
-
-    if changed("groups", "cuts"):
-        if before.get("groups") or before.get("cuts"):
+    if not after.has_same_barriers(before):
+        if before.is_partitioned:
             yield "heal"
-        if groups := after.get("groups"):
-            yield f"partition {' | '.join(','.join(group) for group in groups)}"
-        yield from (f"cut {sender}->{to}" for sender, to in after.get("cuts", ()))
-    if changed("disk_delay", "disk_delays"):
-        yield f"slow-disks {after.get('disk_delay', 0):f} s"
-        for node, seconds in after.get("disk_delays", {}).items():
+        if after.groups:
+            yield f"partition {after.groups_text}"
+        yield from (f"cut {sender}->{to}" for sender, to in sorted(after.cuts))
+    if after.disk_delay != before.disk_delay or after.disk_delays != before.disk_delays:
+        yield f"slow-disks {after.disk_delay:f} s"
+        for node, seconds in after.disk_delays.items():
             yield f"slow-disks {seconds:f} s {node}"

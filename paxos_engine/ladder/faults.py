@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any, Final
+from typing import Final
 
+from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.ladder.network import cut_off, describe_change
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
@@ -18,8 +19,8 @@ class FaultRows:
 
     def __init__(self, table: RowTable) -> None:
         self._table = table
-        self._plan: dict[str, Any] = {}
-        self._plan_before: dict[str, Any] = {}  # the plan before the last network row
+        self._plan = CALM
+        self._plan_before = CALM  # the plan before the last network row
 
     def copy_from(self, source: FaultRows) -> None:
         """Take over the state of `source`."""
@@ -28,7 +29,7 @@ class FaultRows:
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Start from the fault plan of the run."""
-        self._plan = event.faults
+        self._plan = FaultRules.from_trace(event.faults)
 
     def on_node_down(self, entry: ev.Entry, event: ev.Failed | ev.Paused | ev.Crashed) -> None:
         """Add a row for a node that fails, is paused or crashes."""
@@ -85,12 +86,12 @@ class FaultRows:
             self._table.remove_last()  # simultaneous changes share one row
         else:
             self._plan_before = self._plan
-        self._plan = event.plan
+        self._plan = FaultRules.from_trace(event.plan)
         self._update_fault_state(
-            cut_off=frozenset(cut_off(event.plan, nodes, self._table.header.acceptors))
+            cut_off=frozenset(cut_off(self._plan, nodes, self._table.header.acceptors))
         )
-        if text := describe_change(self._plan_before, event.plan, nodes, split="network splits  "):
-            short = describe_change(self._plan_before, event.plan, nodes, split="split: ")
+        if text := describe_change(self._plan_before, self._plan, nodes, split="network splits  "):
+            short = describe_change(self._plan_before, self._plan, nodes, split="split: ")
             self._table.add_event_row(entry, "network", subject=text, short=short)
 
     def on_overflow(self, entry: ev.Entry, event: ev.Overflowed) -> None:

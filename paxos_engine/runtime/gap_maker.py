@@ -15,10 +15,10 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
-from typing import Any, Final
+from typing import Final
 
 from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.faults.profiles import LinkFaults
+from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.clients.flow import MIN_WINDOW
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, commands_of
@@ -257,29 +257,30 @@ def _up(cluster: Cluster, nodes: list[str]) -> list[str]:
 @contextlib.contextmanager
 def _suspended(faults: FaultPlan) -> Iterator[None]:
     """End all faults during a `with` block. A fault that is set meanwhile replaces the old one."""
-    before = faults.to_dict()
-    calm = FaultPlan(faults.seed).to_dict()
-    if before != calm:
+    before = faults.rules
+    if before != CALM:
         faults.clear()
     try:
         yield
     finally:
-        now = faults.to_dict()
-        _set_faults(faults, {k: v for k, v in before.items() if v != calm.get(k) == now.get(k)})
+        _restore(faults, before)
 
 
-def _set_faults(faults: FaultPlan, fields: dict[str, Any]) -> None:
-    """Apply some of the fields of `FaultPlan.to_dict`."""
-    if "everywhere" in fields:
-        faults.set_everywhere(LinkFaults.from_dict(fields["everywhere"]))
-    for link, link_faults in fields.get("links", {}).items():
-        sender, to = link.split("->")
-        faults.set_link(sender, to, LinkFaults.from_dict(link_faults))
-    if "groups" in fields:
-        faults.partition(fields["groups"])
-    for sender, to in fields.get("cuts", ()):
-        faults.cut(sender, to)
-    if "disk_delay" in fields:
-        faults.set_disk_delay(fields["disk_delay"])
-    for node, seconds in fields.get("disk_delays", {}).items():
-        faults.set_disk_delay(seconds, [node])
+def _restore(faults: FaultPlan, before: FaultRules) -> None:
+    """Bring back each kind of fault of which the plan has none now."""
+    now = faults.rules
+    if before.everywhere != CALM.everywhere and now.everywhere == CALM.everywhere:
+        faults.set_everywhere(before.everywhere)
+    if not now.links:
+        for (sender, to), link_faults in sorted(before.links.items()):
+            faults.set_link(sender, to, link_faults)
+    if before.groups and not now.groups:
+        faults.partition(before.groups)
+    if not now.cuts:
+        for sender, to in sorted(before.cuts):
+            faults.cut(sender, to)
+    if before.disk_delay and not now.disk_delay:
+        faults.set_disk_delay(before.disk_delay)
+    if not now.disk_delays:
+        for node, seconds in before.disk_delays.items():
+            faults.set_disk_delay(seconds, [node])

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final
 
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
     KINDS,
@@ -300,10 +301,10 @@ class PatternDetector:
             yield "a paused primary wakes beside another"
 
     def _faults(self, _: str, event: ev.FaultsChanged) -> Iterator[str]:
-        groups = event.plan.get("groups") or []
+        rules = FaultRules.from_trace(event.plan)
         before = self._partition_side
-        self._partition_side = tuple(groups[0]) if groups else ()
-        self._slow = event.plan.get("disk_delay", 0.0) > 0
+        self._partition_side = tuple(sorted(rules.groups[0])) if rules.groups else ()
+        self._slow = rules.disk_delay > 0
         if self._partition_side != before:
             for leader in self._tracker.primaries:
                 yield from self._minority(leader)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any, Final
+from typing import Final
 
-from paxos_engine.ladder.network import sides
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.event_text import tell
@@ -73,7 +73,9 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             return Explanation(because("begins", [entry], **fields))
         case ev.FaultsChanged(plan, reason):
             title = because("network", [entry], reason=reason)
-            return Explanation(title, tuple(_partition_quorums(evidence, plan)))
+            return Explanation(
+                title, tuple(_partition_quorums(evidence, FaultRules.from_trace(plan)))
+            )
         case ev.Violation(rule, shown, text) as violation:
             if evidence.wording.is_textbook:
                 rule = textbook.RULES.get(rule, rule)
@@ -161,17 +163,17 @@ def _redirect(
     return Explanation(title, explain_node(evidence, entry.node).lines if is_unchanged else ())
 
 
-def _partition_quorums(evidence: Evidence, plan: dict[str, Any]) -> Iterator[Reason]:
+def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason]:
     """State for each side of a partition whether it has a quorum and a leader."""
     view = evidence.view
     acceptors = {node.name for node in view.acceptors}
     leaders = {node.name for node in view.leaders}
     phase1, phase2 = evidence.quorum
-    if not plan.get("groups"):
-        cuts = len(plan.get("cuts") or ())
+    if not rules.groups:
+        cuts = len(rules.cuts)
         yield because("links are cut", count=cuts) if cuts else because("no partition")
         return
-    for side in sides(plan, [node.name for node in (*view.leaders, *view.acceptors)]):
+    for side in rules.sides([node.name for node in (*view.leaders, *view.acceptors)]):
         count = len(acceptors.intersection(side))
         if count < phase2:
             kind = "cannot choose"

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Any, Final
+from collections.abc import Iterable
+from typing import Final
 
+from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.nodeview import NodeView
 
@@ -25,25 +26,14 @@ class Reachability:
 
     def __init__(self, view: ClusterView, *, only_good: bool = False) -> None:
         self._view = view
-        plan = view.faults
-        servers = dict.fromkeys((node.name for node in (*view.leaders, *view.acceptors)), -1)
-        groups = enumerate(plan.get("groups") or ())
-        # Clients that no group names are in none of them: they reach every side.
-        self._sides = {**servers, **{name: at for at, group in groups for name in group}}
-        self._blocked = {(sender, to) for sender, to in plan.get("cuts") or ()}
-        self._links = plan.get("links") or {}
-        self._default_is_bad = only_good and _is_bad(plan.get("everywhere") or {})
+        self._rules = view.fault_rules
         self._only_good = only_good
 
     def reaches(self, sender: str, to: str) -> bool:
         """Return whether messages from `sender` can reach `to`."""
-        if (sender, to) in self._blocked:
+        if self._rules.blocked(sender, to):
             return False
-        sides = self._sides.get(sender), self._sides.get(to)
-        if None not in sides and sides[0] != sides[1]:
-            return False
-        own = self._links.get(f"{sender}->{to}")
-        return not (self._default_is_bad if own is None else self._only_good and _is_bad(own))
+        return not (self._only_good and _is_bad(self._rules.link_faults(sender, to)))
 
     def connected(self, one: str, other: str) -> bool:
         """Return whether two nodes can reach each other in both directions."""
@@ -97,5 +87,5 @@ def required_quorum(view: ClusterView, leader: NodeView | None) -> int:
     return phase2 if leader is not None and leader.is_primary else max(phase1, phase2)
 
 
-def _is_bad(link: Mapping[str, Any]) -> bool:
-    return bool(link.get("loss", 0.0) >= LOSSY or link.get("delay", 0.0) >= SLOW)
+def _is_bad(link: LinkFaults) -> bool:
+    return link.loss >= LOSSY or link.delay >= SLOW

@@ -214,8 +214,7 @@ def slow_disks(wait: WaitContext) -> Cause | None:
     names = tuple(node.name for node in slow)
     seconds = max(_sync_delay(wait, node) for node in slow)
     reason = wait.fault_reason("slow disks", nodes=names, seconds=f"{seconds:g} s")
-    plan = wait.view.faults
-    own = [name for name in names if name in (plan.get("disk_delays") or {})]
+    own = [name for name in names if name in wait.view.fault_rules.disk_delays]
     return Cause(reason, ("fast disks", *own))
 
 
@@ -227,12 +226,12 @@ def bad_network(wait: WaitContext) -> Cause | None:
     leaders = [wait.leader] if wait.leader is not None else wait.candidates
     if any(good.can_lead(node) and good.can_serve(wait.client, node.name) for node in leaders):
         return None
-    plan = wait.view.faults
-    links = [plan.get("everywhere") or {}, *(plan.get("links") or {}).values()]
-    loss = max(link.get("loss", 0.0) for link in links)
+    rules = wait.view.fault_rules
+    links = [rules.everywhere, *rules.links.values()]
+    loss = max(link.loss for link in links)
     if loss >= LOSSY:
         return Cause(wait.fault_reason("lossy", percent=round(100 * loss)), ("calm",))
-    delay = max(link.get("delay", 0.0) for link in links)
+    delay = max(link.delay for link in links)
     return Cause(wait.fault_reason("slow network", seconds=f"{delay:g} s"), ("calm",))
 
 
@@ -263,9 +262,7 @@ def _has_slow_sync(wait: WaitContext, node: NodeView) -> bool:
 
 
 def _sync_delay(wait: WaitContext, node: NodeView) -> float:
-    plan = wait.view.faults
-    own = (plan.get("disk_delays") or {}).get(node.name)
-    return float(plan.get("disk_delay") or 0.0) if own is None else float(own)
+    return wait.view.fault_rules.disk_delay_of(node.name)
 
 
 def duel(wait: WaitContext) -> Cause | None:

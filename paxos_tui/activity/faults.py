@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any, Final
+from typing import Final
 
-from paxos_engine.ladder.network import count_links, describe_change, sides
+from paxos_engine.faults.rules import FaultRules, count_links
+from paxos_engine.ladder.network import describe_change
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.wording import listed
@@ -40,7 +41,7 @@ class FaultTracker:
         self.primary = ""  # the last leader that took over; empty if none is known
         self._header = header
         self._nodes = (*header.leaders, *header.acceptors)
-        self._plan: dict[str, Any] = header.faults
+        self._plan = FaultRules.from_trace(header.faults)
         self._down: dict[str, float] = {}  # node -> since when
         self._joining: set[str] = set()  # nodes whose new disks do not count yet
         self._has_yielded = False
@@ -84,7 +85,7 @@ class FaultTracker:
             case ev.Yielded():
                 self._has_yielded |= node == self.primary
             case ev.FaultsChanged(plan):
-                return self._change_plan(t, plan)
+                return self._change_plan(t, FaultRules.from_trace(plan))
         return None
 
     def note_retry(self, leader: str, t: float) -> None:
@@ -92,13 +93,13 @@ class FaultTracker:
         if leader in self._down:
             self._misdirected = t, leader
 
-    def _change_plan(self, t: float, plan: dict[str, Any]) -> Mark | None:
+    def _change_plan(self, t: float, plan: FaultRules) -> Mark | None:
         before = self._plan
         self._plan = plan
         text = describe_change(before, plan, self._nodes, split="network splits: ")
         kind: MarkKind = "network"
-        if _barriers(plan) != _barriers(before):
-            kind = "partition" if any(_barriers(plan)) else "recovery"
+        if not plan.has_same_barriers(before):
+            kind = "partition" if plan.is_partitioned else "recovery"
         return Mark(t, kind, "", text) if text else None
 
     def obstacles(self) -> list[str]:
@@ -137,29 +138,25 @@ class FaultTracker:
         return "No recorded fault explains it."
 
 
-def _describe_plan(plan: dict[str, Any], nodes: Sequence[str]) -> Iterator[str]:
+def _describe_plan(plan: FaultRules, nodes: Sequence[str]) -> Iterator[str]:
     """Yield a sentence for each fault of a plan."""
-    parts = sides(plan, nodes)
+    parts = plan.sides(nodes)
     if len(parts) == 2:
         smaller = min(parts, key=len)
         yield f"A partition cut off {listed(smaller)} from the other nodes."
     elif len(parts) > 2:
         yield f"A partition split the nodes into {len(parts)} groups."
-    cuts: Sequence[Sequence[str]] = plan.get("cuts") or ()
+    cuts = sorted(plan.cuts)
     if len(cuts) == 1:
         yield f"{cuts[0][0]} could not reach {cuts[0][1]}."
     elif count_links(cuts) == 1:
         yield f"The link between {listed(cuts[0])} was cut."
     elif cuts:
         yield f"{count_links(cuts)} links were cut."
-    if (profile := plan.get("profile") or "calm") != "calm":
-        yield f"The network was {profile}."
-    if seconds := plan.get("disk_delay"):
+    if plan.has_adversary:
+        yield f"The network was {plan.profile}."
+    if seconds := plan.disk_delay:
         yield f"Every disk took {seconds:g} s to sync."
-    for name, seconds in (plan.get("disk_delays") or {}).items():
+    for name, seconds in plan.disk_delays.items():
         if seconds:
             yield f"The disk of {name} took {seconds:g} s to sync."
-
-
-def _barriers(plan: dict[str, Any]) -> tuple[Any, Any]:
-    return plan.get("groups") or None, plan.get("cuts") or None

@@ -89,7 +89,7 @@ def partition_sides(view: ClusterView) -> list[list[str]]:
 
     Clients that no group names reach every side, and are omitted.
     """
-    groups = [list(group) for group in view.faults.get("groups") or []]
+    groups = [sorted(group) for group in view.fault_rules.groups]
     if not groups:
         return []
     named = {name for group in groups for name in group}

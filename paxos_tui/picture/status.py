@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView, why_kept, why_pending
-from paxos_engine.ladder.network import count_links
+from paxos_engine.faults.rules import count_links
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.admission_causes import why_joining
 from paxos_tui.picture.heads import partition_sides
@@ -113,9 +113,9 @@ def recovery_hint(view: ClusterView) -> list[Part]:
 
 def active_faults(view: ClusterView) -> Iterator[str]:
     """Yield a top line label for each active network or disk fault."""
-    profile = view.faults.get("profile", "calm")
+    profile = view.fault_rules.profile
     if profile != "calm":
-        yield "ADVERSARY ON" if profile == "hostile" else f"ADVERSARY: {str(profile).upper()}"
+        yield "ADVERSARY ON" if profile == "hostile" else f"ADVERSARY: {profile.upper()}"
     sides = partition_sides(view)
     if sides:
         acceptors = {node.name for node in view.acceptors}
@@ -126,10 +126,10 @@ def active_faults(view: ClusterView) -> Iterator[str]:
             yield f"SPLIT: {names(away)} cut off"
         else:
             yield f"SPLIT: {together} of {len(acceptors)} connected"
-    if cuts := view.faults.get("cuts"):
+    if cuts := view.fault_rules.cuts:
         yield f"{counted(count_links(cuts), 'link')} cut".upper()
-    slow = view.faults.get("disk_delays") or {}
-    if view.faults.get("disk_delay"):
+    slow = view.fault_rules.disk_delays
+    if view.fault_rules.disk_delay:
         yield "DISKS SLOW"
     elif slow:
         yield f"DISK OF {names(list(slow))} SLOW"
@@ -220,7 +220,7 @@ def _down(view: ClusterView) -> Iterator[Part]:
         return
     up = sum(n.takes_part and n.status_seen and n.admission_seen for n in view.acceptors)
     spare = up - max(view.header.quorum)
-    is_connected = not (partition_sides(view) or view.faults.get("cuts"))
+    is_connected = not view.fault_rules.is_partitioned
     if (down or _joining_nodes(view)) and spare >= 0 and is_connected:
         more = f"{spare} more" if spare else "No further"
         yield Routine(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")

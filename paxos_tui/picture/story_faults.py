@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from paxos_engine import ClusterView
+from paxos_engine.faults.rules import Link
 from paxos_engine.scenarios.actions import Action, NodeAction
 
 
 def story_faults(view: ClusterView, actions: Iterable[Action]) -> Iterator[str]:
     """Yield a phrase for each fault. `actions` are those so far, since some leave no event."""
-    if links := _links(view.faults.get("cuts") or ()):
+    if links := _links(view.fault_rules.cuts):
         yield f"cut links: {' '.join(links)}"
     yield from _scripted(actions)
     for node in view.nodes.values():
@@ -18,12 +19,11 @@ def story_faults(view: ClusterView, actions: Iterable[Action]) -> Iterator[str]:
             yield node.status_reason.removeprefix("disk: ").partition(":")[0]
 
 
-def _links(cuts: Iterable[Sequence[str]]) -> list[str]:
+def _links(cuts: frozenset[Link]) -> list[str]:
     """Return "L1-A2" for a link that is cut in both directions, and "L1->A2" for one."""
-    pairs = {(sender, to) for sender, to in cuts}
     links = []
-    for sender, to in sorted(pairs, key=lambda pair: [_column_order(name) for name in pair]):
-        if (to, sender) not in pairs:
+    for sender, to in sorted(cuts, key=lambda pair: [_column_order(name) for name in pair]):
+        if (to, sender) not in cuts:
             links.append(f"{sender}->{to}")
         elif _column_order(sender) <= _column_order(to):
             links.append(f"{sender}-{to}")

@@ -99,6 +99,6 @@ def _obstacle(view: ClusterView, has_load: bool) -> str:
     has_leader = any(node.status == "up" for node in view.leaders)
     if view.nodes and (2 * voters <= len(view.acceptors) or not has_leader):
         return TOO_FEW
-    if view.faults.get("groups") or view.faults.get("cuts"):
+    if view.fault_rules.is_partitioned:
         return "The network is cut, so the computers may have to wait. Press h to mend it."
     return "" if has_load else NO_LOAD

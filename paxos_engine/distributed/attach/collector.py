@@ -28,9 +28,9 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.rpc import RpcClient, RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import READABLE
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles.events import FaultsChanged, Skipped, WrittenOff
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.trace.view.cluster import format_fault_plan
 from paxos_engine.trace.wording import listed
 
 READ_SECONDS: Final = 0.08
@@ -182,7 +182,8 @@ class Collector:
         events = [(min(t - offset, now), node, e) for t, node, e in link.parser.parse(chunk)]
         if link.wants_newest:  # these are reported only once, so they may be in the hole
             plan = link.plan or self._merge.header.faults
-            events.append((link.sent_at, "network", FaultsChanged(plan, format_fault_plan(plan))))
+            summary = FaultRules.from_trace(plan).summary()
+            events.append((link.sent_at, "network", FaultsChanged(plan, summary)))
             if leaders := self._spec.options.written_off:
                 events.append((link.sent_at, "cluster", WrittenOff(leaders, "cluster.toml")))
         self._merge.feed(link.rpc.node, events, -math.inf if chunk.more else link.sent_at)

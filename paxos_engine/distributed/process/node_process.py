@@ -43,7 +43,7 @@ from paxos_engine.distributed.rpc import RpcClient, RpcServer
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.transport import READABLE, Listeners
-from paxos_engine.faults.plan import FaultPlan, FaultRules
+from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.node.inputs import FILL_GAPS
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.assembly.config import Rules
@@ -283,12 +283,8 @@ class NodeProcess:
             case SetFaults():
                 self._pump.plan = FaultPlan.from_dict(order.plan)
                 self._faults = self._pump.plan
-                rules = FaultRules(
-                    groups=tuple(map(frozenset, order.plan["groups"])),
-                    cuts=frozenset((sender, to) for sender, to in order.plan["cuts"]),
-                )
                 self._pump.blocked = tuple(
-                    n for n in self._spec.nodes if rules.blocked(self._name, n)
+                    n for n in self._spec.nodes if self._faults.blocked(self._name, n)
                 )
                 self._events.publish("network", FaultsChanged(order.plan, order.reason))
             case Stop():

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
+from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.messages import (
@@ -63,20 +64,6 @@ class AnswerLine:
     seconds: float
 
 
-def format_fault_plan(plan: Mapping[str, Any]) -> str:
-    """Summarise a serialised fault plan for the status line."""
-    parts = [str(plan.get("profile", "calm"))]
-    groups = plan.get("groups") or []
-    if groups:
-        parts.append("partition " + " | ".join(",".join(group) for group in groups))
-    parts += [f"cut {a}->{b}" for a, b in plan.get("cuts") or []]
-    if plan.get("disk_delay"):
-        parts.append(f"disks {plan['disk_delay']:g} s slow")
-    slow = plan.get("disk_delays") or {}
-    parts += [f"disk of {node} {seconds:g} s slow" for node, seconds in sorted(slow.items())]
-    return ", ".join(parts)
-
-
 @runtime_checkable
 class _KnowsSkips(Protocol):
     """A reader of a recording, which can mark where entries are missing."""
@@ -118,7 +105,8 @@ class ClusterView(HistoryView):
         self.duplicates_suppressed = 0
         self.latencies: deque[float] = deque(maxlen=256)
         self.answers: deque[AnswerLine] = deque(maxlen=256)
-        self.faults: dict[str, Any] = {}
+        self.faults: dict[str, Any] = {}  # the fault plan, as the trace has it
+        self.fault_rules = CALM  # the same, parsed
         self.faults_at = 0  # `seq` of the last `FaultsChanged` entry
         self.written_off: tuple[str, ...] = ()  # leaders that compaction does not wait for
         self.skipped = 0
@@ -224,7 +212,7 @@ class ClusterView(HistoryView):
     @property
     def fault_text(self) -> str:
         """A short summary of the fault plan."""
-        return format_fault_plan(self.faults)
+        return self.fault_rules.summary()
 
     def behind(self, node: NodeView) -> int:
         """Return the instance up to which a leader has to catch up; 0 if it need not."""
@@ -256,6 +244,7 @@ class ClusterView(HistoryView):
         self.matrix.begin(tuple(self.nodes), event.quorum[1], (*event.leaders, *event.acceptors))
         self._holes.on_header(entry, event)
         self.faults = event.faults
+        self.fault_rules = FaultRules.from_trace(event.faults)
 
     def _sent(self, entry: ev.Entry, event: ev.Sent) -> None:
         sender = self.nodes.get(entry.node)
@@ -540,6 +529,7 @@ class ClusterView(HistoryView):
 
     def _faults_changed(self, entry: ev.Entry, event: ev.FaultsChanged) -> None:
         self.faults = event.plan
+        self.fault_rules = FaultRules.from_trace(event.plan)
         self.faults_at = entry.seq
 
     def _leaders_written_off(self, entry: ev.Entry, event: ev.WrittenOff) -> None:

@@ -72,8 +72,8 @@ def _called_for(timeline: Timeline) -> Iterator[str]:
             "time.now": not timeline.follows,
             "nodes.recover_all": any(n.standing not in ("up", "wiped", "broken") for n in nodes),
             "nodes.new_disk": any(node.standing == "wiped" for node in nodes),
-            "network.heal": view.faults.get("groups") or view.faults.get("cuts"),
-            "network.adversary": view.faults.get("profile", "calm") != "calm",
+            "network.heal": view.fault_rules.is_partitioned,
+            "network.adversary": view.fault_rules.has_adversary,
             "network.fill_gaps": view.open_gaps,
         }
     yield from (name for name, reason in reasons.items() if reason)

@@ -137,8 +137,8 @@ def _switched_on(timeline: Timeline) -> set[str]:
     states = {
         "1": any(node.status_seen and node.status != "up" for node in view.acceptors),
         "p": failed_primary(view),
-        "a": view.faults.get("profile", "calm") != "calm",
-        "x": view.faults.get("groups") or view.faults.get("cuts"),
+        "a": view.fault_rules.has_adversary,
+        "x": view.fault_rules.is_partitioned,
         "space": timeline.player.playing,
         "R": timeline.is_recorded and timeline.rules.name,
     }

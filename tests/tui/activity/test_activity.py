@@ -170,7 +170,7 @@ def test_a_failover_is_one_outage_with_its_cause() -> None:
         ("", {"groups": [["L2"]]}, "A partition cut off L2 from the other nodes."),
         ("", {"groups": [["L2"], ["A1"]]}, "A partition split the nodes into 3 groups."),
         ("", {"cuts": [["L2", "A1"]]}, "L2 could not reach A1."),
-        ("", {"cuts": [["L2", "A1"], ["A1", "L2"]]}, "The link between L2 and A1 was cut."),
+        ("", {"cuts": [["L2", "A1"], ["A1", "L2"]]}, "The link between A1 and L2 was cut."),
         ("", {"cuts": [["L2", "A1"], ["L2", "A2"]]}, "2 links were cut."),
         ("", {"disk_delays": {"A1": 2, "A2": 0}}, "The disk of A1 took 2 s to sync."),
         ("A1", {}, "No recorded fault explains it."),
