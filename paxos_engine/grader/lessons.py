@@ -95,8 +95,9 @@ LESSONS: Final = (
 def lesson_for(narration: Narration) -> CitedLesson | None:
     """Return the lesson about a story's cause. An error that breaks no rule of Paxos has none."""
     focus = narration.focus
+    rule = focus.rule or (narration.breach.rule if narration.breach else None)
     by_kind = [lesson for lesson in LESSONS if focus.kind in lesson.kinds]
-    by_rule = [lesson for lesson in LESSONS if focus.rule in lesson.rules]
+    by_rule = [lesson for lesson in LESSONS if rule in lesson.rules]
     if fitting := by_kind or by_rule:
         return fitting[0]
     # Any other stall lacks a message of the two phases.

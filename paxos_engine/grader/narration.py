@@ -80,7 +80,7 @@ class BrokenRule(NamedTuple):
     """A step of a story, from 1, and the rule that it breaks; in a log, with the slot if known."""
 
     step: int
-    rule: str
+    rule: CitedRule
     slot: int = 0
 
 
