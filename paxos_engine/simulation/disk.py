@@ -12,7 +12,7 @@ from copy import copy
 from paxos_engine.roles.effects import Record
 from paxos_engine.roles.new_disks.recovery import RecoveryCheck
 from paxos_engine.storage.disk import BufferedDisk, DamagedLog, Disk, DiskFailure
-from paxos_engine.storage.high_water import stale_log_message
+from paxos_engine.storage.high_water import describe_shortfall
 from paxos_engine.storage.record_codec import pack, unpack
 from paxos_engine.storage.wal_format import FileHeader, pack_batch, read_log
 
@@ -108,7 +108,9 @@ class SimulatedDisk(BufferedDisk):
                 copy.
         """
         if not self._recovery.is_whole(self.mark, self._high_water):
-            raise DamagedLog(stale_log_message("the disk", self._node, self.mark, self._high_water))
+            raise DamagedLog(
+                describe_shortfall("the disk", self._node, self.mark, self._high_water)
+            )
         if self._corrupt_image is None:
             return self.durable
         contents = read_log(self._corrupt_image, f"log of {self._node}")

@@ -25,10 +25,15 @@ SYNC_EVERY: Final = 1_000
 _SLOT: Final = struct.Struct("<QII")  # records, their checksum, 0
 
 
+def describe_shortfall(location: str, node: str, found: int, expected: int) -> str:
+    """Say how far a WAL ends below its high-water mark."""
+    return f"{location} holds {found:,} records of {node}, and {expected:,} were on disk"
+
+
 def stale_log_message(location: str, node: str, found: int, expected: int) -> str:
     """Return the error message for a WAL that ends below its high-water mark."""
     return (
-        f"{location} holds {found:,} records of {node}, and {expected:,} were on disk:"
+        f"{describe_shortfall(location, node, found, expected)}:"
         " it was put back from an older copy, or lost its end."
         " It may have voted or led with what is missing, so it does"
         f" neither; put back the very log that it wrote last, or give {node} a new disk"

@@ -15,8 +15,8 @@ def story_faults(view: ClusterView, actions: Iterable[Action]) -> Iterator[str]:
         yield f"cut links: {' '.join(links)}"
     yield from _scripted(actions)
     for node in view.nodes.values():
-        if node.status == "broken" and node.status_reason.startswith("disk: "):
-            yield node.status_reason.removeprefix("disk: ").partition(":")[0]
+        if node.status == "broken" and node.needs_disk:
+            yield node.status_reason
 
 
 def _links(cuts: frozenset[Link]) -> list[str]:
