@@ -352,8 +352,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self.dialogs.warn("This is a scenario. Press escape to return to the cluster.")
         elif reason := refusal(self.timeline, name, args):
             self.dialogs.warn(f"{reason}.")
-        elif reads_cursor(name) and not self.time.await_seek():
-            self.dialogs.warn("The cursor is still on its way. Try again when it has arrived.")
+        elif name == "why.here" and self.time.open_fold():
+            return
+        elif reads_cursor(name) and not self.time.await_seek(partial(self.action_do, name, *args)):
+            self.dialogs.show_status("The cursor is still on its way. Your key waits for it.")
         else:
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()

@@ -13,7 +13,7 @@ from paxos_engine.trace.milestones import DOWN_OR_UP
 
 
 class Importance(IntEnum):
-    """Routine rows are folded whenever they come too fast. The others follow, if room is short."""
+    """Routine rows are always folded. The others follow, if room is short."""
 
     ROUTINE = 0  # the commands of a load
     REPEAT = 1  # late answers, retries, and whatever has been shown since the last cause

@@ -1,84 +1,95 @@
-"""Decides which rows are folded, so that the latest cause and its effects fit the screen."""
+"""Decides which rows of a story are folded too, so that a cause and its effects fit the screen."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from copy import copy
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from paxos_engine.ladder.rows import Row
 from paxos_tui.folding.importance import Importance
-from paxos_tui.folding.summary import Summary
+from paxos_tui.folding.lines import Line, extend
 
 RECENT_CAUSE_SECONDS: Final = 6.0
 """Causes this close before the newest one are kept on the screen with it, if they fit."""
 
 
-@dataclass(slots=True)
-class Line:
-    """A line of the folded log: one row, or a fold of several.
+def fit(lines: Sequence[Line], room: int, *, last_page_only: bool = False) -> list[Line]:
+    """Fold the least important lines, until each cause and what follows it take `room` lines.
 
     Args:
-        summary: the totals of its rows.
-        row: the row, or None for a fold.
-        importance: how much the row matters.
-        narrowed: the row with only its notable commands, if it also has others.
-        is_fast: whether it came too fast to read. Only such a line is ever folded.
+        lines: a story, whose routine rows are folded already.
+        room: the lines of a page.
+        last_page_only: whether earlier lines may be left out.
     """
-
-    summary: Summary
-    row: Row | None = None
-    importance: Importance = Importance.ROUTINE
-    narrowed: Row | None = None
-    is_fast: bool = True
-
-    @property
-    def is_foldable(self) -> bool:
-        """Whether it is folded even if there is room."""
-        return self.is_fast and self.importance is Importance.ROUTINE
-
-
-def fold_routine(lines: Iterable[Line]) -> list[Line]:
-    """Return the lines with each run of fast routine rows as one fold."""
-    listed = list(lines)
-    return _fold(listed, [line.is_foldable for line in listed])
-
-
-def fit(lines: Sequence[Line], room: int) -> list[Line]:
-    """Return the last `room` of these lines, whose routine rows are folded already.
-
-    If a recent cause would scroll away, the least important lines below it are folded first.
-    """
-    for start in _recent_causes(lines):
-        if len(lines) - start <= room:
+    fitted: list[Line] = []
+    for page in _pages(lines, room):
+        fitted[:0] = page
+        if last_page_only and len(fitted) > room:
             break
-        if fitted := _fold_to_fit(lines[start:], room):
-            lines = [*lines[:start], *fitted]
+    return fitted
+
+
+def thin(lines: Sequence[Line], max_lines: int) -> list[Line]:
+    """Fold the least important and oldest lines: commands before faults, and never a violation."""
+    causes = [at for at in _causes(lines) if not (lines[at].row.wrong or lines[at].row.second)]
+    causes.sort(key=lambda at: not lines[at].row.is_round)
+    return _fold_to_fit(lines, max_lines, [*_folding_order(lines), *causes])
+
+
+def _pages(lines: Sequence[Line], room: int) -> Iterator[Sequence[Line]]:
+    """Yield the lines from each cause to the next, newest first. Recent causes share a page."""
+    causes = _causes(lines)
+    end = len(lines)
+    for start in _recent(lines, causes[-room:]):
+        page = _page(lines[start:], room)
+        if len(page) <= room:
+            yield page
+            end = start
             break
-    return list(lines[max(0, len(lines) - room) :])
+    for start in reversed([0, *causes]):
+        if start < end:
+            yield _page(lines[start:end], room)
+            end = start
 
 
-def _recent_causes(lines: Sequence[Line]) -> list[int]:
+def _page(lines: Sequence[Line], room: int) -> Sequence[Line]:
+    """Return the lines folded to fit `room`, unless there is no load among them."""
+    if len(lines) <= room or not any(line.is_folded for line in lines):
+        return lines
+    return _fold_to_fit(lines, room, _folding_order(lines))
+
+
+def _causes(lines: Sequence[Line]) -> list[int]:
+    return [at for at, line in enumerate(lines) if line.importance is Importance.CAUSE]
+
+
+def _recent(lines: Sequence[Line], causes: Sequence[int]) -> list[int]:
     """Return the positions of the newest cause and of those shortly before it, oldest first."""
-    causes = [at for at, line in enumerate(lines) if line.importance is Importance.CAUSE]
     if not causes:
         return []
-    earliest = lines[causes[-1]].summary.start - RECENT_CAUSE_SECONDS
-    return [at for at in causes if lines[at].summary.start >= earliest]
+    earliest = lines[causes[-1]].row.t - RECENT_CAUSE_SECONDS
+    return [at for at in causes if lines[at].row.t >= earliest]
 
 
-def _fold_to_fit(lines: Sequence[Line], room: int) -> list[Line]:
-    """Fold as few lines as possible to fit `room`; return nothing if they cannot fit."""
-    is_folded = [line.is_foldable for line in lines]
+def _fold_to_fit(lines: Sequence[Line], room: int, order: Iterable[int]) -> list[Line]:
+    """Fold the lines at these positions, one by one, until `room` lines are left."""
+    is_folded = [line.is_folded for line in lines]
     count = len(lines)
-    for at in _folding_order(lines):
-        is_folded[at] = True
-        neighbours = is_folded[max(0, at - 1) : at] + is_folded[at + 1 : at + 2]
-        count -= sum(neighbours)  # it joins each of them, which saves a line
+    for at in order:
         if count <= room:
-            return _fold(lines, is_folded)
-    return []
+            break
+        is_folded[at] = True
+        count -= _folded_neighbours(is_folded, at)  # it joins each of them, which saves a line
+    marked = (
+        Line.folded(line.row) if is_folded[at] and _folded_neighbours(is_folded, at) else line
+        for at, line in enumerate(lines)
+    )
+    return extend([], marked)
+
+
+def _folded_neighbours(is_folded: Sequence[bool], at: int) -> int:
+    above = at > 0 and is_folded[at - 1]
+    below = at + 1 < len(is_folded) and is_folded[at + 1]
+    return above + below
 
 
 def _folding_order(lines: Sequence[Line]) -> list[int]:
@@ -93,7 +104,7 @@ def _folding_order(lines: Sequence[Line]) -> list[int]:
     for at, line in enumerate(lines):
         if line.importance is Importance.CAUSE:
             seen.clear()
-        elif line.row is not None and line.is_fast and not line.is_foldable:
+        elif not line.is_folded:
             kind = (line.row.what, line.importance)
             if line.importance is Importance.OUTCOME:
                 newest_outcomes[line.row.what] = at
@@ -104,18 +115,3 @@ def _folding_order(lines: Sequence[Line]) -> list[int]:
     for at in newest_outcomes.values():
         del ranks[at]
     return sorted(ranks, key=ranks.__getitem__)
-
-
-def _fold(lines: Sequence[Line], is_folded: Sequence[bool]) -> list[Line]:
-    """Replace each run of marked lines by one fold. A run of one line stays as it is."""
-    result: list[Line] = []
-    run_length = 0
-    for line, joins_run in zip(lines, is_folded, strict=True):
-        run_length = run_length + 1 if joins_run else 0
-        if run_length <= 1:
-            result.append(line)
-            continue
-        if run_length == 2:
-            result[-1] = Line(copy(result[-1].summary))
-        result[-1].summary.extend(line.summary)
-    return result

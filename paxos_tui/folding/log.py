@@ -1,156 +1,179 @@
-"""Follows a ladder as it grows, and keeps its story: single rows, with folds between them."""
+"""The message log of a run with a load: its story as of one moment, with some folds opened."""
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Sequence
-from copy import copy
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice
 from typing import Final
 
 from paxos_engine import Ladder
-from paxos_engine.ladder.order import MAX_OPEN_ROWS
 from paxos_engine.ladder.rows import Row
-from paxos_tui.folding.importance import Importance, importance_of, importance_of_notable
-from paxos_tui.folding.layout import Line, fit, fold_routine
-from paxos_tui.folding.narrowing import narrow
-from paxos_tui.folding.summary import Summary
-from paxos_tui.timeline.notable_commands import NotableCommands
-
-MAX_READABLE_ROWS: Final = 24
-READING_SECONDS: Final = 2.0
-"""More rows than that within this time are too fast to read. Merged rows count for each command."""
-
-MAX_SETTLED_LINES: Final = 100
-"""The lines that are kept of rows that cannot change any more."""
+from paxos_tui.folding.fold import Fold, RowOrFold
+from paxos_tui.folding.importance import Importance
+from paxos_tui.folding.layout import fit
+from paxos_tui.folding.lines import Line, extend, merge, row_at, shown
+from paxos_tui.folding.story import RunStory
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows are never folded. They get about a quarter of the pane, up to this many."""
 
 
-@dataclass(slots=True)
-class _OpenLine:
-    """The line of a row that may still change, and the state of the row that it describes."""
+@dataclass(frozen=True, eq=False)
+class Anchor:
+    """The moment for which the log is laid out. It stays while the user selects lines.
 
-    line: Line
-    state: tuple[int, ...] | None  # None while messages are in flight
+    Args:
+        seq: its entry.
+        story: the lines that have begun by then.
+        newest: the last rows that have begun by then.
+        following: the row after those, or an end marker.
+    """
+
+    seq: int
+    story: list[Line]
+    newest: list[Row]
+    following: Row
 
 
 class FoldedLog:
-    """The message log of a run that moves forward, with its load folded.
-
-    Each row is summed up once, when it can no longer change. So an update costs the same however
-    long the run is, and the story outlives the rows that the ladder keeps.
+    """Lays out a story as somebody saw it at the anchor, followed by the rest of it.
 
     Args:
-        commands: the commands that are part of the story.
-        speed: the seconds of the run that pass in a second on the screen.
-        after: rows that begin at or before this entry are left out.
+        story: the story of the run.
+        latest: the ladder with the run's newest rows.
     """
 
-    def __init__(self, commands: NotableCommands, speed: float = 1.0, after: int = 0) -> None:
-        self._commands = commands
-        self._reading_seconds = READING_SECONDS * speed
-        self._after = after
-        self._at = after  # the entry up to which the log has followed the run
-        self._settled: list[Line] = []
-        self._settled_seq = after  # the first entry of the last settled row
-        self._open: dict[int, _OpenLine] = {}  # by the row's `seq`, oldest first
+    def __init__(self, story: RunStory, latest: Ladder) -> None:
+        self._story = story
+        self._latest = latest
+        self.anchor = Anchor(-1, [], [], latest.end_marker())
+        self.height = 20  # of the pane
+        self.opened: list[Fold] = []
+        self._cleared_seq = 0
+        self._first: Row | None = None  # all rows before this one are cleared
+        self._fitted: tuple[object, list[Line]] = (None, [])
+        self._lines: tuple[object, list[RowOrFold]] = (None, [])
 
-    def update(self, ladder: Ladder, at: int) -> None:
-        """Take in the rows that have begun by entry `at`."""
-        rows = ladder.rows
-        oldest_seq = rows[0].seq if ladder.dropped else 0
-        if not oldest_seq <= self._at <= at:  # time went back, or rows have been missed
-            self._settled = []
-            self._settled_seq = self._after
-            self._open = {}
-        self._at = at
-        evicted = [open_line.line for seq, open_line in self._open.items() if seq < oldest_seq]
-        self._settle(evicted)
-        start = bisect_right(rows, self._settled_seq, key=lambda row: row.seq)
-        end = bisect_right(rows, at, key=lambda row: row.seq)
-        self._open = {row.seq: self._refreshed(row) for row in islice(rows, start, end)}
-        lines = [open_line.line for open_line in self._open.values()]
-        _mark_fast(lines, self._reading_seconds)
-        self._settle(lines[:-MAX_OPEN_ROWS])
-
-    def lines(self, height: int) -> list[Row | Summary] | None:
-        """Return the last `height` lines, oldest first; None if they are simply the last rows."""
-        lines = [*self._settled, *(open_line.line for open_line in self._open.values())]
-        if not any(line.is_fast for line in lines):
-            return None
-        moving_count = max(1, min((height + 1) // 4, MAX_MOVING_ROWS))
-        story = fit(fold_routine(lines[:-moving_count]), height - moving_count)
-        if all(line.row is not None for line in story):
-            return None
-        moving = [line.row or line.summary for line in lines[-moving_count:]]
-        return [*_drawn(story), *moving]
-
-    def _refreshed(self, row: Row) -> _OpenLine:
-        """Return the line of a row, and sum the row up again only if it has changed."""
-        state = (row.told, row.count, len(row.choices), self._commands.version)
-        known = self._open.get(row.seq)
-        if known is not None and known.state == state and known.line.row is row:
-            return known
-        line = Line(Summary.of(row, self._at), row, importance_of(row))
-        line.is_fast = known is not None and known.line.is_fast
-        if (narrowed := narrow(row, self._commands)) is not None:
-            line.importance = max(line.importance, importance_of_notable(narrowed))
-            line.narrowed = None if narrowed is row else narrowed
-        is_complete = all(0 < message.end <= self._at for message in row.messages)
-        return _OpenLine(line, state if is_complete and row.told <= self._at else None)
-
-    def _settle(self, lines: Sequence[Line]) -> None:
-        """Move the oldest open lines to the settled ones."""
-        if not lines:
+    def move_anchor(self, seq: int, near: Ladder) -> None:
+        """Lay the log out for entry `seq`; `near` has the rows around it."""
+        if seq == self.anchor.seq:
             return
-        for line in lines:
-            del self._open[line.summary.seq]
-        self._settled_seq = lines[-1].summary.seq
-        self._settled[-1:] = fold_routine([*self._settled[-1:], *lines])
-        if len(self._settled) > 2 * MAX_SETTLED_LINES:
-            self._settled = fit(self._settled, MAX_SETTLED_LINES)
+        story = self._story.lines()
+        del story[row_at(story, seq) + 1 :]
+        end = row_at(near.rows, seq) + 1
+        newest = [near.rows[at] for at in range(max(0, end - MAX_MOVING_ROWS), end)]
+        self.anchor = Anchor(seq, story, newest, _row_after(near, seq))
+
+    def reveal(self, seq: int, near: Ladder) -> None:
+        """Move the anchor to the row at entry `seq`, if a fold hides that row."""
+        lines = self.lines(near)
+        at = row_at(lines, seq)
+        if at >= 0 and isinstance(lines[at], Fold):
+            self.move_anchor(seq, near)
+
+    def clear(self, seq: int, near: Ladder) -> None:
+        """Begin the log after entry `seq`, or with 0 at the start again."""
+        if seq != self._cleared_seq:
+            self._cleared_seq = seq
+            self._first = _row_after(near, seq) if seq else None
+
+    def open_fold_at(self, seq: int) -> Fold | None:
+        """Return the opened fold that a line belongs to, if there is one."""
+        return next((fold for fold in self.opened if fold.covers(seq)), None)
+
+    def is_unread(self, line: RowOrFold) -> bool:
+        """Return whether a line stands for rows of an opened fold that are not in memory."""
+        return isinstance(line, Fold) and self.open_fold_at(line.seq) is not None
+
+    def is_notable(self, line: RowOrFold) -> bool:
+        """Return whether `<` and `>` stop at a line."""
+        return isinstance(line, Row) and self._story.line_of(line).importance >= Importance.EVENT
+
+    def last_page(self, near: Ladder) -> list[RowOrFold]:
+        """Return enough of the lines up to the anchor to fill the pane."""
+        lines = self._with_opened(self._up_to_anchor(last_page_only=True), near)
+        return shown(lines[: row_at(lines, self.anchor.seq) + 1], self.anchor.following)
+
+    def lines(self, near: Ladder) -> list[RowOrFold]:
+        """Return all lines, before and after the anchor."""
+        layout = (self.anchor, self.height, self._first)
+        if layout != self._fitted[0]:
+            self._fitted = layout, self._up_to_anchor()
+        key = (layout, self._latest.version, near, near.version, self.opened.copy())
+        if key != self._lines[0]:
+            later = _starting_at(self.anchor.following, self._story.lines())
+            fitted = fit(self._uncleared(later), self._room)
+            lines = self._with_opened([*self._fitted[1], *fitted], near)
+            self._lines = key, shown(lines, self._latest.end_marker())
+        return self._lines[1]
+
+    def page_top(self, lines: Sequence[RowOrFold]) -> int:
+        """Return where in `lines` the page begins that ends at the anchor when no fold is open."""
+        page = shown(self._fitted[1], self.anchor.following)[-self.height :]
+        return row_at(lines, page[0].seq) if page else 0
+
+    def unfolded(
+        self, near: Ladder, narrows: Callable[[Row], bool] = lambda row: False
+    ) -> list[RowOrFold]:
+        """Return every row that is in memory, and folds for the others.
+
+        A row that a typed command shares with the load is whole, unless `narrows` wants that part.
+        """
+        story = [
+            line._replace(narrowed=None) if line.narrowed and not narrows(line.narrowed) else line
+            for line in self._story.lines()
+        ]
+        lines = merge([*story, *self._in_memory(near)])
+        return shown(lines, self._latest.end_marker())
+
+    @property
+    def _moving_rows(self) -> int:
+        return max(1, min((self.height + 1) // 4, MAX_MOVING_ROWS))
+
+    @property
+    def _room(self) -> int:
+        return max(1, self.height - self._moving_rows)
+
+    def _up_to_anchor(self, *, last_page_only: bool = False) -> list[Line]:
+        anchor = self.anchor
+        moving = anchor.newest[-self._moving_rows :]
+        if self._first is not None:
+            moving = [row for row in moving if row.seq >= self._first.seq]
+        if not moving:
+            return []
+        story = self._uncleared(anchor.story[: row_at(anchor.story, moving[0].seq - 1) + 1])
+        fitted = fit(story, self._room, last_page_only=last_page_only)
+        return [*fitted, *map(Line.unfolded, moving)]
+
+    def _uncleared(self, lines: list[Line]) -> list[Line]:
+        if self._first is None or not lines or lines[0].seq >= self._first.seq:
+            return lines
+        return _starting_at(self._first, lines)
+
+    def _with_opened(self, lines: list[Line], near: Ladder) -> list[Line]:
+        """Add the rows of the opened folds. Those that are not in memory stay folded."""
+        if not (self.opened and lines):
+            return lines
+        added = [line for line in self._in_memory(near) if self.open_fold_at(line.seq)]
+        added += [Line.folded(fold.following) for fold in self.opened]
+        return merge([*lines, *(line for line in added if line.seq >= lines[0].seq)])
+
+    def _in_memory(self, near: Ladder) -> Iterator[Line]:
+        yield from map(Line.unfolded, self._latest.rows)
+        if near is not self._latest:
+            yield from map(Line.unfolded, near.rows)
+            yield Line.folded(near.end_marker())
 
 
-def _mark_fast(lines: Sequence[Line], seconds: float) -> None:
-    """Mark every line that lies in a stretch of `seconds` with more rows than can be read."""
-    weights = [_weight(line) for line in lines]
-    first = 0  # the oldest line of the stretch that ends at the current one
-    marked = 0  # lines before this one need no mark any more
-    total = 0
-    for last, line in enumerate(lines):
-        total += weights[last]
-        while lines[first].summary.start <= line.summary.start - seconds:
-            total -= weights[first]
-            first += 1
-        if total > MAX_READABLE_ROWS:
-            for at in range(max(first, marked), last + 1):
-                lines[at].is_fast = True
-            marked = last + 1
+def _row_after(ladder: Ladder, seq: int) -> Row:
+    """Return the first row that begins after entry `seq`, or else the ladder's end marker."""
+    at = row_at(ladder.rows, seq) + 1
+    return ladder.rows[at] if at < len(ladder.rows) else ladder.end_marker()
 
 
-def _weight(line: Line) -> int:
-    """Return how many rows a line would take if the ladder did not merge the commands of a load."""
-    if line.row is None or line.importance is not Importance.ROUTINE:
-        return 1
-    return line.row.count
-
-
-def _drawn(lines: Sequence[Line]) -> list[Row | Summary]:
-    """Return what each line shows. The next fold counts what a narrowed row leaves out."""
-    drawn: list[Row | Summary] = []
-    left_out: list[Summary] = []
-    for line in lines:
-        if line.row is None:
-            summary = copy(line.summary)
-            while left_out:
-                summary.add_counts(left_out.pop())
-            drawn.append(summary)
-        elif line.is_fast and line.narrowed is not None:
-            left_out.append(line.summary)
-            drawn.append(line.narrowed)
-        else:
-            drawn.append(line.row)
-    return drawn
+def _starting_at(row: Row, lines: list[Line]) -> list[Line]:
+    """Return the lines from `row` on, which may lie within a fold."""
+    later = lines[row_at(lines, row.seq - 1) + 1 :]
+    if later and later[0].row.totals.rows == row.totals.rows:
+        return later
+    return extend([Line.folded(row)], later)

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS
 from paxos_engine.trace.value_text import format_instance_range
-from paxos_tui.folding.summary import Summary
+from paxos_tui.folding.fold import Fold, Summary
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, width_of
+from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, text_of, width_of
 from paxos_tui.picture.rows import MARGIN, draw_lifelines, draw_time
 from paxos_tui.text import counted
 
@@ -25,17 +26,24 @@ class _Fact(NamedTuple):
     paint: str = "dim"
 
 
-def draw_fold(summary: Summary, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
+def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
     """Render a fold: a break in the line of each node that is up, and what it hides."""
     canvas = Canvas(columns.label_x)
-    draw_lifelines(canvas, summary.setting, columns, glyphs._replace(alive=glyphs.folded))
-    draw_time(canvas, summary.start, columns)
+    draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
+    draw_time(canvas, fold.t, columns)
     width = columns.width - columns.label_x - MARGIN
-    return [*canvas.parts(), *_label(summary, width)]
+    return [*canvas.parts(), *fold_label(fold.summary(), width)]
 
 
-def _label(summary: Summary, width: int) -> list[Part]:
+def fold_text(fold: Fold) -> str:
+    """Return all that a fold says, as plain text."""
+    return text_of(fold_label(fold.summary(), sys.maxsize))
+
+
+def fold_label(summary: Summary | None, width: int) -> list[Part]:
     """Return the most detailed label that fits."""
+    if summary is None:
+        return clipped([Part("folded, events are missing", "fault")], width)
     for label in _labels(summary):
         if width_of(label) <= width:
             return label
@@ -63,22 +71,22 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
     if summary.chosen:
         yield _chosen(summary)
     if _is_stalled(summary):
-        seconds = f"{summary.stalled_seconds:,.1f} s"
+        seconds = f"{summary.waiting_seconds:,.1f} s"
         short = f"{'' if summary.chosen else 'commands '}wait {seconds}"
         yield _Fact(f"commands wait for {seconds}", short, "fault")
     elif not summary.chosen:
         rows = counted(summary.rows, "row")
         yield _Fact(f"{rows} folded", rows)
-    more = "+" if summary.is_partial else ""
+    if summary.failures:
+        failures = counted(summary.failures, "failure")
+        yield _Fact(failures, failures, "fault")
     if summary.lost:
-        noun = "message" if summary.lost == 1 and not more else "messages"
-        yield _Fact(f"{summary.lost:,}{more} {noun} lost", f"{summary.lost:,}{more} lost", "lost")
+        yield _Fact(f"{counted(summary.lost, 'message')} lost", f"{summary.lost:,} lost", "lost")
     if summary.longest_wait and not _is_stalled(summary):
         seconds = f"{summary.longest_wait:,.1f} s"
         yield _Fact(f"waited up to {seconds}", f"wait {seconds}")
     if summary.retries:
-        noun = "retry" if summary.retries == 1 and not more else "retries"
-        retries = f"{summary.retries:,}{more} {noun}"
+        retries = counted(summary.retries, "retry", plural="retries")
         yield _Fact(retries, retries)
     if summary.elections:
         elections = counted(summary.elections, "election")
@@ -89,19 +97,19 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
 
 def _chosen(summary: Summary) -> _Fact:
     count = f"{summary.chosen:,} chosen"
-    span = summary.last_chosen - summary.first_chosen + 1
-    if span != summary.chosen:  # others between them were chosen earlier, or not yet
+    if not summary.chosen_up_to:  # others between them were chosen earlier, or not yet
         return _Fact(f"{counted(summary.chosen, 'instance')} chosen", count, "chosen")
-    instances = format_instance_range(summary.first_chosen, summary.last_chosen)
+    first = summary.chosen_up_to - summary.chosen + 1
+    instances = format_instance_range(first, summary.chosen_up_to)
     return _Fact(f"{instances} chosen", count, "chosen")
 
 
 def _is_stalled(summary: Summary) -> bool:
-    """Return whether commands wait at the end of a fold. Retries prove that even in a short one."""
+    """Return whether a fold's longest wait goes on at its end. Retries prove even a short one."""
     min_seconds = (
         MIN_SHOWN_SECONDS if summary.retries and not summary.chosen else SLOW_REPLY_SECONDS
     )
-    return summary.stalled_seconds >= min_seconds
+    return summary.waiting_seconds >= max(min_seconds, summary.longest_wait)
 
 
 def _joined(phrases: list[Part]) -> list[Part]:

@@ -116,6 +116,7 @@ class Cursor:
         self.index = index
         self.follows = follows
         self.target: SeekTarget | None = None
+        self.moves = 0  # how often it was told to move
         self.missed = ""  # the label of a seek target that was not found
         self._place: Place
         self._view: ClusterView
@@ -185,16 +186,16 @@ class Cursor:
         if self._ahead is None or not (
             _covers(self._ahead[1], seq) and self.place.line <= self._ahead[0].line
         ):
-            position = self._ladder_place
-            ladder = self._ladder.copy()
-            for _ in range(LOOKAHEAD_ENTRIES):
-                following = self._cache.after(position)
-                if following is None or following.line > self.index.place.line:
-                    break
-                position = following
-                ladder.apply_all(self.index.entries_at(position))
-            self._ahead = position, ladder
-        return self._ahead[1]
+            self._ahead = self._ladder_place, self._ladder.copy()
+        position, ladder = self._ahead
+        while position.line < self.place.line + LOOKAHEAD_ENTRIES:
+            following = self._cache.after(position)
+            if following is None or following.line > self.index.place.line:
+                break
+            position = following
+            ladder.apply_all(self.index.entries_at(position))
+        self._ahead = position, ladder
+        return ladder
 
     # --- immediate moves -----------------------------------------------------------------
 
@@ -281,10 +282,14 @@ class Cursor:
         """Go to the last event that is written."""
         self._set_target("the end", self._end)
 
-    def go_to_event(self, seq: int) -> None:
+    def go_to_event(self, seq: int, label: str = "") -> None:
         """Go to event `seq`, or to the preceding event if that one is missing."""
         search = self._search(lambda entry: entry.seq, seq, 0)
-        self._set_target(f"event {seq:,}", lambda: self._cache.line_of(seq) or next(search))
+
+        def find() -> int | None:
+            return self._cache.line_of(seq) or self.index.line_of(seq) or next(search)
+
+        self._set_target(label or f"event {seq:,}", find)
 
     def go_to_time(self, seconds: float) -> None:
         """Go to the last event at or before `seconds` since the start of the run."""
@@ -327,6 +332,7 @@ class Cursor:
         self.target = SeekTarget(label, find, noun or label)
 
     def _clear_target(self) -> None:
+        self.moves += 1
         self.target = None
         self._target_line = None
         self.missed = ""

@@ -27,6 +27,7 @@ from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.trace.store.packed import Packable
 from paxos_tui.activity.series import ActivitySeries
+from paxos_tui.folding.story import RunStory
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.milestones import MilestoneFinder
@@ -93,7 +94,7 @@ class ViewCheckpoint(Packable[ViewState]):
 
 
 class TraceIndex:
-    """The checkpoints, milestones and violations of a run, as far as it has been read.
+    """The checkpoints, story, milestones and violations of a run, as far as it has been read.
 
     Args:
         start: the position of the header.
@@ -115,6 +116,7 @@ class TraceIndex:
         )
         self.recent_views: deque[tuple[Place, ClusterView]] = deque(maxlen=RECENT_VIEWS)
         self.milestones = MilestoneFinder(is_scripted=start.entry.event.is_scripted)
+        self.story = RunStory(self.ladder, self.milestones.commands)  # in no checkpoint either
         self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
         self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
@@ -155,6 +157,10 @@ class TraceIndex:
         found = self.checkpoints.before(line)
         return found[1].place if found is not None else None
 
+    def line_of(self, seq: int) -> int | None:
+        """Return the line of event `seq`, if that is known without reading the source."""
+        return None
+
     def entries_at(self, place: Place) -> tuple[Entry, ...]:
         """Return the entry of a line, after a `Skipped` if lines are missing before it."""
         skip = self.skips.get(place.line)
@@ -171,7 +177,8 @@ class TraceIndex:
             self.view.apply(indexed)
             self.ladder.apply(indexed)
             self.activity.apply(indexed)
-        self.milestones.apply(line, entry, self.view, chooses=self.view.chosen_count > chosen)
+        self.milestones.apply(line, entry, chooses=self.view.chosen_count > chosen)
+        self.story.update()
         instance = instance_of(entry)
         if instance is not None:
             self.first_line_of.add(instance, line)
@@ -324,6 +331,10 @@ class LiveIndex(TraceIndex):
     def place_before(self, line: int) -> Place | None:
         """Return a cached position if there is one: a checkpoint may lie before the cache."""
         return self.source.cached_place(line) or super().place_before(line)
+
+    def line_of(self, seq: int) -> int | None:
+        """Return the line of event `seq`, if it is indexed."""
+        return seq + 1 if 0 <= seq <= self.place.entry.seq else None
 
     def _save_copies(self) -> None:
         """Save a recent view and a checkpoint, if they are due."""

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.ladder.rounds import instances_of
-from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet
 from paxos_engine.trace.wording import counted
+from paxos_tui.folding.fold import RowOrFold
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
@@ -101,7 +101,7 @@ class LabTimeline(Timeline):
                 progress(self._index.place.line, self._source.lines)
         self.cursor = Cursor(self._source, self._index, follows=True)
         self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
-        self._picked = (0, 0)
+        self._selection = None
         self.moves = lab.moves
         self.branch = lab.branch
         self.focus = lab.focus
@@ -342,7 +342,7 @@ class LabTimeline(Timeline):
         """Go to the violation that the top line names."""
         self.cursor.go_to_violation(self.violation.rule if self.violation else "")
 
-    def _moment_of(self, rows: list[Row], at: int) -> int:
+    def _moment_of(self, rows: Sequence[RowOrFold], at: int) -> int:
         """Return the row's cursor `seq`, within its first move, while its messages are held."""
         return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
 

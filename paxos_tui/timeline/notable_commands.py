@@ -9,6 +9,7 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.ladder.bounded import BoundedDict
+from paxos_engine.ladder.rows import NOW
 from paxos_engine.roles.events import Entry, Proposed, Submitted
 from paxos_engine.roles.messages import Reply
 from paxos_engine.roles.values import MAX_INSTANCE, Command, ProposalNumber, Value, commands_of
@@ -53,6 +54,7 @@ class NotableProposal(NamedTuple):
 class _Submission(NamedTuple):
     key: CommandKey
     t: float
+    seq: int
 
 
 class NotableCommands:
@@ -63,13 +65,17 @@ class NotableCommands:
     """
 
     def __init__(self) -> None:
-        self.has_load = False  # whether any command so far was part of a load
         self.load_from = MAX_INSTANCE  # the first instance that was proposed with a load
-        self.version = 0  # grows when an earlier answer may have changed
+        self.load_seq = NOW  # the entry that submitted the first command of a load
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
         self._is_notable: BoundedDict[CommandKey, bool] = BoundedDict(MAX_REMEMBERED)
         self._proposals: list[NotableProposal] = []  # ordered by instance
+
+    @property
+    def has_load(self) -> bool:
+        """Whether any command so far was part of a load."""
+        return self.load_seq != NOW
 
     def expect_typed(self, value: str | bytes) -> None:
         """Count the next command with this value as typed by the user."""
@@ -95,48 +101,41 @@ class NotableCommands:
         found = self._proposals[max(0, end - max_count) : end]
         return [proposal for proposal in found if self._is_in(proposal.value)]
 
-    def on_submitted(self, entry: Entry, event: Submitted) -> list[CommandKey]:
-        """Classify a new command; return the earlier ones that turn out to have begun a load."""
+    def on_submitted(self, entry: Entry, event: Submitted) -> None:
+        """Classify a new command. The last few may turn out to have begun a load."""
         command = event.command
         if command.opens_session:
-            return []
+            return
         if command.value in self._typed:
             self._typed -= Counter([command.value])
-            self._set(CommandKey.of(command), is_notable=True)
-            return []
-        if isinstance(command.value, str) and _GENERATED.fullmatch(command.value):
-            self.has_load = True
-            return []
-        return self._classify_by_rate(_Submission(CommandKey.of(command), entry.t))
+            self._is_notable.put(CommandKey.of(command), True)
+        elif isinstance(command.value, str) and _GENERATED.fullmatch(command.value):
+            self.load_seq = min(self.load_seq, entry.seq)
+        else:
+            self._classify_by_rate(_Submission(CommandKey.of(command), entry.t, entry.seq))
 
-    def on_proposed(self, event: Proposed) -> bool:
-        """Remember a proposal if it is notable; return whether it is."""
+    def on_proposed(self, event: Proposed) -> None:
+        """Remember a proposal if it is notable."""
         if not self._is_in(event.value):
             if self.has_load and event.instance < self.load_from:
                 self.load_from = event.instance
-            return False
+            return
         proposal = NotableProposal(event.instance, event.number, event.value)
         insort(self._proposals, proposal, key=_INSTANCE)
         if len(self._proposals) > MAX_REMEMBERED:
             del self._proposals[0]
-        return True
 
-    def _classify_by_rate(self, submission: _Submission) -> list[CommandKey]:
+    def _classify_by_rate(self, submission: _Submission) -> None:
         recent = self._recent
         recent.append(submission)
         is_load = len(recent) > MAX_BY_HAND and submission.t < recent[0].t + BY_HAND_SECONDS
         if not is_load:
-            self._set(submission.key, is_notable=True)
-            return []
-        self.has_load = True
-        mistaken = [earlier.key for earlier in recent if self._is_notable.get(earlier.key)]
-        for key in mistaken:
-            self._set(key, is_notable=False)
-        return mistaken
-
-    def _set(self, key: CommandKey, *, is_notable: bool) -> None:
-        self._is_notable.put(key, is_notable)
-        self.version += 1
+            self._is_notable.put(submission.key, True)
+            return
+        self.load_seq = min(self.load_seq, recent[0].seq)
+        for earlier in recent:
+            if earlier.key in self._is_notable:
+                self._is_notable.put(earlier.key, False)
 
     def _is_in(self, value: Value) -> bool:
         """Return whether `value` holds a notable command."""

@@ -5,10 +5,10 @@ A timeline is read-only: it never acts on a cluster.
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
+from itertools import islice
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
     Cluster,
@@ -21,17 +21,21 @@ from paxos_engine import (
     TraceFile,
     Violation,
 )
-from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.ladder.rows import NOW
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
+from paxos_tui.folding.fold import Fold, RowOrFold
+from paxos_tui.folding.lines import row_at
+from paxos_tui.folding.log import FoldedLog
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import visible
-from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, SeekTarget, gather_evidence
+from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.player import Narration, TimelinePlayer
+from paxos_tui.timeline.selection import Selection, moment_of, stops
 from paxos_tui.timeline.sources import Source
 from paxos_tui.timeline.verdict import SafetyVerdict
 
@@ -44,14 +48,6 @@ CHUNK: Final = 200
 
 LIVE_CHUNK: Final = 100
 """New events that are indexed between two checks for a key."""
-
-
-class _RowSeek(NamedTuple):
-    """A seek to a row, which is `rows[at]`."""
-
-    target: SeekTarget
-    rows: list[Row]
-    at: int
 
 
 class Timeline:
@@ -91,8 +87,8 @@ class Timeline:
         self.cursor = Cursor(source, index, follows=follows)
         self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
         self.is_opening = not follows  # until the initial seek starts, or the user moves
-        self._picked = (0, 0)  # `seq` of the selected row, and of the cursor for that row
-        self._row_seek: _RowSeek | None = None
+        self._selection: Selection | None = None
+        self._log = FoldedLog(index.story, index.ladder)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -153,16 +149,19 @@ class Timeline:
         return self.cursor.follows
 
     @property
-    def flow_speed(self) -> float:
-        """How fast rows pass on the screen, relative to real time; 0 if the user has time to read.
+    def is_flowing(self) -> bool:
+        """Whether the cursor moves by itself."""
+        return self.follows or self.player.playing
 
-        A lab waits for the user, and a scenario pauses for its narration.
-        """
-        if self.takes_moves or self.header.is_scripted:
-            return 0.0
-        if self.follows:
-            return 1.0
-        return self.player.speed if self.player.playing else 0.0
+    @property
+    def is_folded(self) -> bool:
+        """Whether the message log folds a load. A lab and a scenario never do."""
+        return self.notable_commands.has_load and not (self.takes_moves or self.header.is_scripted)
+
+    @property
+    def open_folds(self) -> int:
+        """The number of folds that the user has opened."""
+        return len(self._log.opened)
 
     @property
     def notable_commands(self) -> NotableCommands:
@@ -215,10 +214,20 @@ class Timeline:
         return self.cursor.place.entry.seq
 
     @property
+    def selection(self) -> Selection | None:
+        """The line of the message log that has sent the cursor where it is, if any."""
+        selection = self._selection
+        return selection if selection and selection.cursor_moves == self.cursor.moves else None
+
+    @property
     def selected_seq(self) -> int:
-        """A `seq` that identifies the selected row; two rows may share a cursor position."""
-        row, moment = self._picked
-        return row if moment == self.seq else self.seq
+        """A `seq` that identifies the selected line; two rows may share a cursor position."""
+        return self.selection.seq if self.selection else self.seq
+
+    @property
+    def log_seq(self) -> int:
+        """The event that the message log shows. The cursor may still be on its way there."""
+        return self.selection.moment if self.selection else self.seq
 
     @property
     def is_now(self) -> bool:
@@ -310,7 +319,8 @@ class Timeline:
     def has_all_rows(self) -> bool:
         """Whether `ladder` returns the rows of the whole run."""
         ladder = self.ladder()
-        return not ladder.dropped and ladder is self.cursor.index.ladder and self.is_indexed
+        is_whole = ladder is self.cursor.index.ladder and not ladder.dropped
+        return is_whole and (self.is_live or self.is_indexed)
 
     def describe_missing(self) -> str:
         """Return a sentence on the events that are missing at the cursor; "" if there are none."""
@@ -333,7 +343,27 @@ class Timeline:
 
     def ladder(self) -> Ladder:
         """Return a ladder with the rows before and after the cursor."""
+        if self.selection and self.is_seeking:
+            return self.selection.ladder
         return self.cursor.rows()
+
+    def folded_log(self) -> FoldedLog | None:
+        """Return the log of a run with a load. Its anchor follows the cursor, but no selection."""
+        if not self.is_folded:
+            return None
+        if self._log.anchor.seq < 0 or not (self.selection or self.is_seeking):
+            self._log.move_anchor(self.log_seq, self.ladder())
+        return self._log
+
+    def lines(self) -> Sequence[RowOrFold]:
+        """Return the lines of the message log, before and after the cursor."""
+        log = self.folded_log()
+        ladder = self.ladder()
+        if log is None:
+            return list(ladder.rows)
+        if self.selection and not (self.selection.is_fold or self.is_seeking):
+            log.reveal(self.selection.seq, ladder)
+        return log.lines(ladder)
 
     def evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
         """Return the evidence at the cursor and its entries, reaching back to `instance`."""
@@ -375,7 +405,11 @@ class Timeline:
 
     def step(self, step: int) -> bool:
         """Go one event forward, or back if `step` is negative; return whether there was one."""
-        return self.cursor.step() if step > 0 else self.cursor.back()
+        log = self.folded_log()
+        moved = self.cursor.step() if step > 0 else self.cursor.back()
+        if log and not self.follows:  # the lines stay where they are
+            self._selection = Selection(self.seq, self.seq, self.ladder(), self.cursor.moves)
+        return moved
 
     def pop_missed_target(self) -> str:
         """Return and forget the label of a seek target that does not exist; else ""."""
@@ -384,7 +418,8 @@ class Timeline:
         return missed
 
     def go_to_now(self) -> None:
-        """Go to the present, or to the end of what is recorded."""
+        """Go to the present, or to the end of what is recorded, and close all folds."""
+        self._log.opened.clear()
         if self.cursor.source.is_growing:
             self.cursor.follow()
         else:
@@ -392,58 +427,83 @@ class Timeline:
 
     def go_to_event_of_interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
-        self.cursor.go_to_milestone(step)
+        log = self.folded_log()
+        if log is None:
+            self.cursor.go_to_milestone(step)
+            return
+        lines = self.lines()
+        here = len(lines) if self.follows else self.selected_row(lines)
+        at = next(stops(lines, here, step, log.is_notable), None)
+        if at is not None:
+            self._select(lines, at)
+        elif step < 0:
+            self.go_to_start()
+        elif self.is_live or self.is_indexed:
+            self.go_to_now()
+        else:  # the story has not been read that far
+            self.cursor.go_to_milestone(step)
 
     def go_to_violation(self) -> None:
         """Go to the first violation."""
         self.cursor.go_to_violation()
 
-    def move(self, rows: int, shown: Callable[[Row], bool] = lambda row: True) -> bool:
-        """Move the cursor by ladder rows; return whether it moved.
-
-        The cursor lands on the row's last message, or just before the next row begins, so a promise
-        row shows all promises received by then. If the row reports a decision or a reply, the
-        cursor lands no earlier than that event.
+    def move(
+        self,
+        rows: int,
+        shown: Callable[[RowOrFold], bool] = lambda line: True,
+        lines: Sequence[RowOrFold] | None = None,
+    ) -> bool:
+        """Move the selection by lines of the message log; return False at either end.
 
         Args:
-            rows: the number of rows; negative moves up.
-            shown: a predicate that selects the rows to count.
+            rows: the number of lines; negative moves up.
+            shown: a predicate that selects the lines to count.
+            lines: the lines to move over, if not the usual ones.
         """
-        cursor = self.cursor
-        if moved := cursor.follows and rows < 0:
-            cursor.stop_following()
-        if self._row_seek is not None and self._row_seek.target is cursor.target:
-            _, ladder_rows, at = self._row_seek  # the cursor is only passing through
-        else:
-            ladder_rows = list(cursor.rows().rows)
-            at = self.selected_row(ladder_rows)
-        if moved and at >= 0 and shown(ladder_rows[at]):
-            rows += 1  # the first step is onto the last row
-        while rows:
-            step = 1 if rows > 0 else -1
-            following = at + step
-            while 0 <= following < len(ladder_rows) and not shown(ladder_rows[following]):
-                following += step
-            if not 0 <= following < len(ladder_rows):
-                break
-            at = following
-            moved = True
-            rows = rows - step
-        if rows > 0:  # past the last row
+        lines = self.lines() if lines is None else lines
+        here = self.selected_row(lines)
+        if leaves_present := self.follows and rows < 0:
+            self.stop_following()
+            here += 1  # the first step is onto the last row
+        passed = list(islice(stops(lines, here, rows, shown), abs(rows)))
+        for count, at in enumerate(passed):
+            if self._log.is_unread(lines[at]) and (count or self.is_seeking):
+                if count:  # the cursor reads on from here
+                    self._select(lines, passed[count - 1])
+                return True
+        if len(passed) < rows:  # past the last row
             self.go_to_now()
-            return moved or not cursor.is_at_end
-        if moved and ladder_rows:
-            self._go_to(ladder_rows, at)
-        return moved
+            return bool(passed) or not self.is_at_end
+        if passed:
+            self._select(lines, passed[-1])
+        return bool(passed) or leaves_present
 
-    def go_to_row(self, seq: int) -> None:
-        """Go to the row that begins with event `seq`."""
-        rows = list(self.cursor.rows().rows)
-        at = row_at(rows, seq)
-        if at < 0:  # a fold may begin before the oldest row that the ladder still has
-            self.go_to_event(seq)
-        else:
-            self._go_to(rows, at)
+    def go_to_row(self, seq: int, lines: Sequence[RowOrFold] | None = None) -> None:
+        """Select the line that begins with event `seq`, among `lines` or the usual ones."""
+        shown = self.lines() if lines is None else lines
+        for rows in (shown, self.ladder().rows):  # it may have been folded since it was painted
+            at = row_at(rows, seq)
+            if at >= 0 and rows[at].seq == seq:
+                self._select(rows, at)
+                return
+        self.go_to_event(seq)
+
+    def open_fold(self, fold: Fold) -> None:
+        """Show the rows of a fold. Those that have left the memory come with the cursor."""
+        if not self._log.is_unread(fold):
+            self._log.opened.append(fold)
+        self.go_to_row(fold.seq)
+
+    def close_fold(self) -> bool:
+        """Close the fold with the selected row, or else the last one opened; False if none is."""
+        log = self._log
+        if not log.opened:
+            return False
+        fold = log.open_fold_at(self.selected_seq)
+        log.opened.remove(fold or log.opened[-1])
+        if fold and self.selection:
+            self._select([fold], 0)
+        return True
 
     def go_to_row_of_instance(self, instance: int) -> None:
         """Move from the first event of an instance to the row that proposes it, or names it."""
@@ -456,28 +516,25 @@ class Timeline:
         ]
         if found:
             at = next((at for at in found if rows[at].what == "accept"), found[0])
-            self._go_to(rows, at, earliest=self.seq)
+            self._select(rows, at, earliest=self.seq)
+            if self.is_folded:  # this is a jump, although it selects a row
+                self._log.move_anchor(rows[at].seq, self.ladder())
 
-    def selected_row(self, rows: list[Row]) -> int:
-        """Return the index of the selected row, or -1 before the first."""
+    def selected_row(self, rows: Sequence[RowOrFold]) -> int:
+        """Return the index of the selected line, or -1 before the first."""
         return row_at(rows, self.selected_seq)
 
-    def _go_to(self, rows: list[Row], at: int, earliest: int = 0) -> None:
-        moment = max(self._moment_of(rows, at), earliest)
-        self._picked = rows[at].seq, moment
-        self.cursor.go_to_event(moment)
-        assert self.cursor.target is not None, "a seek ends only in `work`"
-        self._row_seek = _RowSeek(self.cursor.target, rows, at)
+    def _select(self, lines: Sequence[RowOrFold], at: int, earliest: int = 0) -> None:
+        line = lines[at]
+        moment = max(self._moment_of(lines, at), earliest)
+        ladder = self.ladder()
+        self.stop_following()
+        self.cursor.go_to_event(moment, f"{line.t:.3f} s")
+        is_fold = isinstance(line, Fold)
+        self._selection = Selection(line.seq, moment, ladder, self.cursor.moves, is_fold)
 
-    def _moment_of(self, rows: list[Row], at: int) -> int:
-        """Return the `seq` that the cursor moves to when `rows[at]` is selected."""
-        row = rows[at]
-        moment = row.end
-        if at + 1 < len(rows):
-            moment = max(row.settled, min(moment, rows[at + 1].seq - 1))
-        if row.violation is not None and at:  # it may fall between the previous row's votes
-            moment = max(moment, rows[at - 1].chosen)
-        return moment
+    def _moment_of(self, rows: Sequence[RowOrFold], at: int) -> int:
+        return moment_of(rows, at)
 
     # --- time ----------------------------------------------------------------------------
 
@@ -591,8 +648,3 @@ class RecordedTimeline(Timeline):
     def __init__(self, source: Source, title: str) -> None:
         super().__init__(source, RecordedIndex(source), title)
         self.origin = source.path if isinstance(source, TraceFile) else None
-
-
-def row_at(rows: list[Row], seq: int) -> int:
-    """Return the index of the last row that begins at or before `seq`, or -1."""
-    return bisect_right(rows, seq, key=lambda row: row.seq) - 1

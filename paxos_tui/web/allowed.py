@@ -16,7 +16,10 @@ _METHODS: Final = {
     "nodes": "crash new_disk pause recover_all slow_disks toggle toggle_focus toggle_primary"
     " write_off",
     "network": "adversary fill_gaps heal isolate make_gap next_profile partition",
-    "time": "event interest moment now other_rules play row rows seek speed start step violation",
+    "time": (
+        "close_fold event interest moment now other_rules play row rows seek speed start step"
+        " violation"
+    ),
     "why": "here node wait",
     "look": "about back chart clear copy export_rows filter help lists messages next_node"
     " next_story next_theme palette quit redraw save_range scenarios screenshot show_pane zoom",

@@ -73,3 +73,9 @@ def snap_compare(snap_compare: Any, virtual_time: VirtualTime) -> Iterator[Any]:
             return snap_compare(app, **options)
 
         yield compare
+
+
+@pytest.fixture
+def few_rows(monkeypatch):
+    """Let a ladder keep so few rows that a few seconds of load push the oldest out."""
+    monkeypatch.setattr("paxos_engine.Ladder.__init__.__defaults__", (220,))

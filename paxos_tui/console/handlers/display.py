@@ -20,7 +20,10 @@ from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.lists import ListsScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
-from paxos_tui.picture.notes import attach_notes
+from paxos_tui.folding.fold import Fold, RowOrFold
+from paxos_tui.picture.coverage import coverage
+from paxos_tui.picture.folds import fold_text
+from paxos_tui.picture.notes import OPENING, Notes, attach_notes
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
@@ -47,10 +50,9 @@ class DisplayHandler(Handler):
     def messages(self) -> None:
         """Expand the row at the cursor into its messages, or collapse it."""
         main = self.main
-        timeline = self.timeline
-        rows = [row for row in main.ladder.rows(timeline) if row.seq <= timeline.seq]
-        if rows and rows[-1].is_round:
-            main.ladder.toggle(rows[-1].seq)
+        row = main.ladder.selected(self.timeline)
+        if isinstance(row, Row) and row.is_round:
+            main.ladder.toggle(row.seq)
             main.redraw()
         else:
             self.dialogs.warn("This row has no messages to expand.")
@@ -137,11 +139,12 @@ class DisplayHandler(Handler):
         if (table := self.main.table()) is not None:
             parts = table.row(table.cursor, EXPORT_WIDTH) if table.row_count() else []
             return text_of(parts).rstrip()
-        rows = self.main.ladder.rows(self.timeline)
-        at = self.timeline.selected_row(rows)
-        if at < 0:
+        row = self.main.ladder.selected(self.timeline)
+        if row is None:
             return ""
-        return "\n".join(lines(self.timeline.header, [rows[at]], EXPORT_WIDTH, self.main.glyphs))
+        if isinstance(row, Fold):
+            return fold_text(row)
+        return "\n".join(lines(self.timeline.header, [row], EXPORT_WIDTH, self.main.glyphs))
 
     def about(self) -> None:
         """Open the screen that describes the run or scenario."""
@@ -166,7 +169,8 @@ class DisplayHandler(Handler):
     def export_rows(self) -> None:
         """Save the rows that are shown as text and as a diagram, and offer the text to copy."""
         timeline = self.timeline
-        rows = [row for row in self.main.ladder.rows(timeline) if row.seq <= timeline.seq]
+        shown = filter(self.main.ladder.shows, _rows_of(self._unfolded()))
+        rows = [row for row in shown if row.seq <= timeline.log_seq]
         if not rows:
             self.dialogs.warn("There are no rows to save.")
             return
@@ -174,12 +178,14 @@ class DisplayHandler(Handler):
 
     def save_range(self) -> None:
         """Ask for instances or events, and save their rows."""
-        rows = list(self.timeline.ladder().rows)
+        rows = _rows_of(self._unfolded())
         if not rows:
             self.dialogs.warn("There are no rows to save.")
             return
         question = "Save which instances (4, 4-9) or events (events 100-400)?"
-        if not self.timeline.has_all_rows:
+        if self.timeline.is_folded and (covered := coverage(self.timeline)):
+            question += f"\nFrom here you can save {covered}."
+        elif not self.timeline.has_all_rows:
             question += f"\nOnly events {rows[0].seq} to {rows[-1].end} can be saved from here."
 
         def refuse(text: str) -> str:
@@ -193,11 +199,29 @@ class DisplayHandler(Handler):
             question, lambda text: self._save_rows(*_select(rows, text)), validate=refuse
         )
 
+    def _unfolded(self) -> Sequence[RowOrFold]:
+        """Return the rows that are in memory, and under load folds for all others."""
+        pane = self.main.ladder
+        if not pane.filter_text and (log := self.timeline.folded_log()):
+            return log.unfolded(self.timeline.ladder())
+        return pane.candidates(self.timeline)
+
+    def _export_notes(self, last_seq: int) -> Notes:
+        """Return the narration, and what an export up to the row `last_seq` leaves out."""
+        unfolded = self._unfolded()
+        notes = list(self.timeline.transcript)
+        if covered := coverage(self.timeline):
+            notes.insert(0, (OPENING, f"Taken from {covered}."))
+        for line in filter(self.main.ladder.shows, unfolded):
+            if isinstance(line, Fold) and line.seq < last_seq:
+                notes.append((line.seq, f"Folded from {line.t:.3f} s: {fold_text(line)}."))
+        return attach_notes(_rows_of(unfolded), notes)
+
     def _save_rows(self, rows: list[Row], name: str) -> None:
         from paxos_tui.picture.mermaid import diagram
 
         header = self.timeline.header
-        notes = attach_notes(list(self.timeline.ladder().rows), self.timeline.transcript)
+        notes = self._export_notes(rows[-1].seq)
         width = max(EXPORT_WIDTH, self.main.app.size.width)
         glyphs = self.main.glyphs
         opened = self.main.ladder.expanded_rows
@@ -272,6 +296,10 @@ class DisplayHandler(Handler):
     def quit(self) -> None:
         """Quit the console."""
         self.main.app.exit()
+
+
+def _rows_of(rows_and_folds: Sequence[RowOrFold]) -> list[Row]:
+    return [line for line in rows_and_folds if isinstance(line, Row)]
 
 
 def _select(rows: list[Row], text: str) -> tuple[list[Row], str]:

@@ -16,6 +16,7 @@ from paxos_engine import (
     explain_instance,
     explain_node,
 )
+from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.events import Sent
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS
@@ -104,15 +105,14 @@ class ExplainHandler(Handler):
     def _row(self) -> None:
         """Explain the row at the cursor."""
         timeline = self.timeline
-        rows = self.main.ladder.rows(timeline)
-        here = timeline.selected_row(rows)
+        row = self.main.ladder.selected(timeline)
         if instance := self._seek.sought_instance:  # a row may cover many instances
             self._instance(instance)
-        elif here < 0 and (lab := as_lab(timeline)) and not lab.moves:
+        elif row is None and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
-        elif here < 0:
+        elif not isinstance(row, Row):
             self.dialogs.warn("There is no row to explain.")
-        elif (row := rows[here]).violation is not None:
+        elif row.violation is not None:
             self._violation(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
         else:
             self._event(row.sent or row.seq)

@@ -4,21 +4,28 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Final
 
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import InstanceTable
+from paxos_tui.folding.fold import Fold
 from paxos_tui.text import visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
 MAX_WAIT_SECONDS: Final = 2.0
-"""How long a key that needs the cursor's final position waits for a seek."""
+"""How long a key that needs the cursor's final position holds up later keys."""
 
 WORK_SECONDS: Final = 0.05
 """Time spent seeking before the first repaint, so that short seeks appear instant."""
+
+REST_SECONDS: Final = 0.15
+"""How long the selection must rest on a far line before the cursor sets out."""
+
+NEAR_ENTRIES: Final = 2_000
+"""The cursor follows at once to a line that is at most this many events away."""
 
 SLICE_SECONDS: Final = 0.02
 """Length of one slice of background work. A key ends it early."""
@@ -44,6 +51,8 @@ class SeekHandler(Handler):
         self._violation_shown = False  # playback started after the violation
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
+        self._rest_until = 0.0  # no seeking before this time
+        self._on_arrival: Callable[[], None] | None = None  # a key that waits for the cursor
 
     @property
     def sought_instance(self) -> int | None:
@@ -54,15 +63,34 @@ class SeekHandler(Handler):
     # --- keys ----------------------------------------------------------------------------
 
     def rows(self, rows: int) -> None:
-        """Move forward by `rows` ladder rows, or back if negative."""
+        """Move forward by `rows` lines of the message log, or back if negative."""
+        pane = self.main.ladder
         with self._moving_cursor():
-            if not self.timeline.move(rows, self.main.ladder.shows):
+            if not self.timeline.move(rows, pane.shows, pane.candidates(self.timeline)):
                 self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
-        """Go to the row that begins with an event."""
+        """Go to the line that begins with an event, and open it if it is a fold."""
         with self._moving_cursor():
-            self.timeline.go_to_row(seq)
+            self.timeline.go_to_row(seq, self.main.ladder.candidates(self.timeline))
+            if fold := self._selected_fold():
+                self.timeline.open_fold(fold)
+
+    def open_fold(self) -> bool:
+        """Open the selected line of the message log; return False if that is no fold."""
+        fold = self._selected_fold() if self.main.is_ladder_active else None
+        if fold is not None:
+            self.row(fold.seq)
+        return fold is not None
+
+    def close_fold(self) -> None:
+        """Close an opened fold."""
+        with self._moving_cursor():
+            self.timeline.close_fold()
+
+    def _selected_fold(self) -> Fold | None:
+        line = self.main.ladder.selected(self.timeline) if self.timeline.selection else None
+        return line if isinstance(line, Fold) else None
 
     def event(self, seq: int) -> None:
         """Go to an event."""
@@ -106,6 +134,8 @@ class SeekHandler(Handler):
             timeline.stop_following()
         elif timeline.is_now and not timeline.is_growing:
             self.dialogs.warn("This is the end. Press home to go back to the start.")
+        elif timeline.selection and not self.await_seek(self.play):
+            return  # playback begins at the selected line
         else:
             self._violation_shown = timeline.verdict.violation is not None
             timeline.player.toggle()
@@ -194,10 +224,15 @@ class SeekHandler(Handler):
 
         self.dialogs.open(ViolationScreen(self.timeline.explanation))
 
-    def await_seek(self) -> bool:
-        """Finish a pending seek, if that takes only a moment; return whether none is pending."""
+    def await_seek(self, retry: Callable[[], None]) -> bool:
+        """Finish a pending seek, if that takes only a moment; return whether none is pending.
+
+        Otherwise `retry` is called when the cursor arrives, unless the user moves it before.
+        """
         if self.timeline.is_seeking:
+            self._on_arrival = None
             self._seek_and_paint(MAX_WAIT_SECONDS)
+        self._on_arrival = retry if self.timeline.is_seeking else None
         return not self.timeline.is_seeking
 
     def _warn_at_edge(self, direction: int) -> None:
@@ -209,12 +244,24 @@ class SeekHandler(Handler):
         self._violation_pending = False
         self._seeking = None
         self._sought = None
-        self.timeline.halt()
+        self._on_arrival = None
+        timeline = self.timeline
+        was_seeking = timeline.is_seeking
+        moves = timeline.cursor.moves
+        timeline.halt()
         yield
-        self._seek_and_paint(WORK_SECONDS)
+        is_far = was_seeking or abs(timeline.log_seq - timeline.seq) > NEAR_ENTRIES
+        if timeline.selection and is_far:  # of many steps, only the last is worth a replay
+            if timeline.cursor.moves != moves:
+                self._rest_until = self.clock() + REST_SECONDS
+            self.viewer.repaint()
+            self._schedule_slice(timeline.is_seeking)
+        else:
+            self._seek_and_paint(WORK_SECONDS)
 
     def _seek_and_paint(self, seconds: float) -> None:
         """Seek for up to `seconds`, schedule any remainder, and repaint."""
+        self._rest_until = 0.0
         end = self.clock() + seconds
         while self.timeline.is_seeking and self.clock() < end:
             self._work_once()
@@ -223,6 +270,9 @@ class SeekHandler(Handler):
 
     def _work(self) -> None:
         """Run one slice of work, and schedule another if work remains."""
+        if self.clock() < self._rest_until:
+            self._schedule_slice(True)
+            return
         end = self.clock() + SLICE_SECONDS
         has_more = self._work_once()
         while has_more and self.clock() < end and not self.viewer.key_waits():
@@ -273,6 +323,9 @@ class SeekHandler(Handler):
             self._find_row(instance)
         elif self._violation_pending:
             self.show_violation()
+        if self._on_arrival is not None:
+            self.main.app.call_later(self._on_arrival)
+            self._on_arrival = None
 
 
 def validate_target(text: str) -> str:

@@ -447,6 +447,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def zoom(self) -> None:
         """Maximise the active pane, or restore the layout."""
         self.zoomed = not self.zoomed
+        self.ladder.is_zoomed = self.zoomed
         self.set_class(self.zoomed, "-zoomed")
         self.call_after_refresh(self.redraw)
 
@@ -566,7 +567,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._close_filter()
 
     def action_back(self) -> None:
-        """Leave the first that applies: explanation, filter, zoom, other pane, scenario."""
+        """Leave the first that applies: explanation, filter, fold, zoom, other pane, scenario."""
         field = self.query_one("#filter", Input)
         if self.is_explaining:
             self.close_explanation()
@@ -576,6 +577,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             field.value = ""
             self.ladder.cleared_seq = 0
             self._close_filter()
+        elif self.active == "ladder" and self._timeline and self._timeline.open_folds:
+            self.post_message(Do("time.close_fold"))
         elif self.zoomed:
             self.zoom()
         elif self.active != "ladder":

@@ -2,39 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import ClassVar, Final, NamedTuple
 
 from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
-from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
-from paxos_engine.roles.messages import Accept, Accepts, Request, Requests
-from paxos_engine.roles.values import Value
-from paxos_engine.trace.value_text import text_of, words
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.folding.fold import Fold, RowOrFold
+from paxos_tui.folding.lines import row_at
 from paxos_tui.folding.log import FoldedLog
-from paxos_tui.folding.summary import Summary
 from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.coverage import coverage
 from paxos_tui.picture.folds import draw_fold
 from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Glyphs, Part
+from paxos_tui.picture.row_search import RowSearch
 from paxos_tui.picture.rows import draw, draw_message
 from paxos_tui.text import counted, visible
-from paxos_tui.timeline.timeline import Timeline, row_at
+from paxos_tui.timeline.timeline import Timeline
 
 MAX_EXPANDED_MESSAGES: Final = 12
 """Maximum number of messages listed under an expanded row."""
 
 NO_MESSAGES: Final = "message log: not recorded at this trace level"
-
-MAX_CACHED_TEXTS: Final = 5_000
 
 WHEEL: Final = 3
 """Rows moved per step of the mouse wheel."""
@@ -49,7 +46,7 @@ class LadderLine(NamedTuple):
 
 
 class LadderPane(Drawn, can_focus=True):
-    """Shows the ladder rows around the cursor; later rows are dimmed. A fast load is folded."""
+    """Shows the ladder rows around the cursor; later rows are dimmed. A load is folded."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up,k", "app.do('time.rows', -1)", "Earlier", show=False),
@@ -60,6 +57,7 @@ class LadderPane(Drawn, can_focus=True):
 
     spec = ViewSpec()
     is_low = False  # whether the terminal has few rows
+    is_zoomed = False
     startup_seq = 0  # a lesson leaves out the rows up to this event
     legend: str | None = None  # replaces the usual signs and keys in the heading
     filter_text = ""
@@ -73,85 +71,110 @@ class LadderPane(Drawn, can_focus=True):
         self._top = 0  # `seq` of the top row while the cursor is in the past
         self._painted: tuple[Timeline, Columns] | None = None
         self._painted_key: tuple[object, ...] = ()
-        self._newest: dict[
-            int, tuple[object, list[LadderLine]]
-        ] = {}  # row -> its state, and its lines
+        self._newest: dict[int, tuple[object, list[LadderLine]]] = {}  # by row: state and lines
         self._newest_key: tuple[object, ...] = ()
-        self._texts: dict[tuple[int, int], str] = {}
-        self._folded_log: FoldedLog | None = None
-        self._folded_key: tuple[object, ...] = ()
+        self._search = RowSearch()
+        self._top_key: tuple[object, ...] = ()  # the layout of the folded log that `_top` is for
+        self._frame: tuple[object, ...] = ()  # the terminal's size, and whether the pane fills it
+        self._wheel_rows = 0  # scrolled, but not moved yet
 
     # --- which rows ----------------------------------------------------------------------
 
-    def shows(self, row: Row) -> bool:
-        """Return whether a row matches the filter and has not been cleared."""
+    def shows(self, row: RowOrFold) -> bool:
+        """Return whether a line matches the filter and has not been cleared."""
         if row.seq <= self.cleared_seq or row.seq <= self.startup_seq:
             return False
+        if isinstance(row, Fold):
+            return not self.filter_text
         if row.event is BecamePrimary and not self.spec.has_elections:
             return False
-        if not self.filter_text:
-            return True
-        key = (row.seq, row.told)
-        if key not in self._texts:
-            if len(self._texts) > MAX_CACHED_TEXTS:
-                self._texts.clear()
-            self._texts[key] = _search_text(row)
-        return all(
-            _matches(row, self._texts[key], word) for word in self.filter_text.lower().split()
-        )
+        return not self.filter_text or self._search.matches(row, self.filter_text)
 
-    def rows(self, timeline: Timeline) -> list[Row]:
-        """Return the rows that are shown."""
-        return [row for row in timeline.ladder().rows if self.shows(row)]
+    def candidates(self, timeline: Timeline) -> Sequence[RowOrFold]:
+        """Return the lines from which `shows` chooses. A filter also looks into the folds."""
+        if self.filter_text and (log := timeline.folded_log()):
+            return log.unfolded(timeline.ladder(), self.shows)
+        return timeline.lines()
+
+    def rows(self, timeline: Timeline) -> list[RowOrFold]:
+        """Return the lines that are shown."""
+        return list(filter(self.shows, self.candidates(timeline)))
+
+    def selected(self, timeline: Timeline) -> RowOrFold | None:
+        """Return the line at the cursor, if there is one."""
+        lines = self.candidates(timeline)
+        earlier = reversed(lines[: timeline.selected_row(lines) + 1])
+        return next(filter(self.shows, earlier), None)
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
         """Paint the rows around the cursor."""
+        if self._painted is None or self._painted[0] is not timeline:
+            self._search = RowSearch()
+        elif timeline.is_folded and timeline.is_seeking and not timeline.selection:
+            return  # the story stays until a jump has arrived
         self._painted = timeline, columns
         ladder = timeline.ladder()
         display_key = self._display_key(timeline, columns)
-        if (ladder, ladder.version, display_key) == self._painted_key:
+        key = (ladder, ladder.version, timeline.cursor.index.ladder.version, display_key)
+        if key == self._painted_key:
             return  # the common case: heartbeats add no rows
-        self._painted_key = ladder, ladder.version, display_key
-        acceptors = len(timeline.header.acceptors)
-        height = max(1, self.size.height - 1)
-        max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
-        painter = _RowRenderer(
-            columns, acceptors, timeline.seq, self.glyphs, self.expanded_rows, max_messages
-        )
-        painter.changed_after = timeline.changed_after
-        painter.revealed_seq = timeline.revealed_seq
+        self._painted_key = key
         if display_key != self._newest_key:
             self._newest = {}
             self._newest_key = display_key
-        if (folded := self._folded(timeline, height)) is not None:
-            lines = self._last(painter, reversed(folded), height)
-        elif timeline.follows:
-            shown = (row for row in reversed(ladder.rows) if self.shows(row))
-            lines = self._last(painter, shown, height)
-        else:
-            rows = self.rows(timeline)
-            del rows[row_at(rows, timeline.revealed_seq) + 1 :]
-            lines = self._around(painter, rows, timeline.selected_row(rows), height)
-        title = "message log" if timeline.view.tells_messages else NO_MESSAGES
-        self._shown = [LadderLine(0, tuple(_heading(self, title, columns))), *lines]
+        covered = coverage(timeline) if self.filter_text else ""
+        notes = [_note(f"Searched {covered}.")] if covered else []
+        lines = self._body(timeline, columns, max(1, self._height - len(notes)))
         if not lines and self.filter_text:
-            so_far = " so far" if self.spec.has_narration else ""
+            so_far = " so far" if self.spec.has_narration else " there" if covered else ""
             text = f"No row has {visible(self.filter_text, 40)}{so_far}. Press escape to show all."
-            self._shown.append(LadderLine(0, (Part(f" {text}", "dim"),)))
+            notes.append(_note(text))
+        self._shown = [LadderLine(0, tuple(_heading(self, timeline, columns))), *notes, *lines]
         self.refresh_changed()
+
+    @property
+    def _height(self) -> int:
+        """The number of lines below the heading."""
+        return max(1, self.size.height - 1)
+
+    def _body(self, timeline: Timeline, columns: Columns, height: int) -> list[LadderLine]:
+        """Return up to `height` lines: the newest, or those around the cursor."""
+        acceptors = len(timeline.header.acceptors)
+        max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
+        painter = _RowRenderer(
+            columns, acceptors, timeline.log_seq, self.glyphs, self.expanded_rows, max_messages
+        )
+        painter.changed_after = timeline.changed_after
+        painter.revealed_seq = timeline.revealed_seq
+        if log := timeline.folded_log():
+            log.clear(self.cleared_seq, timeline.ladder())
+            if not timeline.selection:  # else a neighbouring pane that grows would move the lines
+                log.height = self._height
+            if not self.filter_text and timeline.is_flowing:
+                return self._last(painter, reversed(log.last_page(timeline.ladder())), height)
+            if not self.filter_text:
+                return self._story(painter, timeline, log, height)
+        if timeline.follows:
+            newest_first = filter(self.shows, reversed(self.candidates(timeline)))
+            return self._last(painter, newest_first, height)
+        rows = self.rows(timeline)
+        del rows[row_at(rows, timeline.revealed_seq) + 1 :]
+        return self._around(painter, rows, timeline.selected_row(rows), height)
 
     def _display_key(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return a cache key of all settings that affect how rows are displayed."""
-        at = None if timeline.follows else (timeline.seq, timeline.selected_seq)
+        at = None if timeline.follows else (timeline.log_seq, timeline.cursor.moves)
         wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
         return (
             timeline,
             timeline.changed_after,
             timeline.revealed_seq,
             at,
-            timeline.flow_speed,
+            timeline.is_flowing,
+            timeline.open_folds,
+            timeline.has_all_rows,
             timeline.view.tells_messages,
             columns,
             self.size,
@@ -161,32 +184,49 @@ class LadderPane(Drawn, can_focus=True):
 
     def on_resize(self) -> None:
         """Repaint for the new height, such as after a neighbouring pane has changed."""
-        if self._painted is not None:
-            self.show(*self._painted)
+        frame = (self.app.size, self.is_zoomed)
+        is_new_frame = frame != self._frame
+        self._frame = frame
+        if self._painted is None:
+            return
+        timeline, columns = self._painted
+        if is_new_frame and (log := timeline.folded_log()):
+            log.height = self._height
+            self._painted_key = ()
+        self.show(timeline, columns)
 
-    def _folded(self, timeline: Timeline, height: int) -> list[Row | Summary] | None:
-        """Return the rows and folds of a run that moves too fast to read; else None."""
-        speed = timeline.flow_speed
-        if not speed or self.filter_text:
-            return None
-        commands = timeline.notable_commands
-        key = (commands, speed, self.cleared_seq)
-        if self._folded_log is None or key != self._folded_key:
-            self._folded_log = FoldedLog(commands, speed, after=self.cleared_seq)
-            self._folded_key = key
-        self._folded_log.update(timeline.ladder(), timeline.seq)
-        return self._folded_log.lines(height)
+    def _story(
+        self, painter: _RowRenderer, timeline: Timeline, log: FoldedLog, height: int
+    ) -> list[LadderLine]:
+        """Return the page that ends at the anchor, scrolled only as far as the selection needs."""
+        rows = timeline.lines()
+        at = timeline.selected_row(rows)
+        top_key = (log.anchor, log.height)
+        if top_key == self._top_key and timeline.selection:
+            top = row_at(rows, self._top)
+        else:
+            top = log.page_top(rows)
+        self._top_key = top_key
+        if at >= top + height + WHEEL:  # what follows from a line matters more than what is above
+            top = at
+        top = max(0, at - height + 1, min(top, at, len(rows) - height))
+        self._top = rows[top].seq if rows else 0
+        lines = [line for row in rows[top : max(0, at)] for line in painter.row(row)]
+        if at >= 0:
+            lines += painter.row(rows[at], under_cursor=True)
+        later = [line for row in rows[at + 1 : top + height] for line in painter.later(row)]
+        return [*lines[-height:], *later][:height]
 
     def _last(
-        self, painter: _RowRenderer, newest_first: Iterable[Row | Summary], height: int
+        self, painter: _RowRenderer, newest_first: Iterable[RowOrFold], height: int
     ) -> list[LadderLine]:
         """Return the last `height` lines, reusing the cached lines of unchanged rows."""
         before = self._newest
         self._newest = {}
         lines: list[LadderLine] = []
         for row in newest_first:
-            if isinstance(row, Summary):
-                lines.append(painter.fold(row))
+            if isinstance(row, Fold):
+                lines += painter.row(row)
                 continue
             state = row.state
             known = before.get(row.seq)
@@ -199,7 +239,7 @@ class LadderPane(Drawn, can_focus=True):
         return lines[:height][::-1]
 
     def _around(
-        self, painter: _RowRenderer, rows: list[Row], at: int, height: int
+        self, painter: _RowRenderer, rows: list[RowOrFold], at: int, height: int
     ) -> list[LadderLine]:
         """Return the lines around the cursor, scrolling only if it has left the viewport."""
         top = row_at(rows, self._top) if self._top else -1
@@ -246,7 +286,7 @@ class LadderPane(Drawn, can_focus=True):
         self.expanded_rows ^= {seq}
 
     def on_click(self, event: events.Click) -> None:
-        """Go to the row under the mouse; a second click explains it."""
+        """Go to the row under the mouse, or open a fold; a second click explains the row."""
         self.focus()
         if event.y < len(self._shown) and self._shown[event.y].row:
             if event.chain == 2:
@@ -256,11 +296,22 @@ class LadderPane(Drawn, can_focus=True):
 
     def on_mouse_scroll_up(self) -> None:
         """Go back."""
-        self._do("time.rows", -WHEEL)
+        self._scroll_rows(-WHEEL)
 
     def on_mouse_scroll_down(self) -> None:
         """Go forward."""
-        self._do("time.rows", WHEEL)
+        self._scroll_rows(WHEEL)
+
+    def _scroll_rows(self, rows: int) -> None:
+        """Add up the steps of a swipe that are queued, so that they take one move and one paint."""
+        if not self._wheel_rows:
+            self.call_later(self._move_by_wheel)
+        self._wheel_rows += rows
+
+    def _move_by_wheel(self) -> None:
+        if self._wheel_rows:
+            self._do("time.rows", self._wheel_rows)
+            self._wheel_rows = 0
 
     def _do(self, name: str, *args: int) -> None:
         self.post_message(Do(name, *args))
@@ -288,15 +339,14 @@ class _RowRenderer:
         self._expanded = expanded
         self._max_messages = max_messages
 
-    def row(self, row: Row, *, under_cursor: bool = False) -> Iterator[LadderLine]:
+    def row(self, row: RowOrFold, *, under_cursor: bool = False) -> Iterator[LadderLine]:
         """Yield the line of a row that has begun, and its messages if it is expanded."""
-        first, *parts = draw(row, self.columns, self._acceptors, self.seq, self._glyphs)
-        is_new = self.changed_after < self.seq and row.changes_between(self.changed_after, self.seq)
-        if under_cursor or is_new:
+        first, *parts = self._draw(row, self.seq)
+        if under_cursor or self._is_new(row):
             parts = [Part(first.text[1:], first.paint), *parts]
             first = Part(">" if under_cursor else CHANGED, "primary")
         yield LadderLine(row.seq, (first, *parts), under_cursor)
-        if row.seq in self._expanded:
+        if isinstance(row, Row) and row.seq in self._expanded:
             messages = list(row.until(self.seq))
             for message in messages[: self._max_messages]:
                 message_parts = draw_message(row, message, self.columns, self.seq, self._glyphs)
@@ -307,17 +357,41 @@ class _RowRenderer:
                     more = f"at least {more}"
                 yield LadderLine(row.seq, (Part(" " * self.columns.label_x), Part(more, "dim")))
 
-    def fold(self, summary: Summary) -> LadderLine:
-        """Return the line of folded rows, which leads to the first of them."""
-        return LadderLine(summary.seq, tuple(draw_fold(summary, self.columns, self._glyphs)))
+    def _draw(self, row: RowOrFold, at: int) -> list[Part]:
+        if isinstance(row, Fold):
+            return draw_fold(row, self.columns, self._glyphs)
+        return draw(row, self.columns, self._acceptors, at, self._glyphs)
 
-    def later(self, row: Row) -> Iterator[LadderLine]:
+    def _is_new(self, row: RowOrFold) -> bool:
+        if isinstance(row, Fold) or self.changed_after >= self.seq:
+            return False
+        return row.changes_between(self.changed_after, self.seq)
+
+    def later(self, row: RowOrFold) -> Iterator[LadderLine]:
         """Yield the dimmed line of a row after the cursor."""
-        parts = draw(row, self.columns, self._acceptors, self.revealed_seq, self._glyphs)
+        parts = self._draw(row, self.revealed_seq)
         yield LadderLine(row.seq, tuple(Part(part.text, "dim") for part in parts))
 
 
-def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
+def _note(text: str) -> LadderLine:
+    return LadderLine(0, (Part(f" {text}", "dim"),))
+
+
+def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
+    """Return the keys of a folded log, in ever shorter words."""
+    arrows = "↑↓" if glyphs is GLYPHS else "up, down"
+    if timeline.open_folds:
+        return [f"{arrows} select  enter explains  escape closes", "enter explains  escape closes"]
+    opens = f"enter opens {glyphs.folded}"
+    return [
+        f"{arrows} select  {opens} or explains  escape closes",
+        f"{arrows} select  {opens}  escape closes",
+        f"{opens}  escape closes",
+    ]
+
+
+def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Part]:
+    title = "message log" if timeline.view.tells_messages else NO_MESSAGES
     glyphs = pane.glyphs
     legend = f"{glyphs.sender} sends  {glyphs.right} receives  {glyphs.flying_right} in flight"
     legend += f"  {glyphs.lost} lost  {glyphs.down} down"
@@ -337,14 +411,17 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
         if pane.spec.has_one_instance and pane.is_low:
             panes.append("instance table")
         panes += ["gap filling", "heartbeats"] if in_lab else []
-        for parts in (
+        ways: list[tuple[str, ...]] = [
             (legend, hint),
             (legend, "enter explains"),
             (legend,) if in_lab else (hint,),
             (hint,),
             ("enter explains",),
-            (),
-        ):
+        ]
+        if timeline.is_folded:
+            hints = _fold_keys(timeline, glyphs)
+            ways = [*((legend, keys) for keys in hints), *((keys,) for keys in hints)]
+        for parts in (*ways, ()):
             right = "  ".join((*parts, f"tab: {', '.join(panes)}" if panes else "l lists"))
             if cell_len(title + right) + 9 <= columns.width:
                 break
@@ -355,35 +432,3 @@ def _heading(pane: LadderPane, title: str, columns: Columns) -> list[Part]:
 def heading_rule(title: str, columns: Columns, right: str) -> list[Part]:
     """Return a horizontal rule with `title` on the left and `right`, if it fits, at the end."""
     return pane_heading(title, columns.width, right)
-
-
-def _matches(row: Row, text: str, word: str) -> bool:
-    """Return whether a row matches `word`; "#4" matches the range #2 to #7, but not #42."""
-    if word[:1] != "#" or not word[1:].isdecimal():
-        return word in text
-    instance = int(word[1:])
-    is_about = any(low <= instance <= high for low, high in row.instances)
-    return is_about or word in text.replace(",", " ").split()
-
-
-def _search_text(row: Row) -> str:
-    """Return the lower-case text that the filter searches for a row."""
-    label = " ".join(piece.text for piece in row_label(row))
-    terms = [row.what, row.kind, *row.takes_part(), label]
-    if row.count > 1:  # the label may only count its values
-        terms += _values_in(row)
-    return f"{' '.join(terms)} ".lower()
-
-
-def _values_in(row: Row) -> list[str]:
-    """Return the values that a row requests or proposes, each once."""
-    values: dict[Value, None] = {}
-    for message in row.messages:
-        body = message.body
-        if isinstance(body, Request | Requests):
-            values.update(dict.fromkeys(body.commands))
-        elif isinstance(body, Accept):
-            values[body.value] = None
-        elif isinstance(body, Accepts):
-            values.update(dict.fromkeys(body.values))
-    return [text_of(words(value)) for value in values]

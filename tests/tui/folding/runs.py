@@ -90,3 +90,10 @@ def indexed(entries: Sequence[Entry]) -> Timeline:
     timeline = timeline_of(entries)
     timeline.cursor.index.advance(len(entries))
     return timeline
+
+
+def page(timeline: Timeline, height: int) -> list:
+    """Return the rows and folds that a pane of this height shows up to the cursor."""
+    log = timeline.folded_log()
+    log.height = height
+    return log.last_page(timeline.ladder())[-height:]

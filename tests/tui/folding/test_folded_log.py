@@ -9,12 +9,9 @@ import pytest
 from paxos_engine import Ladder
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import Row
-from paxos_engine.roles import events as ev
-from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
-from paxos_tui.folding.log import FoldedLog
-from paxos_tui.folding.summary import Summary
-from paxos_tui.timeline.notable_commands import NotableCommands
-from tests.tui.folding.runs import fail_primary, growing, indexed, loaded_run, turn_hostile
+from paxos_tui.folding.fold import Fold
+from paxos_tui.folding.story import RunStory
+from tests.tui.folding.runs import fail_primary, growing, indexed, loaded_run, page, turn_hostile
 
 HIGH = 1_000
 """A height at which nothing scrolls away."""
@@ -30,13 +27,11 @@ def calm_takeover():
     return loaded_run(14, actions={1: fail_primary})
 
 
-def follow(entries, height, speed=1.0):
-    """Yield the lines of the log, frame by frame."""
-    log = None
+def follow(entries, height):
+    """Yield the lines of the log, frame by frame, once the load has begun."""
     for timeline in growing(entries):
-        log = log or FoldedLog(timeline.notable_commands, speed)
-        log.update(timeline.ladder(), timeline.seq)
-        yield log.lines(height)
+        if timeline.is_folded:
+            yield page(timeline, height)
 
 
 def last_lines(entries, height):
@@ -49,27 +44,14 @@ def labels(lines):
 
 
 def summaries(lines):
-    return [line if isinstance(line, Summary) else Summary.of(line, 1 << 60) for line in lines]
+    return [line.summary() for line in lines if isinstance(line, Fold)]
 
 
 def test_rows_and_folds_add_up_to_the_whole_run():
-    entries = hostile_takeover()
-    lines = last_lines(entries, HIGH)
-    timeline = indexed(entries)
-    assert len(lines) < len(timeline.ladder().rows) / 2
-    totals = summaries(lines)
-    assert sum(total.rows for total in totals) == len(timeline.ladder().rows)
-    assert sum(total.chosen for total in totals) == timeline.latest.chosen_count
-
-
-def test_folds_count_the_messages_that_the_network_lost():
-    entries = loaded_run(3, actions={0: lambda cluster: cluster.faults.set_profile("lossy")})
-    sent = [entry.event for entry in entries if isinstance(entry.event, ev.Sent)]
-    heartbeats = Heartbeat | HeartbeatReply
-    drawn = {event.message for event in sent if not isinstance(event.body, heartbeats)}
-    lost = {entry.event.message for entry in entries if isinstance(entry.event, ev.Lost)}
-    totals = summaries(last_lines(entries, HIGH))
-    assert sum(total.lost for total in totals) == len(lost & drawn) > 10
+    lines = last_lines(hostile_takeover(), HIGH)
+    rows = indexed(hostile_takeover()).ladder().rows
+    assert len(lines) < len(rows) / 2
+    assert len(labels(lines)) + sum(fold.rows for fold in summaries(lines)) == len(rows)
 
 
 def test_messages_to_a_failed_node_do_not_count_as_lost():
@@ -102,16 +84,13 @@ def test_late_answers_and_repeats_are_folded_before_the_steps_of_a_takeover():
 
 
 @pytest.mark.parametrize("rate", [1, 2])
-def test_a_run_that_is_slow_enough_to_read_is_never_folded(rate):
-    actions = {0: lambda cluster: cluster.runner.sleep(2)}  # the first election is over
-    if rate == 1:
-        actions[3] = fail_primary
-    assert not any(follow(loaded_run(8, rate, actions), 11))
+def test_a_gentle_load_is_folded_too(rate):
+    assert "L1 leads" in labels(last_lines(loaded_run(12, rate, {2: fail_primary}), 11))
 
 
-def test_the_speed_of_playback_decides_what_is_too_fast():
-    assert not any(follow(loaded_run(2), 11, speed=0.05))
-    assert any(follow(loaded_run(8, rate=1), 11, speed=16))
+def test_a_run_without_a_load_is_never_folded():
+    timeline = indexed(loaded_run(5, 2, {1: turn_hostile, 2: fail_primary}, "set x {}".format))
+    assert timeline.lines() == list(timeline.ladder().rows)
 
 
 def test_classic_mode_folds_the_phase_one_of_each_command():
@@ -134,38 +113,47 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
         "accepted #251 [CHOSEN]",
         "reply #251 ok",
     ]
-    folds = [line for line in lines if isinstance(line, Summary)]
-    assert folds[-1].first_chosen == folds[-2].last_chosen + 1, "the rest of its rows is counted"
+    *_, before, after = summaries(lines)
+    assert after.chosen_up_to - after.chosen == before.chosen_up_to, "its rows are counted too"
 
 
-def test_the_story_outlives_the_rows_that_the_ladder_keeps():
-    ladder = Ladder(250)
-    log = FoldedLog(NotableCommands())
-    for entry in calm_takeover():
-        ladder.apply(entry)
-        if entry.seq % 100 == 0:
-            log.update(ladder, entry.seq)
-    assert "L2 fails" not in labels(ladder.rows)
-    assert "L2 fails" in labels(log.lines(11))
+@pytest.mark.usefixtures("few_rows")
+def test_the_story_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks():
+    timeline = indexed(calm_takeover())
+    timeline.cursor.follow()
+    assert "L2 fails" not in labels(timeline.ladder().rows)
+    assert "L2 fails" in labels(page(timeline, 11))
 
 
-def test_a_fold_does_not_span_rows_that_the_log_has_missed():
-    entries = calm_takeover()
-    ladder = Ladder(250)
-    log = FoldedLog(NotableCommands())
-    ladder.apply_all(entries[:3_000])
-    log.update(ladder, entries[2_999].seq)
-    ladder.apply_all(entries[3_000:])
-    log.update(ladder, entries[-1].seq)
-    assert sum(total.rows for total in summaries(log.lines(HIGH))) == len(ladder.rows)
+@pytest.mark.usefixtures("few_rows")
+def test_every_row_is_reached_by_opening_folds_and_stepping_down():
+    ladder = Ladder(10_000)
+    ladder.apply_all(calm_takeover())
+    timeline = indexed(calm_takeover())
+    reached = []
+    while timeline.move(1) and timeline.selection:
+        lines = timeline.lines()
+        if isinstance(line := lines[timeline.selected_row(lines)], Fold):
+            timeline.open_fold(line)
+        timeline.finish_seek()
+        reached.append(timeline.selected_seq)
+    assert reached == [row.seq for row in ladder.rows]
+
+
+@pytest.mark.usefixtures("few_rows")
+def test_a_swipe_in_an_opened_fold_stops_at_the_rows_that_are_not_read_yet():
+    timeline = indexed(calm_takeover())
+    fold = timeline.lines()[-1]
+    timeline.open_fold(fold)
+    timeline.finish_seek()
+    timeline.move(10_000)
+    assert fold.seq < timeline.selected_seq < timeline.cursor.index.ladder.rows[0].seq
 
 
 def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     work = []
-    summary_of = Summary.of
-    extend = Summary.extend
-    monkeypatch.setattr(Summary, "of", lambda *args: work.append(1) or summary_of(*args))
-    monkeypatch.setattr(Summary, "extend", lambda *args: work.append(1) or extend(*args))
+    line_of = RunStory.line_of
+    monkeypatch.setattr(RunStory, "line_of", lambda *args: work.append(1) or line_of(*args))
     costs = []
     for _ in follow(calm_takeover(), 11):
         costs.append(len(work))
@@ -174,34 +162,8 @@ def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     assert max(costs[-10:]) <= max(costs[half : half + 10]) + 5
 
 
-@pytest.mark.slow
-def test_a_long_story_is_bounded_and_keeps_its_cause(monkeypatch):
-    monkeypatch.setattr("paxos_tui.folding.log.MAX_SETTLED_LINES", 4)
-    entries = loaded_run(12, actions={1: turn_hostile})
-    timeline = indexed(entries)
-    log = FoldedLog(timeline.notable_commands)
-    for at in range(0, len(entries), 100):
-        log.update(timeline.ladder(), at)
-        assert len(log._settled) <= 8
-    assert "network is hostile" in labels(log.lines(11))
-
-
-@pytest.mark.slow
-def test_playback_counts_what_happens_to_a_row_after_it_has_begun():
-    entries = hostile_takeover()
-    timeline = indexed(entries)
-    log = FoldedLog(timeline.notable_commands)
-    for at in (*range(0, len(entries), 100), len(entries)):
-        log.update(timeline.ladder(), at)
-    assert summaries(log.lines(HIGH)) == summaries(last_lines(entries, HIGH))
-
-
-@pytest.mark.slow
-def test_playback_keeps_the_story_when_it_goes_on_in_a_shorter_ladder():
-    entries = calm_takeover()
-    ladder = indexed(entries).ladder()
-    log = FoldedLog(NotableCommands())
-    log.update(ladder, len(entries))
-    before = log.lines(HIGH)
-    log.update(ladder.copy(120), len(entries))
-    assert log.lines(HIGH) == before
+def test_a_long_story_is_bounded_and_keeps_its_causes(monkeypatch):
+    monkeypatch.setattr("paxos_tui.folding.story.MAX_LINES", 12)
+    for timeline in growing(hostile_takeover()):
+        assert len(timeline.cursor.index.story._settled) <= 12
+    assert {"network is hostile", "L2 fails", "L1 leads"} <= set(labels(page(timeline, HIGH)))

@@ -9,17 +9,18 @@ from paxos_engine.roles.values import Command
 from paxos_tui.timeline.notable_commands import NotableCommands
 from tests.tui.folding.runs import fail_primary, indexed, loaded_run
 
-START = ["prepared", "primary"]
+START = ["tries to lead", "leads"]
 
 
 def stops(entries):
-    """Return the name of the event at each stop of `>`, without the end of the run."""
+    """Return the kind of the row at each stop of `>`, without the end of the run."""
     timeline = indexed(entries)
     names = []
     while not timeline.is_at_end:
         timeline.go_to_event_of_interest(1)
         timeline.finish_seek()
-        names.append(timeline.entry.event.name)
+        lines = timeline.lines()
+        names.append(lines[timeline.selected_row(lines)].what)
     return names[:-1]
 
 
@@ -27,12 +28,12 @@ def stops(entries):
 @pytest.mark.parametrize("mode", ["multi", "classic"])
 def test_the_commands_of_the_steady_load_are_skipped(mode, rate):
     entries = loaded_run(4, rate, {2: fail_primary}, mode=mode)
-    assert stops(entries) == [*START, "failed", *START]
+    assert stops(entries) == [*START, "fails", *START]
 
 
 def test_the_load_of_another_program_is_skipped_from_its_first_command():
     entries = loaded_run(3, rate=10, value="set key{} 1".format)
-    assert stops(entries) == [*START, "synced"], "only its session was opened before"
+    assert stops(entries) == START
 
 
 def test_the_vote_that_chooses_a_typed_command_is_a_stop():
@@ -40,16 +41,17 @@ def test_the_vote_that_chooses_a_typed_command_is_a_stop():
     timeline = indexed(entries)
     timeline.go_to_now()
     timeline.finish_seek()
+    timeline.go_to_event_of_interest(-1)  # its reply
     timeline.go_to_event_of_interest(-1)
     timeline.finish_seek()
     ((_, value),) = timeline.view.chosen_values(timeline.view.chosen_count - 2)
     assert value.value == "set x 1", "the same vote chooses two commands of the load"
-    assert len(stops(entries)) == len(START) + 1
+    assert stops(entries) == [*START, "request", "accepted", "reply"]
 
 
-def test_a_gap_of_many_instances_is_one_stop_where_it_opens_and_one_where_it_is_filled():
+def test_a_gap_of_many_instances_is_one_stop():
     actions = {1: lambda cluster: cluster.fail("L1"), 3: lambda cluster: cluster.recover("L1")}
-    expected = [*START, "failed", "recovered", "gap_found", "gap_filled"]
+    expected = [*START, "fails", "is back", "misses"]
     assert stops(loaded_run(5, actions=actions)) == expected
 
 

@@ -78,7 +78,7 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: 
         assert timeline.move(-1)
         timeline.cursor.work(entries_replayed)
         assert timeline.is_seeking
-        assert timeline.selected_seq <= timeline.seq, "a row cannot be drawn before it begins"
+        assert timeline.selected_seq <= timeline.log_seq, "a row cannot be drawn before it begins"
     timeline.finish_seek()
     assert timeline.selected_seq == rows[-5].seq
 

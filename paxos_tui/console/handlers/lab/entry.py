@@ -75,9 +75,8 @@ class EntryHandler(JobHandler):
         """Stop the cursor, and return its row."""
         self.timeline.halt()
         self.timeline.finish_seek()
-        rows = self.main.ladder.rows(self.timeline)
-        at = self.timeline.selected_row(rows)
-        return rows[at] if at >= 0 else None
+        line = self.main.ladder.selected(self.timeline)
+        return line if isinstance(line, Row) else None
 
     @property
     def _is_wrong(self) -> bool:

@@ -99,7 +99,7 @@ async def test_an_export_during_a_seek_has_all_rows_up_to_its_target(tmp_path, r
 
 
 @pytest.mark.parametrize("key", ["y", "Y", "ctrl+y", "enter"])
-async def test_a_key_that_reads_the_cursor_is_refused_during_a_long_seek(
+async def test_a_key_that_reads_the_cursor_waits_for_the_end_of_a_long_seek(
     key, request, monkeypatch
 ) -> None:
     async with open_trace("gap") as console:
@@ -109,6 +109,18 @@ async def test_a_key_that_reads_the_cursor_is_refused_during_a_long_seek(
         await console.tap("end")
         await console.tap(key)
         assert "still on its way" in console.last_message()
+        done = []
+        for handler, method in (
+            ("display", "export_rows"),
+            ("display", "save_range"),
+            ("display", "copy"),
+            ("explain", "here"),
+        ):
+            found = getattr(console.app.handlers, handler)
+            monkeypatch.setattr(found, method, lambda: done.append(console.app.timeline.is_at_end))
+        console.app.time._seek_and_paint(60)
+        await console.next_frame()
+        assert done == [True]
 
 
 @pytest.mark.slow

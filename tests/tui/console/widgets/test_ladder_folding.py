@@ -8,6 +8,8 @@ import re
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_tui.console.handlers import seek
+from paxos_tui.timeline.cursor import Cursor
 from tests.tui.driving import open_console, open_run
 from tests.tui.folding.runs import fail_primary, loaded_run
 
@@ -20,27 +22,47 @@ def log(console):
     return "\n".join(console.ladder())
 
 
+def times(console):
+    """Return the time of each line, which identifies it however it is drawn."""
+    return [line[1:7] for line in console.ladder()]
+
+
+async def fail_over(console, seconds):
+    await console.press("w")
+    await asyncio.sleep(1)
+    await console.press("p")
+    await asyncio.sleep(seconds)
+
+
 async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reached():
     async with open_console(SMALL, DEFAULTS) as console:
-        await console.press("w")
-        await asyncio.sleep(1)
-        await console.press("p")
-        await asyncio.sleep(5)
+        await fail_over(console, 5)
         assert re.search(r"(?s)L2 fails.*commands wait.*L1 tries.*L1 leads.*chosen", log(console))
         assert "work-" in "".join(console.ladder()[-3:]), "the newest rows keep moving"
 
+        assert "↑↓ select  enter opens ≈ or explains  escape closes" in console.screen()
+
+        story = times(console)[:-3]
+        await console.press("space")
+        assert times(console)[:-3] == story
+        paused = times(console)
+        for position in reversed(range(len(paused) - 1)):
+            await console.press("up")
+            assert console.ladder()[position].startswith(">")
+            assert times(console)[: len(paused)] == paused
+
         fold = next(y for y, line in enumerate(console.ladder(), 1) if "commands wait" in line)
         await console.pilot.click("#ladder", offset=(20, fold))
-        await console.wait_for_text("── later")
-        assert "request work-" in console.cursor_row()
-        assert FOLD not in log(console)
+        await console.until(lambda: "request work-" in console.cursor_row())
         assert "C1 " in await console.why("enter")
+        await console.press("escape", "down", "escape")
+        assert "commands wait" in console.cursor_row()
+        assert times(console)[: len(paused)] == paused
+        await console.press("enter")
+        assert "request work-" in console.cursor_row()
 
         await console.press("end")
-        assert "L2 fails" in log(console)
-        await console.press("up")
-        assert FOLD not in log(console)
-
+        assert times(console)[:-3] == story
         await console.press("less_than_sign")
         assert "L1 leads" in console.cursor_row()
 
@@ -87,17 +109,72 @@ async def test_a_recording_is_folded_while_it_plays():
         assert re.search(r"(?s)L2 fails.*L1 leads.*chosen", log(console))
         newest = max(map(int, re.findall(r"#(\d+)", log(console))))
         assert newest <= console.view.highest_instance, "it shows nothing of the future"
+        story = console.ladder()[:-4]
         await console.press("space")
-        assert FOLD not in log(console)
+        assert console.ladder()[:-4] == story
 
 
-@pytest.mark.slow
-async def test_a_click_reaches_a_fold_that_is_older_than_the_rows_in_memory(monkeypatch):
-    monkeypatch.setattr("paxos_engine.Ladder.__init__.__defaults__", (220,))
-    async with open_console(SMALL, DEFAULTS) as console:
-        await console.press("w")
-        await console.until(lambda: console.app.timeline.ladder().dropped > 10)
+@pytest.mark.usefixtures("few_rows")
+async def test_a_fault_that_is_older_than_the_rows_in_memory_is_found_explained_and_exported(
+    tmp_path, monkeypatch
+):
+    monkeypatch.chdir(tmp_path)
+    async with open_run(loaded_run(9, actions={1: fail_primary}), SMALL) as console:
+        await console.press("end", "y")
+        (export,) = tmp_path.glob("*.txt")
+        exported = export.read_text(encoding="utf-8")
+        assert re.match(r"> Taken from the story, and folded rows from 3\.\d s on", exported)
+        assert re.search(r"(?s)L2 fails.*L1 leads.*> Folded from .* chosen.*work-180", exported)
+
+        await console.send("/fails\r")
+        assert re.match(r" Searched the story, and folded rows from 3\.\d s on", log(console))
+        assert "L2 fails" in console.cursor_row()
+        assert "L2 failed" in await console.why("enter")
+
+        await console.press("escape", "escape", "home")
         fold = next(y for y, line in enumerate(console.ladder(), 1) if FOLD in line)
         await console.pilot.click("#ladder", offset=(20, fold))
-        await console.wait_for_text("── later")
-        assert "request open session" in console.cursor_row()
+        await console.until(lambda: "request open session" in console.cursor_row())
+
+
+async def test_a_row_that_the_filter_found_in_a_fold_stays_selected():
+    async with open_run(loaded_run(3), SMALL) as console:
+        await console.press("end")
+        await console.send("/work-17\r")
+        await console.press("up", "escape")
+        assert "work-17" in console.cursor_row()
+
+
+async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(monkeypatch):
+    async with open_run(loaded_run(7, actions={1: fail_primary}), SMALL) as console:
+        await console.press("end")
+        replays = []
+        rewind = Cursor._rewind
+        monkeypatch.setattr(Cursor, "_rewind", lambda *args: replays.append(rewind(*args)))
+        monkeypatch.setattr(seek, "REST_SECONDS", 1_000)
+        for _ in range(3):
+            await console.tap("less_than_sign")
+        assert "L2 fails" in console.cursor_row()
+        assert "OTHER PANES ARE FOLLOWING" in console.top()
+        assert not replays
+        assert "L2 failed" in await console.why("enter")
+        assert len(replays) == 1
+        assert "FOLLOWING" not in console.top()
+
+
+async def test_the_queued_steps_of_a_swipe_are_one_move():
+    async with open_run(loaded_run(3), SMALL) as console:
+        await console.press("end")
+        cursor = console.app.timeline.cursor
+        moves = cursor.moves
+        await console.send("\x1b[<64;50;18M" * 300)
+        assert "L2" in console.cursor_row()
+        assert cursor.moves == moves + 1
+
+
+async def test_the_load_after_clearing_the_log_is_one_fold():
+    async with open_run(loaded_run(4), SMALL) as console:
+        await console.send("#2s\r")
+        await console.settle()
+        await console.press("c", "end")
+        assert re.search(r"≈ +#[34]\d to #\d+ chosen", console.ladder()[0])

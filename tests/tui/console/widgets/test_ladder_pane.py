@@ -75,7 +75,10 @@ async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_clos
 @pytest.mark.slow
 async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens() -> None:
     async with open_trace("load", size=(80, 24)) as console:
-        await console.go_up_to("request 126 commands")
+        await console.go_up_to("#1 to #")
+        await console.press("enter")
+        while "request 126 commands" not in console.cursor_row():
+            await console.press("down")
         await console.press("m")
         opened, _ = rows(console)
         at = opened.index(console.cursor_row().rstrip())
@@ -87,7 +90,10 @@ async def test_a_full_row_does_not_claim_to_know_how_many_messages_it_has(monkey
     for module in ("paxos_engine.ladder.rounds", "paxos_tui.console.widgets.ladder"):
         monkeypatch.setattr(f"{module}.MAX_MESSAGES_PER_ROW", 20)
     async with open_trace("load", size=(80, 24)) as console:
-        await console.go_up_to("request 126 commands")
+        await console.go_up_to("#1 to #")
+        await console.press("enter")
+        while "request 126 commands" not in console.cursor_row():
+            await console.press("down")
         await console.press("m")
         assert "at least" in rows(console)[0][-1]
 
@@ -125,8 +131,12 @@ async def test_the_filter_finds_a_value_in_rows_that_only_count_their_values() -
         return "set mine 1" if number == 50 else f"work-{number}"
 
     async with open_trace(loaded_run(1, rate=200, value=value)) as console:
-        console.press_at_once("/mine\r")
-        await console.wait_for_text("only rows with: mine")
+        await console.send("/mine\r")
+        request, accept = rows(console)[0]
+        assert "request set mine 1" in request, "as the story shows it"
+        assert "accept #51 set mine 1" in accept
+        await console.press("escape")
+        await console.send("/work-49\r")
         request, accept = rows(console)[0]
         assert "request 20 commands" in request
         assert "accept #42 to #61" in accept

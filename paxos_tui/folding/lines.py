@@ -1,0 +1,93 @@
+"""The lines of a story: single rows, and the first row of each fold between them."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Sequence
+from itertools import zip_longest
+from operator import attrgetter
+from typing import Final, NamedTuple
+
+from paxos_engine.ladder.rows import Row
+from paxos_tui.folding.fold import Fold, RowOrFold
+from paxos_tui.folding.importance import Importance
+
+_SEQ: Final = attrgetter("seq")
+
+
+class Line(NamedTuple):
+    """A row of the story. A routine one also stands for all rows up to the next line.
+
+    Args:
+        row: the row, or for a routine line perhaps only a ladder's `end_marker`.
+        importance: how much the row matters.
+        narrowed: the row with only its notable commands, if it also has others.
+    """
+
+    row: Row
+    importance: Importance
+    narrowed: Row | None = None
+
+    @classmethod
+    def folded(cls, row: Row) -> Line:
+        """Return the line of a fold that begins with `row`."""
+        return cls(row, Importance.ROUTINE)
+
+    @classmethod
+    def unfolded(cls, row: Row) -> Line:
+        """Return the line of a row that is shown although it may be routine."""
+        return cls(row, Importance.REPEAT)
+
+    @property
+    def seq(self) -> int:
+        """Its first entry."""
+        return self.row.seq
+
+    @property
+    def is_folded(self) -> bool:
+        """Whether a fold begins with it."""
+        return self.importance is Importance.ROUTINE
+
+
+def row_at(rows: Sequence[RowOrFold | Line], seq: int) -> int:
+    """Return the index of the last row that begins at or before `seq`, or -1."""
+    return bisect_right(rows, seq, key=_SEQ) - 1
+
+
+def extend(lines: list[Line], later: Iterable[Line]) -> list[Line]:
+    """Append to `lines` and return them. A fold that follows a fold becomes part of it."""
+    for line in later:
+        if not (line.is_folded and lines and lines[-1].is_folded):
+            lines.append(line)
+    return lines
+
+
+def merge(lines: Iterable[Line]) -> list[Line]:
+    """Return the lines in order, and each row once: as its first line that is not folded."""
+    by_row: dict[tuple[int, str], Line] = {}
+    for line in lines:
+        key = (line.row.seq, line.row.what)  # a replay makes the same rows as other objects
+        if key not in by_row or by_row[key].is_folded:
+            by_row[key] = line
+    return extend([], sorted(by_row.values(), key=_position))
+
+
+def _position(line: Line) -> tuple[int, bool, int]:
+    """Return a sort key. An entry may begin two rows, and an end marker comes before them."""
+    return line.row.seq, bool(line.row.what), line.row.totals.rows
+
+
+def shown(lines: Sequence[Line], end: Row) -> list[RowOrFold]:
+    """Return what the lines show, up to the row `end`. A fold of one row is that row."""
+    result: list[RowOrFold] = []
+    first_narrowed: Row | None = None
+    for line, next_line in zip_longest(lines, lines[1:]):
+        row = line.row
+        following = next_line.row if next_line else end
+        count = following.totals.rows - row.totals.rows
+        if not line.is_folded or (count == 1 and row.what):
+            result.append(line.narrowed or row)
+        elif count and row.seq < following.seq:
+            result.append(Fold(row, following, counted_from=first_narrowed or row))
+        first_narrowed = (first_narrowed or row) if line.narrowed else None
+    return result

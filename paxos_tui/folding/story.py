@@ -1,0 +1,60 @@
+"""The story of a run: its rows without those of the load, from the start and in bounded memory."""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import Final
+
+from paxos_engine import Ladder
+from paxos_engine.ladder.order import MAX_OPEN_ROWS
+from paxos_engine.ladder.rows import Row
+from paxos_tui.folding.importance import Importance, importance_of, importance_of_notable
+from paxos_tui.folding.layout import thin
+from paxos_tui.folding.lines import Line, extend
+from paxos_tui.folding.narrowing import narrow
+from paxos_tui.timeline.notable_commands import NotableCommands
+
+MAX_LINES: Final = 2_000
+"""The lines that a story keeps. With more, it folds the least important quarter for good."""
+
+
+class RunStory:
+    """Takes each row from a ladder when it can no longer change, and so outlives the ladder's rows.
+
+    Args:
+        ladder: the rows of the run, which has not begun yet.
+        commands: tells the load from other commands.
+    """
+
+    def __init__(self, ladder: Ladder, commands: NotableCommands) -> None:
+        self._ladder = ladder
+        self._commands = commands
+        self._settled: list[Line] = []
+        self._settled_rows = 0
+
+    def update(self) -> None:
+        """Take in the rows that have closed. Call this after every entry."""
+        while (open_rows := self._open_rows()) > MAX_OPEN_ROWS:
+            extend(self._settled, [self.line_of(self._ladder.rows[-open_rows])])
+            self._settled_rows += 1
+            if len(self._settled) > MAX_LINES:
+                self._settled = thin(self._settled, 3 * MAX_LINES // 4)
+
+    def lines(self) -> list[Line]:
+        """Return the whole story, oldest line first."""
+        newest = list(islice(reversed(self._ladder.rows), self._open_rows()))
+        return extend(self._settled.copy(), map(self.line_of, reversed(newest)))
+
+    def line_of(self, row: Row) -> Line:
+        """Return the line that any row of the run has in the story."""
+        importance = importance_of(row)
+        if row.seq < self._commands.load_seq:
+            importance = max(importance, Importance.REPEAT)
+        narrowed = narrow(row, self._commands)
+        if narrowed is None:
+            return Line(row, importance)
+        importance = max(importance, importance_of_notable(narrowed))
+        return Line(row, importance, None if narrowed is row else narrowed)
+
+    def _open_rows(self) -> int:
+        return self._ladder.dropped + len(self._ladder.rows) - self._settled_rows
