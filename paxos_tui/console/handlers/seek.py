@@ -14,6 +14,7 @@ from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.folding.fold import Fold
 from paxos_tui.text import visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
+from paxos_tui.timeline.timeline import Timeline
 
 MAX_WAIT_SECONDS: Final = 2.0
 """How long a key that needs the cursor's final position holds up later keys."""
@@ -52,7 +53,7 @@ class SeekHandler(Handler):
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
         self._rest_until = 0.0  # no seeking before this time
-        self._on_arrival: Callable[[], None] | None = None  # a key that waits for the cursor
+        self._waiting_keys: list[tuple[Timeline, Callable[[], None]]] = []  # for its cursor
 
     @property
     def sought_instance(self) -> int | None:
@@ -229,10 +230,10 @@ class SeekHandler(Handler):
 
         Otherwise `retry` is called when the cursor arrives, unless the user moves it before.
         """
-        if self.timeline.is_seeking:
-            self._on_arrival = None
+        if self.timeline.is_seeking and not self._waiting_keys:
             self._seek_and_paint(MAX_WAIT_SECONDS)
-        self._on_arrival = retry if self.timeline.is_seeking else None
+        if self.timeline.is_seeking:
+            self._waiting_keys.append((self.timeline, retry))
         return not self.timeline.is_seeking
 
     def _warn_at_edge(self, direction: int) -> None:
@@ -244,7 +245,7 @@ class SeekHandler(Handler):
         self._violation_pending = False
         self._seeking = None
         self._sought = None
-        self._on_arrival = None
+        self._waiting_keys.clear()
         timeline = self.timeline
         was_seeking = timeline.is_seeking
         moves = timeline.cursor.moves
@@ -323,9 +324,12 @@ class SeekHandler(Handler):
             self._find_row(instance)
         elif self._violation_pending:
             self.show_violation()
-        if self._on_arrival is not None:
-            self.main.app.call_later(self._on_arrival)
-            self._on_arrival = None
+        if self._waiting_keys:
+            self.dialogs.clear_status()
+        for timeline, retry in self._waiting_keys:
+            if timeline is self.timeline:
+                self.main.app.call_later(retry)
+        self._waiting_keys.clear()
 
 
 def validate_target(text: str) -> str:
