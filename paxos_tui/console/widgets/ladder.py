@@ -2,30 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from typing import ClassVar, Final, NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import ClassVar, Final
 
 from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
-from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
-from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.console.widgets.ladder_lines import LadderLine, RowRenderer
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
 from paxos_tui.folding.log import FoldedLog
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.coverage import coverage
-from paxos_tui.picture.folds import draw_fold
 from paxos_tui.picture.headings import pane_heading
-from paxos_tui.picture.parts import CHANGED, GLYPHS, Glyphs, Part
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.picture.row_search import RowSearch
-from paxos_tui.picture.rows import draw, draw_message
-from paxos_tui.text import counted, visible
+from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import Timeline
 
 MAX_EXPANDED_MESSAGES: Final = 12
@@ -35,14 +32,6 @@ NO_MESSAGES: Final = "message log: not recorded at this trace level"
 
 WHEEL: Final = 3
 """Rows moved per step of the mouse wheel."""
-
-
-class LadderLine(NamedTuple):
-    """A screen line, and the `seq` of its ladder row (0 for a heading)."""
-
-    row: int
-    parts: tuple[Part, ...]
-    under_cursor: bool = False
 
 
 class LadderPane(Drawn, can_focus=True):
@@ -143,7 +132,7 @@ class LadderPane(Drawn, can_focus=True):
         """Return up to `height` lines: the newest, or those around the cursor."""
         acceptors = len(timeline.header.acceptors)
         max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
-        painter = _RowRenderer(
+        painter = RowRenderer(
             columns, acceptors, timeline.log_seq, self.glyphs, self.expanded_rows, max_messages
         )
         painter.changed_after = timeline.changed_after
@@ -196,7 +185,7 @@ class LadderPane(Drawn, can_focus=True):
         self.show(timeline, columns)
 
     def _story(
-        self, painter: _RowRenderer, timeline: Timeline, log: FoldedLog, height: int
+        self, painter: RowRenderer, timeline: Timeline, log: FoldedLog, height: int
     ) -> list[LadderLine]:
         """Return the page that ends at the anchor, scrolled only as far as the selection needs."""
         rows = timeline.lines()
@@ -218,7 +207,7 @@ class LadderPane(Drawn, can_focus=True):
         return [*lines[-height:], *later][:height]
 
     def _last(
-        self, painter: _RowRenderer, newest_first: Iterable[RowOrFold], height: int
+        self, painter: RowRenderer, newest_first: Iterable[RowOrFold], height: int
     ) -> list[LadderLine]:
         """Return the last `height` lines, reusing the cached lines of unchanged rows."""
         before = self._newest
@@ -239,7 +228,7 @@ class LadderPane(Drawn, can_focus=True):
         return lines[:height][::-1]
 
     def _around(
-        self, painter: _RowRenderer, rows: list[RowOrFold], at: int, height: int
+        self, painter: RowRenderer, rows: list[RowOrFold], at: int, height: int
     ) -> list[LadderLine]:
         """Return the lines around the cursor, scrolling only if it has left the viewport."""
         top = row_at(rows, self._top) if self._top else -1
@@ -315,62 +304,6 @@ class LadderPane(Drawn, can_focus=True):
 
     def _do(self, name: str, *args: int) -> None:
         self.post_message(Do(name, *args))
-
-
-class _RowRenderer:
-    """Renders ladder rows as screen lines."""
-
-    changed_after = NOW  # rows that have changed after this `seq` are marked
-    revealed_seq = NOW  # later rows are drawn as of this `seq`
-
-    def __init__(
-        self,
-        columns: Columns,
-        acceptors: int,
-        seq: int,
-        glyphs: Glyphs,
-        expanded: set[int],
-        max_messages: int,
-    ) -> None:
-        self.columns = columns
-        self._acceptors = acceptors
-        self.seq = seq
-        self._glyphs = glyphs
-        self._expanded = expanded
-        self._max_messages = max_messages
-
-    def row(self, row: RowOrFold, *, under_cursor: bool = False) -> Iterator[LadderLine]:
-        """Yield the line of a row that has begun, and its messages if it is expanded."""
-        first, *parts = self._draw(row, self.seq)
-        if under_cursor or self._is_new(row):
-            parts = [Part(first.text[1:], first.paint), *parts]
-            first = Part(">" if under_cursor else CHANGED, "primary")
-        yield LadderLine(row.seq, (first, *parts), under_cursor)
-        if isinstance(row, Row) and row.seq in self._expanded:
-            messages = list(row.until(self.seq))
-            for message in messages[: self._max_messages]:
-                message_parts = draw_message(row, message, self.columns, self.seq, self._glyphs)
-                yield LadderLine(row.seq, tuple(message_parts))
-            if len(messages) > self._max_messages:
-                more = counted(len(messages) - self._max_messages, "further message")
-                if len(messages) >= MAX_MESSAGES_PER_ROW:  # the row has not kept the rest
-                    more = f"at least {more}"
-                yield LadderLine(row.seq, (Part(" " * self.columns.label_x), Part(more, "dim")))
-
-    def _draw(self, row: RowOrFold, at: int) -> list[Part]:
-        if isinstance(row, Fold):
-            return draw_fold(row, self.columns, self._glyphs)
-        return draw(row, self.columns, self._acceptors, at, self._glyphs)
-
-    def _is_new(self, row: RowOrFold) -> bool:
-        if isinstance(row, Fold) or self.changed_after >= self.seq:
-            return False
-        return row.changes_between(self.changed_after, self.seq)
-
-    def later(self, row: RowOrFold) -> Iterator[LadderLine]:
-        """Yield the dimmed line of a row after the cursor."""
-        parts = self._draw(row, self.revealed_seq)
-        yield LadderLine(row.seq, tuple(Part(part.text, "dim") for part in parts))
 
 
 def _note(text: str) -> LadderLine:

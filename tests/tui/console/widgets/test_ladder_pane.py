@@ -87,7 +87,7 @@ async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens()
 
 
 async def test_a_full_row_does_not_claim_to_know_how_many_messages_it_has(monkeypatch) -> None:
-    for module in ("paxos_engine.ladder.rounds", "paxos_tui.console.widgets.ladder"):
+    for module in ("paxos_engine.ladder.rounds", "paxos_tui.console.widgets.ladder_lines"):
         monkeypatch.setattr(f"{module}.MAX_MESSAGES_PER_ROW", 20)
     async with open_trace("load", size=(80, 24)) as console:
         await console.go_up_to("#1 to #")
