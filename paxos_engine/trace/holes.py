@@ -90,6 +90,11 @@ class HoleTracker:
             log.reported += 1
             log.last_reported = event.instance
 
+    def knows_later(self, leader: str, instance: int) -> bool:
+        """Return whether a leader was seen to learn a higher instance."""
+        log = self._logs.get(leader)
+        return log is not None and log.highest > instance
+
     def take_unreported(self, leader: str) -> Spans | None:
         """Return the holes that got no event before a catch-up request; None if that is unknown."""
         log = self._logs.get(leader)
@@ -118,6 +123,11 @@ def without(spans: Spans, instance: int) -> Spans:
 def above(spans: Spans, instance: int) -> Spans:
     """Return the part of `spans` that is higher than `instance`."""
     return tuple((max(first, instance + 1), last) for first, last in spans if last > instance)
+
+
+def at_most(spans: Spans, instance: int) -> Spans:
+    """Return the part of `spans` that is not higher than `instance`."""
+    return tuple((first, min(last, instance)) for first, last in spans if first <= instance)
 
 
 def count_instances(spans: Spans) -> int:

@@ -1,14 +1,15 @@
-"""The gap-filling pane of the main screen: the latest gaps, what filled them, and why."""
+"""The gap-filling pane of the main screen: the main gaps, what filled them, and why."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import islice
+from operator import attrgetter
 from typing import Final
 
 from rich.cells import cell_len
 
-from paxos_engine import ClusterView, GapLine, words
+from paxos_engine import ClusterView, words
+from paxos_engine.trace.view.gap_ranges import PROPOSED, GapRange
 from paxos_engine.trace.view.gaplog import FILLED
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -22,9 +23,15 @@ SHORT_VALUE = 12
 LONG_VALUE = 24
 """Cells for a value in the heading, and in a row of its own."""
 
+LONG_CATCH_UP: Final = 10
+"""Gaps from which a catch-up tells of an outage, and not of a few lost messages."""
+
+TAKEOVER_SECONDS: Final = 1.0
+"""A no-op comes before the values that were found up to so much later, by the same takeover."""
+
 
 def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list[list[Part]]:
-    """Return the pane's lines. If it has only one, the heading lists the latest gaps.
+    """Return the pane's lines. If it has only one, the heading lists the gaps.
 
     Args:
         view: the cluster.
@@ -36,14 +43,52 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         empty = [Part("  "), *_no_gaps(view, key)]
         lines = [pane_heading(TITLE, width, inline=empty)]
         return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
+    gaps = _by_importance(view.gap_ranges)
     count = _count(view)
+    note = count
     if key and not view.open_gaps:  # the footer has no room for this key at 80 columns
-        count = f"{count}  {key} makes one".lstrip()
-    if height == 1:
-        latest = _latest(view, heading_room(TITLE, width, count))
-        return [pane_heading(TITLE, width, count, latest)]
-    shown = list(islice(reversed(view.gaps), height - 1))[::-1]
-    return [pane_heading(TITLE, width, count), *_rows(shown, width - 1)]
+        note = f"{count}  {key} makes one".lstrip()
+    if height > 1:
+        return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
+    if width_of(_inline(gaps[:2])) > heading_room(TITLE, width, note):
+        note = count
+    return [pane_heading(TITLE, width, note, _fitting(gaps, heading_room(TITLE, width, note)))]
+
+
+def instances_text(gap: GapRange) -> str:
+    """Return "#4" for one gap, or "#4-115" for a range."""
+    return f"#{gap.first}" if gap.count == 1 else f"#{gap.first}-{gap.last}"
+
+
+def share_text(gap: GapRange) -> str:
+    """Return how many instances of a range were gaps: "all 112" or "7 of 112"."""
+    if gap.count < gap.length:
+        return f"{gap.count:,} of {gap.length:,}"
+    return "both" if gap.count == 2 else f"all {gap.count:,}"
+
+
+def _by_importance(gaps: Sequence[GapRange]) -> list[GapRange]:
+    """Return the gaps in the order in which they get room."""
+    ranked = sorted(gaps, key=_importance, reverse=True)
+    # Each takeover under load finds values, and their lines would hide every catch-up.
+    position = next((at for at, gap in enumerate(ranked) if _is_long(gap)), 0)
+    if position > 1:
+        ranked.insert(1, ranked.pop(position))
+    return ranked
+
+
+def _importance(gap: GapRange) -> tuple[bool, bool, bool, float, int]:
+    is_blocking = gap.outcome == "open" and (not gap.is_missed or _is_long(gap))
+    t = gap.latest_t + (TAKEOVER_SECONDS if gap.outcome == "no-op" else 0.0)
+    return is_blocking, gap.outcome in PROPOSED, _is_long(gap), t, gap.first
+
+
+def _is_long(gap: GapRange) -> bool:
+    return gap.count >= LONG_CATCH_UP
+
+
+def _by_time(gaps: Sequence[GapRange]) -> list[GapRange]:
+    return sorted(gaps, key=attrgetter("t", "first"))
 
 
 def _no_gaps(view: ClusterView, key: str) -> list[Part]:
@@ -62,27 +107,31 @@ def _count(view: ClusterView) -> str:
     return "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
 
 
-def _latest(view: ClusterView, room: int) -> list[Part]:
-    """Return as many of the latest gaps as fit in `room`, oldest first."""
-    parts: list[Part] = []
-    for gap in reversed(view.gaps):
-        action = Part(Quoted(_action(gap, is_short=True)), _paint(gap))
-        item = [Part(f"  #{gap.instance} ", "strong"), action]
-        if width_of([*item, *parts]) > room:
-            return parts or clipped(item, room)
-        parts = [*item, *parts]
+def _fitting(gaps: Sequence[GapRange], room: int) -> list[Part]:
+    """Return as many of the first gaps as fit in `room`, and at least a part of one."""
+    count = 1
+    while count < len(gaps) and width_of(_inline(gaps[: count + 1])) <= room:
+        count += 1
+    return clipped(_inline(gaps[:count]), room)
+
+
+def _inline(gaps: Sequence[GapRange]) -> list[Part]:
+    parts = []
+    for gap in _by_time(gaps):
+        parts.append(Part(f"  {instances_text(gap)} ", "strong"))
+        parts.append(Part(Quoted(_action(gap, is_short=True)), _paint(gap)))
     return parts
 
 
-def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
-    digits = max(len(str(gap.instance)) for gap in gaps)
+def _rows(gaps: Sequence[GapRange], width: int) -> list[list[Part]]:
+    instances_width = max(len(instances_text(gap)) for gap in gaps)
     actions = [_action(gap, is_short=False) for gap in gaps]
     longest = max(map(cell_len, actions))
     rows = []
     for gap, action in zip(gaps, actions, strict=True):
         row = [
             Part(f"{gap.t:9.3f}  ", "dim"),
-            Part(f"#{gap.instance:<{digits}}  ", "strong"),
+            Part(f"{instances_text(gap):<{instances_width}}  ", "strong"),
             Part(Quoted(fit(action, longest)), _paint(gap)),
         ]
         reason, response = _reason(gap)
@@ -92,11 +141,13 @@ def _rows(gaps: Sequence[GapLine], width: int) -> list[list[Part]]:
     return rows
 
 
-def _paint(gap: GapLine) -> str:
+def _paint(gap: GapRange) -> str:
     return "chosen" if gap.outcome in FILLED else "gap" if gap.outcome == "open" else "plain"
 
 
-def _action(gap: GapLine, *, is_short: bool) -> str:
+def _action(gap: GapRange, *, is_short: bool) -> str:
+    if gap.count > 1:
+        return _range_action(gap, is_short=is_short)
     width = SHORT_VALUE if is_short else LONG_VALUE
     value = "" if gap.value is None else visible(words(gap.value), width)
     match gap.outcome:
@@ -111,20 +162,35 @@ def _action(gap: GapLine, *, is_short: bool) -> str:
     return gap.outcome
 
 
-def _reason(gap: GapLine) -> tuple[str, str]:
+def _range_action(gap: GapRange, *, is_short: bool) -> str:
+    if not is_short:
+        return f"{share_text(gap)} {'fetched' if gap.outcome == 'catch-up' else gap.outcome}"
+    verb = {
+        "open": "lacks",
+        "catch-up": "fetched",
+        "covered by a snapshot": "fetched",
+        "learned": "learned",
+    }.get(gap.outcome, "missed")
+    some = f" {gap.count:,}" if gap.count < gap.length else ""
+    return f"{gap.node} {verb}{some}"
+
+
+def _reason(gap: GapRange) -> tuple[str, str]:
     """Return the cause of what happened to a gap, and what the leader did about it, if anything."""
     leader = gap.node
+    it = "it" if gap.count == 1 else "them"
+    it_was = "it was" if gap.count == 1 else "they were"
     if gap.outcome == "open":
         if gap.reason == "missed":
-            return f"{leader} missed it", "it asks another leader"
+            return f"{leader} missed {it}", "it asks another leader"
         return f"{leader} knows no chosen value for it", "it proposes one"
     return {
         "no-op": ("no promise reported a value", f"{leader} proposed a no-op"),
         "found": (f"a promise reported it under {gap.found_number}", f"{leader} proposed it again"),
         "own": ("no promise reported a value", f"{leader} proposed its own again"),
-        "catch-up": (f"{leader} missed it", "it asked another leader"),
-        "learned": (f"{leader} heard that it was chosen", ""),
-        "covered by a snapshot": (f"{leader} got it with a snapshot", ""),
+        "catch-up": (f"{leader} missed {it}", "it asked another leader"),
+        "learned": (f"{leader} heard that {it_was} chosen", ""),
+        "covered by a snapshot": (f"{leader} got {it} with a snapshot", ""),
         "left to the next primary": (f"{leader} stopped leading", ""),
         "forgotten in a crash": (f"{leader} lost its memory", ""),
     }.get(gap.outcome, ("events are missing", ""))

@@ -159,7 +159,7 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "gaps": {
         "time": "When the gap was found, in seconds since the cluster began.",
         "by": "The leader that found it.",
-        "instance": "Which instance was open, while later ones were known.",
+        "instance": "What was open, while later ones were known. A catch-up is one range.",
         "why": "Whether the leader had missed it, or found it when it took over.",
         "outcome": "What the instance holds now. ◇ it is still open.",
     },

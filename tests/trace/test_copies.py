@@ -49,6 +49,7 @@ def test_the_recorded_traces_fill_every_table_of_a_view() -> None:
     missing = {
         "_gaps._closed",
         "_gaps.unlisted",  # see test_holes.py
+        "_gaps._unlisted_at",  # see test_gap_ranges.py
         "matrix.duplicates",
         "matrix.conflicts",
     }  # which the next tests have

@@ -6,37 +6,14 @@ import random
 
 import pytest
 
-from paxos_engine import ClusterConfig, ClusterView, Entry, read_trace
+from paxos_engine import ClusterConfig, read_trace
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.learner import MAX_HOLES_REPORTED
 from paxos_engine.trace.holes import above, count_instances, without
 from paxos_tui.picture.gaps import gap_lines
 from paxos_tui.picture.status import status_sentences
 from tests.ladder.reading import label_text, ladder_of
 from tests.runtime.driving import converged_history, new_cluster
-from tests.trace.view_feeder import N1, X
-
-HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
-
-
-def learned(*instances, source="votes"):
-    return [ev.Learned(instance, N1, X, source) for instance in instances]
-
-
-def asks_from(first):
-    """Return the events of a catch-up request with more holes than are reported."""
-    holes = range(first, first + MAX_HOLES_REPORTED)
-    return [*(ev.GapFound(hole, "missed") for hole in holes), ev.CatchUpAsked("L2", first, 9_999)]
-
-
-def trace(*events):
-    return [Entry(seq, seq / 10, "L1", event) for seq, event in enumerate([HEADER, *events])]
-
-
-def view_of(entries):
-    view = ClusterView()
-    view.apply_all(entries)
-    return view
+from tests.trace.gap_events import asks_from, learned, trace, view_of
 
 
 def heading(entries):
@@ -62,6 +39,8 @@ def test_a_leader_that_was_down_shows_all_that_it_fetches(tmp_path):
     assert f"is missing #{instances[0]} to #{instances[-1]} " in missing_labels(entries)[0]
     assert " 100 filled" in heading(entries)
     assert [gap.instance for gap in view_of(entries).gaps] == instances
+    (fetched,) = view_of(entries).gap_ranges
+    assert (fetched.first, fetched.last, fetched.count) == (instances[0], instances[-1], 100)
 
 
 def test_the_open_instances_are_counted_without_those_known_in_between():

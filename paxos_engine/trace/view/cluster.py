@@ -27,6 +27,7 @@ from paxos_engine.trace.holes import HoleTracker, count_instances
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand, PendingCommands
 from paxos_engine.trace.view.absences import REVIEW_EVENTS, AbsenceLog
+from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
 from paxos_engine.trace.view.historyview import HistoryView
 from paxos_engine.trace.view.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
@@ -185,6 +186,11 @@ class ClusterView(HistoryView):
         return self._gaps.lines
 
     @property
+    def gap_ranges(self) -> list[GapRange]:
+        """The last gaps, newest last, with those of one catch-up joined."""
+        return self._gaps.ranges()
+
+    @property
     def open_gaps(self) -> list[GapLine]:
         """The gaps that are not filled yet; of a long gap, only the first instances."""
         return list(self._gaps.open.values())
@@ -330,9 +336,10 @@ class ClusterView(HistoryView):
             node.written = event.mark
         self.matrix.learned(entry.node, event)
         self._holes.on_learned(entry, event)
-        self._gaps.list_learned(entry.t, entry.node, event)
-        if not node.is_primary:  # a primary emits `GapFilled` instead
-            self._gaps.close(entry.node, event.instance, "learned", event.value)
+        was_hole = self._holes.knows_later(node.name, event.instance)
+        self._gaps.on_learned(
+            entry.t, node.name, event, was_hole=was_hole, is_primary=node.is_primary
+        )
 
     def _applied(self, entry: ev.Entry, event: ev.Applied) -> None:
         node = self.nodes[entry.node]
@@ -375,7 +382,7 @@ class ClusterView(HistoryView):
     def _catch_up_asked(self, entry: ev.Entry, event: ev.CatchUpAsked) -> None:
         self._count(entry, event)
         if holes := self._holes.take_unreported(entry.node):
-            self._gaps.on_unreported(entry.node, holes)
+            self._gaps.on_unreported(entry.t, entry.node, holes)
 
     def _gap_filled(self, entry: ev.Entry, event: ev.GapFilled) -> None:
         self._gaps.on_filled(entry.t, entry.node, event)

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections import OrderedDict, deque
 from dataclasses import dataclass, replace
+from operator import attrgetter
 from typing import Final
 
 from paxos_engine.roles.events import GapFilled, GapFound, Learned
 from paxos_engine.roles.values import ProposalNumber, Value
-from paxos_engine.trace.holes import Spans, above, count_instances, without
+from paxos_engine.trace.holes import Spans, above, at_most, count_instances, without
+from paxos_engine.trace.view.gap_ranges import GapRange, GapRanges
 
 MAX_CLOSED_GAPS: Final = 256
 """Number of implicitly closed gaps that a later `GapFilled` can still update."""
@@ -31,7 +33,7 @@ class GapLine:
 
 
 class GapLog:
-    """The most recent gaps, and the counts of all.
+    """The most recent gaps, singly and as ranges, and the counts of all.
 
     A gap is closed by a `GapFilled` event, or implicitly when its leader learns the instance from
     votes, crashes, steps down or installs a snapshot. The rest of a long gap has no events, so its
@@ -46,20 +48,34 @@ class GapLog:
         self.open: dict[tuple[str, int], GapLine] = {}
         self._closed: OrderedDict[tuple[str, int], GapLine] = OrderedDict()
         self.unlisted: dict[str, Spans] = {}  # by leader
+        self._unlisted_at: dict[str, float] = {}  # when each last asked for them
         self.filled = 0
+        self._closed_ranges = GapRanges()
 
     def copy(self) -> GapLog:
         """Return an independent copy."""
         clone = GapLog()
-        tables = (self.lines, self.open.values(), self._closed.values())
-        # A line is in up to two of the tables: both must have the same copy of it.
+        tables = (self.open.values(), self._closed.values())
+        # Only these lines can still change, and `lines` must have the same copy of each.
         copies = {id(line): replace(line) for table in tables for line in table}
-        clone.lines = deque((copies[id(line)] for line in self.lines), self.lines.maxlen)
+        clone.lines = deque((copies.get(id(line), line) for line in self.lines), self.lines.maxlen)
         clone.open = {key: copies[id(line)] for key, line in self.open.items()}
         clone._closed = OrderedDict((key, copies[id(line)]) for key, line in self._closed.items())
         clone.unlisted = self.unlisted.copy()
+        clone._unlisted_at = self._unlisted_at.copy()
         clone.filled = self.filled
+        clone._closed_ranges = self._closed_ranges.copy()
         return clone
+
+    def ranges(self) -> list[GapRange]:
+        """Return the closed and the open gaps as ranges, in the order in which they were found."""
+        open_ranges = GapRanges()
+        for line in self.open.values():
+            open_ranges.add(_as_range(line))
+        for node, holes in self.unlisted.items():
+            if holes:
+                open_ranges.add(self._unlisted_range(node, holes, "open"))
+        return sorted([*self._closed_ranges, *open_ranges], key=attrgetter("t", "first"))
 
     def on_found(self, t: float, node: str, event: GapFound) -> None:
         """Record a gap that a leader found, unless it is already open."""
@@ -69,20 +85,28 @@ class GapLog:
             line = GapLine(t, node, event.instance, event.reason)
             self.open[key] = line
             self.lines.append(line)
+        elif event.reason != "missed":  # the leader no longer waits for another
+            self.open[key].reason = event.reason
 
-    def on_unreported(self, node: str, holes: Spans) -> None:
+    def on_unreported(self, t: float, node: str, holes: Spans) -> None:
         """Record the holes that a leader has beyond those that it reported."""
         for owner, instance in self.open:
             if owner == node:
                 holes = without(holes, instance)
         self.unlisted[node] = holes
+        self._unlisted_at[node] = t
 
-    def list_learned(self, t: float, node: str, event: Learned) -> None:
-        """Give an unlisted hole its line, now that its leader has learned the instance."""
-        if self._take_unlisted(node, event.instance):
+    def on_learned(
+        self, t: float, node: str, event: Learned, *, was_hole: bool, is_primary: bool
+    ) -> None:
+        """Close the gap at a learned instance. A hole without an event gets its line only now."""
+        is_fetched = event.source == "catch-up"
+        if self._take_unlisted(node, event.instance) or (is_fetched and was_hole):
             self.on_found(t, node, GapFound(event.instance, "missed"))
-            outcome = "catch-up" if event.source == "catch-up" else "learned"
-            self.close(node, event.instance, outcome, event.value)
+        line = self.open.get((node, event.instance))
+        # A primary says with `GapFilled` what became of its own proposal.
+        if line is not None and (line.reason == "missed" or is_fetched or not is_primary):
+            self.close(node, event.instance, "catch-up" if is_fetched else "learned", event.value)
 
     def on_filled(self, t: float, node: str, event: GapFilled) -> None:
         """Record the outcome of a gap, even if the gap was already closed implicitly."""
@@ -91,17 +115,21 @@ class GapLog:
         if line is None:
             line = GapLine(t, node, event.instance, event.reason)
             self.lines.append(line)
-        self._set_outcome(line, event.outcome)
+        if line.outcome == event.outcome:
+            return
+        if line.outcome in FILLED:
+            self._closed_ranges.discard(_as_range(line))
         line.value = event.value
         line.found_number = event.found_number
+        self._set_outcome(line, event.outcome)
 
     def close(self, node: str, instance: int, outcome: str, value: Value | None = None) -> None:
         """Close the gap of `node` at `instance`, if any, without a `GapFilled` event."""
         key = (node, instance)
         line = self.open.pop(key, None)
         if line is not None:
-            self._set_outcome(line, outcome)
             line.value = value
+            self._set_outcome(line, outcome)
             self._closed[key] = line
             if len(self._closed) > MAX_CLOSED_GAPS:
                 self._closed.popitem(last=False)
@@ -115,13 +143,25 @@ class GapLog:
         rest = () if up_to is None else above(holes, up_to)
         if rest:
             self.unlisted[node] = rest
+        closed = holes if up_to is None else at_most(holes, up_to)
+        if closed:
+            self._closed_ranges.add(self._unlisted_range(node, closed, outcome))
         if outcome in FILLED:
-            self.filled += count_instances(holes) - count_instances(rest)
+            self.filled += count_instances(closed)
+        else:
+            self._closed_ranges.seal(node)
 
     def _set_outcome(self, line: GapLine, outcome: str) -> None:
         if outcome in FILLED and line.outcome not in FILLED:
             self.filled += 1
         line.outcome = outcome
+        self._closed_ranges.add(_as_range(line))
+
+    def _unlisted_range(self, node: str, holes: Spans, outcome: str) -> GapRange:
+        t = self._unlisted_at[node]
+        first, _ = holes[0]
+        _, last = holes[-1]
+        return GapRange(t, t, node, first, last, count_instances(holes), "missed", outcome)
 
     def _take_unlisted(self, node: str, instance: int) -> bool:
         """Remove an instance from the unlisted holes; return whether it was one."""
@@ -131,3 +171,18 @@ class GapLog:
         rest = without(holes, instance)
         self.unlisted[node] = rest
         return rest is not holes
+
+
+def _as_range(line: GapLine) -> GapRange:
+    return GapRange(
+        t=line.t,
+        latest_t=line.t,
+        node=line.node,
+        first=line.instance,
+        last=line.instance,
+        count=1,
+        reason=line.reason,
+        outcome=line.outcome,
+        value=line.value,
+        found_number=line.found_number,
+    )

@@ -63,7 +63,7 @@ class ExplainHandler(Handler):
             of_node = isinstance(table, NodeTable)
             self._instance(table.instance_at_cursor, in_focus if of_node else "")
         elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
-            self._instance(table.gap_at_cursor.instance)
+            self._instance(table.gap_at_cursor.first)
         elif isinstance(table, MessageLogPane) and table.message_at_cursor is not None:
             self._event(table.message_at_cursor.seq)
         elif isinstance(table, ClientPane) and self.timeline.view.pending:

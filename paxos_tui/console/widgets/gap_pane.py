@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
-from paxos_engine import ClusterView, GapLine
+from collections.abc import Sequence
+
+from paxos_engine import ClusterView
+from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_tui.console.widgets.instances import value_text
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
+from paxos_tui.picture.gaps import instances_text, share_text
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import Quoted, fit
 
 
-def outcome_text(gap: GapLine) -> str:
-    """Describe how a gap was filled."""
+def outcome_text(gap: GapRange) -> str:
+    """Describe how a gap, or a range of them, was filled."""
+    if gap.count > 1:
+        how = "from another leader" if gap.outcome == "catch-up" else gap.outcome
+        return f"{share_text(gap)} {how}"
     match gap.outcome:
         case "no-op":
             return "no-op chosen"
@@ -27,42 +34,50 @@ def outcome_text(gap: GapLine) -> str:
 
 
 class GapPane(LineTable):
-    """A table of the most recent gaps."""
+    """A table of the most recent gaps, with one row for each catch-up."""
 
     CHRONOLOGICAL = True
 
+    _gaps: Sequence[GapRange] = ()
+    _instances_width = len("instance")
+
+    def load(self, view: ClusterView) -> None:
+        """Read the ranges once for all rows."""
+        super().load(view)
+        self._gaps = view.gap_ranges
+        self._instances_width = max(map(len, ["instance", *map(instances_text, self._gaps)]))
+
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes when a gap is found or filled."""
-        return [(gap.t, gap.instance, gap.outcome) for gap in view.gaps]
+        return view.gap_ranges
 
     def row_count(self) -> int:
-        """Return how many gaps are known."""
-        return len(self.view.gaps) if self.view else 0
+        """Return how many gaps and ranges are known."""
+        return len(self._gaps)
 
     @property
-    def gap_at_cursor(self) -> GapLine | None:
+    def gap_at_cursor(self) -> GapRange | None:
         """The gap under the cursor; None while there is none."""
-        return self.view.gaps[-1 - self.cursor] if self.view and self.view.gaps else None
+        return self._gaps[-1 - self.cursor] if self._gaps else None
 
     def heading(self, width: int) -> list[Part]:
         """Return the names of the columns."""
         return [
             column("time", 8),
             column("by", 3),
-            column("instance", 8),
+            column("instance", self._instances_width),
             column("why", 9),
             Part("outcome"),
         ]
 
     def row(self, number: int, width: int) -> list[Part]:
         """Return the row of one gap."""
-        assert self.view is not None
-        gap = self.view.gaps[-1 - number]
+        gap = self._gaps[-1 - number]
         paint = "gap" if gap.outcome == "open" else "dim" if gap.outcome == "no-op" else "chosen"
         parts = [
             column(f"{gap.t:8.3f}", 8, "dim"),
             column(gap.node, 3, "strong"),
-            column(f"#{gap.instance}", 8, "strong"),
+            column(instances_text(gap), self._instances_width, "strong"),
             column(gap.reason, 9),
         ]
         if gap.outcome == "open":

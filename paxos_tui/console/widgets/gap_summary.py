@@ -23,8 +23,15 @@ def make_gap_key(timeline: Timeline) -> str:
     return next((action.key_label for action in ACTIONS if action.name == MAKE_GAP), "")
 
 
+def _row_count(view: ClusterView) -> int:
+    """Return the rows that the pane needs. Gaps that may yet join a range get none of their own."""
+    gaps = view.gap_ranges
+    lasting = sum(not (gap.is_missed and gap.outcome == "open") for gap in gaps)
+    return min(max(lasting, 1), MAX_ROWS) if gaps else 0
+
+
 class GapSummary(DrawnLines):
-    """Shows the latest gaps; a click opens the list of all."""
+    """Shows the gaps that matter most; a click opens the list of all."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -33,7 +40,7 @@ class GapSummary(DrawnLines):
     def show(self, timeline: Timeline) -> None:
         """Update the pane for the cursor position, and leave empty rows to the message log."""
         # Count the gaps of the whole run, so that the log does not move while the cursor does.
-        self.styles.max_height = 1 + min(len(timeline.latest.gaps), MAX_ROWS)
+        self.styles.max_height = 1 + _row_count(timeline.latest)
         self._source = timeline.view, make_gap_key(timeline)
         self._update_lines()
 
