@@ -10,7 +10,7 @@ from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.why.reachability import required_quorum
 from paxos_tui.picture.columns import NARROW, Columns
-from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_strip
+from paxos_tui.picture.heartbeats import heartbeat_clock, labelled_strip
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
 
 Labels = tuple[Sequence[str], str]
@@ -151,7 +151,7 @@ def heartbeat_line(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canva
         return line
     for start, node in starts.items():
         x = start
-        for part in heartbeat_strip(node, clock, width, glyphs):
+        for part in labelled_strip(node, clock, width, glyphs):
             line.write(x, *part)
             x += len(part.text)
     return line

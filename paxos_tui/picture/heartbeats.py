@@ -24,6 +24,9 @@ MAX_SAMPLES = 9
 BEATS_PER_TICK: Final = 4
 """About one beat in this many is drawn taller, so that a strip without misses visibly moves."""
 
+HEARD_INTERVALS: Final = 4
+"""For so many intervals after a beat, a node still counts as hearing its sender."""
+
 
 class HeartbeatClock(NamedTuple):
     """What the strips of all nodes share at one moment.
@@ -32,11 +35,13 @@ class HeartbeatClock(NamedTuple):
         now: the time of the view.
         interval: the usual number of seconds between two heartbeats.
         first: the time of the oldest heartbeat that any node remembers.
+        senders: the leaders that are sending heartbeats.
     """
 
     now: float
     interval: float
     first: float
+    senders: tuple[str, ...]
 
 
 def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
@@ -51,7 +56,20 @@ def heartbeat_clock(view: ClusterView) -> HeartbeatClock | None:
     gaps = [gap for gap in gaps if gap >= MIN_INTERVAL]
     interval = statistics.median_low(gaps) if len(gaps) >= MIN_SAMPLES else DEFAULT_INTERVAL
     first = min(node.heartbeats[0] for node in nodes)
-    return HeartbeatClock(view.now, interval, first)
+    since = view.now - HEARD_INTERVALS * interval
+    senders = tuple(leader.name for leader in view.leaders if _is_sending(leader, since))
+    return HeartbeatClock(view.now, interval, first, senders)
+
+
+def _is_sending(leader: NodeView, since: float) -> bool:
+    has_stopped = leader.status != "up" or leader.phase == "following"
+    return not has_stopped and leader.heard_at.get(leader.name, -math.inf) >= since
+
+
+def heard_leaders(node: NodeView, clock: HeartbeatClock) -> list[str]:
+    """Return the leaders whose beats a node has had lately, itself included if it sent some."""
+    since = clock.now - HEARD_INTERVALS * clock.interval
+    return sorted(sender for sender, t in node.heard_at.items() if t >= since)
 
 
 def heartbeat_step(view: ClusterView) -> object:
@@ -78,6 +96,26 @@ def heartbeat_strip(
         Part("".join(run), missed if is_missed else heard)
         for is_missed, run in groupby(reversed(marks), key=lambda mark: mark == glyphs.nothing)
     ]
+
+
+def labelled_strip(
+    node: NodeView, clock: HeartbeatClock, width: int, glyphs: Glyphs = GLYPHS
+) -> list[Part]:
+    """Return the node's strip. While several leaders send, it begins with those that it hears."""
+    label = _label(node, clock, width) if len(clock.senders) > 1 else ""
+    strip = heartbeat_strip(node, clock, width - len(label), glyphs)
+    return [Part(label, "fault"), *strip] if label else strip
+
+
+def _label(node: NodeView, clock: HeartbeatClock, width: int) -> str:
+    """Return "L1" or "L1+2", or less if that would leave no room for a beat."""
+    heard = [name for name in heard_leaders(node, clock) if name in clock.senders]
+    if not heard or node.status != "up":
+        return ""
+    ranks = "+".join(name.removeprefix("L") for name in heard)
+    if len(ranks) + 1 < width:
+        return f"L{ranks}"
+    return ranks if len(ranks) <= width else "+"
 
 
 def _marks(node: NodeView, clock: HeartbeatClock, glyphs: Glyphs) -> Iterator[str]:

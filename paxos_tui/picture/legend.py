@@ -134,7 +134,10 @@ AREAS: Final = {
 HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
     "heads": {
         "state": "What the node is doing. A word in capitals says why it is down.",
-        "heartbeats": "The latest ones that it sent or heard, newest last. A dot is a missed one.",
+        "heartbeats": (
+            "The latest ones that it sent or heard, newest last. A dot is a missed one."
+            " While several leaders send them, L1 or 1+2 says whose."
+        ),
         "number": (
             "A leader's proposal number, or the highest that an acceptor has promised."
             ' A " repeats the one to its left.'

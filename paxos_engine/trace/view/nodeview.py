@@ -67,6 +67,7 @@ class NodeView:
     admitted_at: int | None = None  # the mark of the record that has admitted that disk
     admitted: ev.Entry | None = None  # the `Admitted` entry of that disk
     admission_seen: bool = True  # False while missing events may have changed `is_joining`
+    heard_at: dict[str, float] = field(default_factory=dict)  # `heartbeat_at` for each sender
 
     def __post_init__(self) -> None:
         # In the first release `lacks_keys` had the position of `changed`.
@@ -79,7 +80,13 @@ class NodeView:
         """Return an independent copy."""
         heartbeats = self.heartbeats.copy()
         counters = self.counters.copy()
-        return replace(self, heartbeats=heartbeats, counters=counters, items=self.items.copy())
+        return replace(
+            self,
+            heartbeats=heartbeats,
+            counters=counters,
+            items=self.items.copy(),
+            heard_at=self.heard_at.copy(),
+        )
 
     def beat(self, t: float, sender: str, sent_at: float | None = None) -> None:
         """Record a heartbeat that the node received or sent.
@@ -88,6 +95,7 @@ class NodeView:
         """
         self.heartbeat_at = t
         self.heartbeat_from = sender
+        self.heard_at[sender] = t
         if sent_at is None or (self.heartbeats and sent_at <= self.heartbeats[-1]):
             sent_at = t
         self.heartbeats.append(sent_at)

@@ -5,7 +5,12 @@ from __future__ import annotations
 from paxos_engine import ClusterView, NodeView
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
 from paxos_tui.picture.heads import STATUS_LABELS
-from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_step, heartbeat_strip
+from paxos_tui.picture.heartbeats import (
+    heard_leaders,
+    heartbeat_clock,
+    heartbeat_step,
+    heartbeat_strip,
+)
 from paxos_tui.picture.parts import GLYPHS, Part
 
 
@@ -32,8 +37,10 @@ class HeartbeatPane(LineTable):
         failed = node.status != "up"
         name = f"{GLYPHS.leads if node.leads else ' '} {node.name}"
         since = "never" if node.heartbeat_at is None else f"{self._age(node):.1f} s"
-        sender = node.heartbeat_from
-        if sender in ("", node.name):
+        clock = heartbeat_clock(self.view)
+        heard = heard_leaders(node, clock) if clock else []
+        sender = " ".join(leader for leader in heard if leader != node.name)
+        if not sender:
             sender = "(primary)" if node.leads else "nobody"
         if node.is_joining:
             sender = STATUS_LABELS["joining"][0]
@@ -43,7 +50,7 @@ class HeartbeatPane(LineTable):
             column(since, 7, "down" if self._age(node) > 1.0 else "plain"),
         ]
         free = remaining_width(parts, width)
-        return [*parts, *heartbeat_strip(node, heartbeat_clock(self.view), free)]
+        return [*parts, *heartbeat_strip(node, clock, free)]
 
     def _age(self, node: NodeView) -> float:
         assert self.view is not None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 
@@ -11,8 +12,14 @@ from paxos_engine import ClusterView, Entry, Event, ProposalNumber
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat
 from paxos_engine.trace.view.nodeview import MAX_HEARTBEATS
-from paxos_tui.picture.heartbeats import heartbeat_clock, heartbeat_step, heartbeat_strip
+from paxos_tui.picture.heartbeats import (
+    heartbeat_clock,
+    heartbeat_step,
+    heartbeat_strip,
+    labelled_strip,
+)
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
+from tests.tui.driving import open_console, recorded
 
 NUMBER = ProposalNumber(1, 1)
 Delay = Callable[[str, int], float | None]
@@ -107,3 +114,30 @@ def test_beats_that_are_forgotten_or_were_not_seen_are_not_missed() -> None:
     view.apply(Entry(9_000, view.now + 1, "trace", ev.Skipped(100)))
     view.apply(Entry(9_101, view.now, "A1", ev.HeartbeatHeard(NUMBER, "L1")))
     assert misses(view, "A1") == "       ╻"
+
+
+@pytest.mark.parametrize(
+    ("width", "labels"),
+    [(6, ["L1+2", "L2", "L1"]), (4, ["1+2", "L2", "L1"]), (2, ["+", "2", "1"])],
+)
+def test_a_strip_names_all_leaders_that_it_hears_at_any_width(width, labels) -> None:
+    view = ClusterView()
+    view.apply_all(recorded("two_primaries"))
+    view.apply(Entry(99_999, view.now, "A1", ev.HeartbeatHeard(NUMBER, "L1")))
+    for node, label in zip(view.acceptors[:3], labels, strict=True):
+        parts = labelled_strip(node, heartbeat_clock(view), width, ASCII)
+        assert parts[0].text == label
+        assert sum(len(part.text) for part in parts) == width
+
+
+async def test_the_strips_name_their_leaders_for_as_long_as_the_network_is_split() -> None:
+    async with open_console(size=(80, 24)) as console:
+
+        def labels() -> list[str]:
+            return re.findall(r"(L\d)[╻┃·]", console.screen())
+
+        assert not labels()
+        await console.press("x")
+        await console.until(lambda: labels() == ["L1", "L2", "L2", "L2", "L1", "L1", "L1"])
+        await console.press("h")
+        await console.until(lambda: not labels())
