@@ -56,8 +56,8 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
 
 
 def instances_text(gap: GapRange) -> str:
-    """Return "#4" for one gap, or "#4-115" for a range."""
-    return f"#{gap.first}" if gap.count == 1 else f"#{gap.first}-{gap.last}"
+    """Return "#4" for one gap, or "#4 to #115" for a range."""
+    return f"#{gap.first}" if gap.count == 1 else f"#{gap.first} to #{gap.last}"
 
 
 def share_text(gap: GapRange) -> str:

@@ -46,13 +46,13 @@ def pane(events, width, height):
 
 def test_a_catch_up_of_any_length_is_one_line_in_the_pane_and_in_the_list():
     events = [NO_OP, *catch_up(2, 1_500)]
-    assert "#1 no-op #2-1500 L1 fetched ─" in pane(events, 80, 1)[0]
+    assert "#1 no-op #2 to #1500 L1 fetched ─" in pane(events, 80, 1)[0]
     _, _, row = pane(events, 120, 4)
-    assert row.endswith("#2-1500 all 1,499 fetched L1 missed them, so it asked another leader")
+    assert row.endswith("#2 to #1500 all 1,499 fetched L1 missed them, so it asked another leader")
     table = GapPane("gaps")
     table.load(view_of(trace(*events)))
     assert table.row_count() == 2
-    assert text_of(table.row(0, 80)).endswith("L1 #2-1500 missed all 1,499 from another leader")
+    assert text_of(table.row(0, 80)).endswith("L1 #2 to #1500 missed all 1,499 from another leader")
 
 
 def test_a_catch_up_under_way_has_a_closed_and_an_open_range():
@@ -67,8 +67,8 @@ def test_a_catch_up_under_way_has_a_closed_and_an_open_range():
 def test_scattered_gaps_are_counted_and_a_pause_begins_a_new_range():
     events = [*learned(50), *fetched(1, 9, 5), *PAUSE, *fetched(20, 51)]
     assert ranges(*events) == [(1, 9, 3, "catch-up"), (20, 20, 1, "catch-up")]
-    assert "#1-9 3 of 9 fetched" in pane(events, 120, 3)[1]
-    assert "#1-9 L1 fetched 3 " in pane(events, 80, 1)[0]
+    assert "#1 to #9 3 of 9 fetched" in pane(events, 120, 3)[1]
+    assert "#1 to #9 L1 fetched 3 " in pane(events, 80, 1)[0]
 
 
 def test_what_is_fetched_again_after_a_power_cut_is_another_range():
@@ -82,7 +82,7 @@ def test_a_gap_whose_outcome_is_corrected_has_one_range():
 
 def test_a_no_op_comes_first_then_the_latest_long_catch_up_then_found_values():
     events = [NO_OP, *found(2, 3), *catch_up(4, 99), *PAUSE, *learned(200), *fetched(150)]
-    expected = ["#1", "#4-99", "#3", "#2", "#150"]
+    expected = ["#1", "#4", "#3", "#2", "#150"]
     for rows in range(1, 6):
         shown = {line.split()[1] for line in pane(events, 120, 1 + rows)[1:]}
         assert shown == set(expected[:rows])
