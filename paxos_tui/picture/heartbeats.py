@@ -67,9 +67,9 @@ def _is_sending(leader: NodeView, since: float) -> bool:
 
 
 def heard_leaders(node: NodeView, clock: HeartbeatClock) -> list[str]:
-    """Return the leaders whose beats a node has had lately, itself included if it sent some."""
+    """Return the leaders whose beats still reach a node, itself included if it sends."""
     since = clock.now - HEARD_INTERVALS * clock.interval
-    return sorted(sender for sender, t in node.heard_at.items() if t >= since)
+    return [name for name in clock.senders if node.heard_at.get(name, -math.inf) >= since]
 
 
 def heartbeat_step(view: ClusterView) -> object:
@@ -109,7 +109,7 @@ def labelled_strip(
 
 def _label(node: NodeView, clock: HeartbeatClock, width: int) -> str:
     """Return "L1" or "L1+2", or less if that would leave no room for a beat."""
-    heard = [name for name in heard_leaders(node, clock) if name in clock.senders]
+    heard = heard_leaders(node, clock)
     if not heard or node.status != "up":
         return ""
     ranks = "+".join(name.removeprefix("L") for name in heard)
