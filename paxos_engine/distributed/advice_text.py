@@ -142,7 +142,11 @@ def restart_command(spec: ClusterSpec, nodes: Nodes) -> str:
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:
-    absent = [*advice.nodes, *advice.clients]
+    if hanging := [node for node in advice.nodes if node.hanging_disk]:
+        yield Step(f"make the disk of {_names(hanging)} answer again")
+    # A node that an `up` has then goes on by itself.
+    absent = [node for node in advice.nodes if node not in hanging or node.status == "unreachable"]
+    absent += advice.clients
     for status in dict.fromkeys(node.status for node in absent):
         nodes = [node for node in absent if node.status == status]
         text, verb = _BRING_BACK[status]

@@ -83,6 +83,8 @@ class NodeStatus(Struct, frozen=True):
             place, its status is "failed". Up to version 0.5.0, nodes do not check.
         log_bytes: the size of its log file.
         volume: the device number of that file system, on its machine.
+        hanging_disk: its directory that does not answer, if any. Versions up to 0.6.0 do not say.
+        slow_disk: whether its files were not read in time, so that `seen` and `disks` may be old.
     """
 
     name: str
@@ -123,6 +125,8 @@ class NodeStatus(Struct, frozen=True):
     log_state: LogState | None = None
     log_bytes: int | None = None
     volume: int | None = None
+    hanging_disk: str = ""
+    slow_disk: bool = False
 
     @property
     def takes_part(self) -> bool:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import stat
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from paxos_engine.distributed.disk_worker import DiskWorker
 from paxos_engine.distributed.keys import KEY_FILE
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
@@ -24,6 +26,8 @@ CLUSTER_PARTS: Final = (
 
 _DEPTH: Final = 2
 """The levels below those, as in data/A1/lock."""
+
+_log = logging.getLogger(__name__)
 
 
 class Owner(NamedTuple):
@@ -77,7 +81,29 @@ def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:
                 os.fchown(descriptor, *owner)
             if depth and not is_file and (not is_link or opened.st_uid == owner.uid):
                 for child in os.listdir(descriptor):
-                    if not is_system_file(child):
+                    if is_system_file(child):
+                        continue
+                    if depth == _DEPTH:
+                        _hand_over_volume(Path(name, child), descriptor, owner)
+                    else:
                         _hand_over(child, descriptor, owner, depth - 1)
         finally:
             os.close(descriptor)
+
+
+def _hand_over_volume(path: Path, parent: int, owner: Owner) -> None:
+    """Hand over a node's folder, unless it hangs."""
+    descriptor = os.dup(parent)  # the call may outlive the original
+
+    def hand_over() -> None:
+        try:
+            _hand_over(path.name, descriptor, owner, _DEPTH - 1)
+        finally:
+            os.close(descriptor)
+
+    worker = DiskWorker()
+    done = worker.submit(path, hand_over)
+    if worker.join():
+        _log.warning("%s does not answer, so files in it may still belong to root", path)
+    else:
+        done.result()

@@ -10,6 +10,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 from paxos_engine.distributed.advice import Nodes, compaction_point
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_use import room_to_go_on
+from paxos_engine.distributed.disk_worker import hanging_text
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.quorum import majority
@@ -18,6 +19,7 @@ Kind: TypeAlias = Literal[
     "cluster_file",
     "versions",
     "disk_lost",
+    "disk_hanging",
     "disk_filling",
     "broken",
     "diverged",
@@ -95,6 +97,20 @@ def lost_nodes(nodes: Nodes) -> Iterator[Risk]:
         yield Risk("disk_lost", f"there is no usable disk for {' '.join(stopped)}", stopped)
     if broken := _names([n for n in nodes if n.status == "broken" and not n.disk_lost]):
         yield Risk("broken", f"nothing restarts {' '.join(broken)} until it is mended", broken)
+
+
+def hanging_disks(nodes: Nodes, unread: Collection[str]) -> Iterator[Risk]:
+    """Yield a warning for each disk that does not answer, or whose log is `unread` in time."""
+    for node in nodes:
+        if node.hanging_disk:
+            problem = hanging_text(node.name, node.hanging_disk)
+            yield Risk("disk_hanging", f"{problem}: check that volume", (node.name,))
+        elif node.name in unread:
+            text = (
+                f"the disk of {node.name} was not read in time, so the advice may be incomplete:"
+                " check that volume, or give a longer --timeout"
+            )
+            yield Risk("disk_hanging", text, (node.name,))
 
 
 def _filling_volumes(spec: ClusterSpec, nodes: Nodes) -> Iterator[Risk]:

@@ -132,6 +132,10 @@ class RpcServer:
         """Send a reply without blocking; it is dropped if the caller has gone."""
         self._send(caller, reply)
 
+    def refuse(self, caller: Caller, reason: str) -> None:
+        """Like `reply`, for a request that has failed."""
+        self._send(caller, None, reason)
+
     def notify(self, connection: bytes, reply: object) -> bool:
         """Send a reply that nobody has asked for; return False if the caller has gone."""
         self.socket.router_mandatory = True

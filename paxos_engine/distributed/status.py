@@ -19,10 +19,17 @@ from paxos_engine.distributed.address import unresolved_names
 from paxos_engine.distributed.advice import Advice, compaction_point, lacks_history
 from paxos_engine.distributed.control import GetSettings, GetStatus, Lease, NodeStatus
 from paxos_engine.distributed.dead_ends import stuck_phase_one
+from paxos_engine.distributed.disk_worker import HANG_SECONDS
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.local_disks import find_advice
+from paxos_engine.distributed.local_disks import LocalDisks
 from paxos_engine.distributed.redundancy import are_connected, takes_commands
-from paxos_engine.distributed.risks import Risk, find_risks, find_unchecked, lost_nodes
+from paxos_engine.distributed.risks import (
+    Risk,
+    find_risks,
+    find_unchecked,
+    hanging_disks,
+    lost_nodes,
+)
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.versions import is_starved, version_conflict
@@ -40,6 +47,9 @@ CONFIRM_SECONDS: Final = 1.5
 
 SETTLE_SECONDS: Final = 2.0
 """How long a warning that may pass must last. The reports of busy nodes do not fit together."""
+
+READING_SHARE: Final = 0.25
+"""The share of its timeout that `status` adds for reading logs, if the wait has used it up."""
 
 LOG_FAULT_SECONDS: Final = log_watch.GRACE_SECONDS + 2 * log_watch.CHECK_SECONDS + 0.2
 """How long an idle node may take to find a fault of its log, and to report it."""
@@ -130,10 +140,13 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
     A cluster that looks healthy gets the time to confirm it, even if `timeout` is shorter.
     """
     first: dict[str, NodeStatus] = {}  # the first report of each node
+    disks = LocalDisks(spec)
+    ends_at = time.monotonic() + timeout
     with StatusPoller(spec, key, spec.nodes) as poller:
 
         def look() -> ClusterStatus:
             nodes = poller.poll(min(timeout, ROUND_SECONDS))
+            disks.probe(nodes)
             first.update({n.name: n for n in nodes if n.clock and n.name not in first})
             return assess(spec, nodes, poller.warning, first)
 
@@ -146,11 +159,18 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
         if _may_find_more_faults(status.nodes):  # the advice depends on all of them
             time.sleep(LOG_FAULT_SECONDS)
             status = _wait_for_contact(spec, look, first, timeout=ROUND_SECONDS)
-    advice = find_advice(spec, status.nodes)
-    reported = {node.name for node in status.nodes if node.disk_lost}
+    reading_seconds = max(ends_at - time.monotonic(), timeout * READING_SHARE, HANG_SECONDS)
+    return _with_unresolved_names(spec, _with_local_disks(status, disks, reading_seconds))
+
+
+def _with_local_disks(status: ClusterStatus, disks: LocalDisks, timeout: float) -> ClusterStatus:
+    """Add the advice, and the warnings that only the files in this directory show."""
+    nodes = disks.mark_hanging(status.nodes)
+    advice = disks.find_advice(nodes, (), timeout)
+    reported = {node.name for node in nodes if node.disk_lost}
     found_here = lost_nodes([node for node in advice.lost if node.name not in reported])
-    status = replace(status, advice=advice, warnings=[*status.warnings, *found_here])
-    return _with_unresolved_names(spec, status)
+    warnings = [*status.warnings, *hanging_disks(nodes, disks.unread), *found_here]
+    return replace(status, nodes=nodes, advice=advice, warnings=warnings)
 
 
 def _wait_for_contact(
@@ -183,7 +203,8 @@ def _may_find_more_faults(nodes: Sequence[NodeStatus]) -> bool:
 
 
 def _is_unsettled(status: ClusterStatus) -> bool:
-    return status.can_choose and any(risk.may_pass for risk in status.warnings)
+    may_hang = any(node.slow_disk and not node.hanging_disk for node in status.nodes)
+    return status.can_choose and (may_hang or any(risk.may_pass for risk in status.warnings))
 
 
 def _with_unresolved_names(spec: ClusterSpec, status: ClusterStatus) -> ClusterStatus:

@@ -44,7 +44,7 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
         with handle_signals(lambda number: supervisor.stop(), *signals):
             supervisor.run(
-                lambda: click.echo(f"ready: {' '.join(supervisor.names)}"),
+                lambda: click.echo(f"ready: {' '.join(supervisor.started_names)}"),
                 new=new,
                 accept_damaged_tail=accept_damaged_tail,
             )

@@ -154,5 +154,6 @@ def test_the_fork_server_has_one_thread_and_a_node_only_its_own_descriptors():
         for node in map(psutil.Process, (first.pid, second.pid)):
             wait_for(lambda node=node: node.num_fds() == 4)  # the standard streams and its channel
         assert node.parent().num_threads() == 1
-        first.end(0)
+        first.send_signal(signal.SIGKILL)
+        first.wait(TIMEOUT)
         assert (first.returncode, second.poll()) == (-signal.SIGKILL, None)

@@ -27,6 +27,7 @@ from paxos_engine.distributed.status import StatusPoller, assess, node_note
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import Child
 from paxos_engine.distributed.supervisor.launcher import Launcher
+from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.replace import replace_disks
 from paxos_engine.roles.effects import CompactedRecord, Record
 from paxos_engine.roles.new_disks.rejoin import first_record
@@ -388,15 +389,23 @@ def test_the_nodes_to_start_first_include_the_leaders(spec: ClusterSpec, answers
     assert "start L2 A2 A3 C1 with" in mistake("replace", spec.directory, "L1", "A1", "C1")
 
 
+def tick(child: Child, files: NodeFiles) -> None:
+    """Let the child act on what its disk has been asked."""
+    files.disk.join()
+    child.tick()
+
+
 @pytest.mark.parametrize(("other", "is_dead_end"), [("A2", True), ("L2", False)])
 def test_status_names_a_successor_where_no_disk_can_be_admitted(
     spec: ClusterSpec, answers: Answers, other: str, is_dead_end: bool
 ) -> None:
     remove("state")(spec)
-    child = Child(spec, load_key(spec.directory), NodeStore(spec, "A1"), False, Launcher())
+    files = NodeFiles(spec, NodeStore(spec, "A1"))
+    child = Child(spec, load_key(spec.directory), files, False, Launcher())
     child.start()
+    tick(child, files)
     answers |= {name: held(spec, name, pid=77, joining=name == other) for name in spec.nodes}
-    answers["A1"] = child.status_with_disks()
+    answers["A1"] = files.complete(child.status).result()
     command = ("status", spec.directory, "--timeout", "0.1")
     status = json.loads(run(*command, "--json").output)
     assert ("init NEW --from" in status["advice"]) == is_dead_end
@@ -413,17 +422,21 @@ def test_a_broken_node_starts_again_once_its_disk_is_back(
     monkeypatch.setattr("paxos_engine.distributed.supervisor.child.DISK_CHECK_SECONDS", 0.0)
     with NodeStore(spec, "A1") as store:
         monkeypatch.setattr(Child, "_spawn", lambda self: store.open_disk())
-        child = Child(spec, load_key(spec.directory), store, False, Launcher())
+        files = NodeFiles(spec, store)
+        child = Child(spec, load_key(spec.directory), files, False, Launcher())
         away = spec.data_dir("A1").rename(tmp_path / "away")
         child.start()
+        for _ in range(2):  # the start fails, and the first look finds nothing
+            tick(child, files)
         assert child.status.reason.startswith("the disk of A1 is missing")
-        assert child.status_with_disks().disk_lost
+        assert files.complete(child.status).result().disk_lost
         whole = (away / "log-00000001").read_bytes()
         spec.data_dir("A1").mkdir()
         for copied, statuses in ((whole[:20], ["broken"] * 3), (whole, ["broken", "starting"])):
             (spec.directory / LOG).write_bytes(copied)
             for status in statuses:
                 child.tick()
+                tick(child, files)
                 assert child.status.status == status
 
 

@@ -12,6 +12,7 @@ from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.supervisor import child as child_module
 from paxos_engine.distributed.supervisor.launcher import Launcher
+from paxos_engine.distributed.supervisor.node_files import NodeFiles
 
 
 @pytest.fixture
@@ -27,7 +28,7 @@ def primary(tmp_path, clock):
     spec = plan_cluster(tmp_path / "cluster")
     write_cluster(spec)
     key = load_key(spec.directory)
-    child = child_module.Child(spec, key, NodeStore(spec, "L1"), False, Launcher())
+    child = child_module.Child(spec, key, NodeFiles(spec, NodeStore(spec, "L1")), False, Launcher())
     child.channel, node = Pipe()
 
     def report(applied=0):

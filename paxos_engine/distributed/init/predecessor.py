@@ -13,6 +13,7 @@ from typing import Final
 
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import known_disk
+from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.init.salvage import StoredWal, read_wal, void_disks
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
@@ -208,7 +209,10 @@ def find_predecessor(path: Path) -> Predecessor:
     """Return the cluster at `path`; ConfigError or StorageError if there is none."""
     with storage_errors(path):
         if path.name == CLUSTER_FILE or (path / CLUSTER_FILE).exists():
-            return _Processes(load_spec(path))
+            spec = load_spec(path)
+            if hanging := find_hanging(spec, spec.nodes):
+                raise StorageError(hanging_refusal(hanging))
+            return _Processes(spec)
         manifest = read_manifest(path)
     if manifest is None or manifest.state == "creating":
         raise ConfigError(f"{path} holds no cluster: give a directory of init or of --data-dir")

@@ -28,6 +28,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
 from paxos_engine.distributed.node_store import MissingDisk, NodeStore
 from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.process.disk_watchdog import DiskWatchdog
 from paxos_engine.distributed.process.hash_checkpoints import CheckpointedLog
 from paxos_engine.distributed.process.history_service import (
     MAX_QUEUED_PAGES,
@@ -88,20 +89,36 @@ class Launch(msgspec.Struct):
 class _NodeDevice(SystemDevice):
     """Flushes events before each WAL write: a vote must not survive a kill that its event loses.
 
-    It also takes its descriptors back from clients, if they have used them all.
+    It also takes its descriptors back from clients, if they have used them all, and shows its calls
+    to the watchdog.
     """
 
-    def __init__(self, flush_events: Callable[[], None], reserve: FileReserve) -> None:
+    def __init__(
+        self,
+        directory: Path,
+        flush_events: Callable[[], None],
+        reserve: FileReserve,
+        watchdog: DiskWatchdog,
+    ) -> None:
         super().__init__()
+        self._directory = directory
         self._reserve = reserve
         self._flush_events = flush_events
+        self._watchdog = watchdog
 
     def write(self, descriptor: int, data: bytes | memoryview, offset: int) -> None:
         self._flush_events()
-        super().write(descriptor, data, offset)
+        self._watchdog.call(self._directory, super().write, descriptor, data, offset)
+
+    def truncate(self, descriptor: int, size: int) -> None:
+        self._watchdog.call(self._directory, super().truncate, descriptor, size)
+
+    def sync(self, descriptor: int) -> None:
+        self._watchdog.call(self._directory, super().sync, descriptor)
 
     def _open(self, path: Path, flags: int) -> int:
-        return self._reserve.open_file(partial(super()._open, path, flags))
+        open_file = partial(super()._open, path, flags)
+        return self._reserve.open_file(lambda: self._watchdog.call(self._directory, open_file))
 
 
 class NodeProcess:
@@ -126,8 +143,11 @@ class NodeProcess:
         self._pauses: SnapshotPauses | None = None
         self._stored = 0  # how far a leader's disk has the history
         self._service: SubmitService | HistoryService | None = None
-        events = EventWriter(spec.events_dir(name), launch.incarnation, spec.options.event_bytes)
+        events_dir = spec.events_dir(name)
+        events = EventWriter(events_dir, launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
+        watchdog = resources.enter_context(contextlib.closing(DiskWatchdog(self._report_hang)))
+        self._flush_events = lambda: watchdog.call(events_dir, events.flush)
         # A fresh client id: replies cached for an earlier incarnation must not match new commands.
         protocol = replace(
             spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
@@ -139,11 +159,11 @@ class NodeProcess:
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
         self._reserve = listeners.reserve
-        device = _NodeDevice(events.flush, self._reserve)
+        device = _NodeDevice(spec.data_dir(name), self._flush_events, self._reserve, watchdog)
         disk = store.open_disk(accept_damaged_tail=launch.accept_damaged_tail, device=device)
         guard = DiskGuard(spec, store, self._reserve)
         self._pump = ZmqPump(
-            name, spec, launch.key, listeners, events.publish, events.flush, disks=guard
+            name, spec, launch.key, listeners, events.publish, self._flush_events, disks=guard
         )
         self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
         running = RunningNode(
@@ -211,7 +231,7 @@ class NodeProcess:
             if service is not None and service.server.socket in ready:
                 service.server.serve(service.handle)
             self._turn()
-            self._events.flush()
+            self._flush_events()
             if service is not None:
                 service.send_replies()
             if self._clock() >= report_at and self._fatal_error is None:
@@ -332,6 +352,14 @@ class NodeProcess:
             status = _with_log_state(status, self._running.log_watch.fault)
         if status.leading:
             self._pump.send_beacon(n for n in self._spec.clients if n not in self._pump.blocked)
+        self._send_status(status)
+
+    def _report_hang(self, directory: Path) -> None:
+        status = NodeStatus(self._name, "unresponsive", hanging_disk=printable(str(directory)))
+        with contextlib.suppress(OSError):  # the supervisor has gone
+            self._send_status(status)
+
+    def _send_status(self, status: NodeStatus) -> None:
         if can_send(self._channel):  # a suspended supervisor must not stop its nodes
             self._channel.send_bytes(msgspec.msgpack.encode(status))
 

@@ -8,8 +8,8 @@ import math
 import os
 import signal
 import time
+from concurrent.futures import Future
 from multiprocessing.connection import Connection, Pipe
-from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -24,20 +24,21 @@ from paxos_engine.distributed.control import (
     SetFaults,
     Stop,
 )
-from paxos_engine.distributed.disk_use import disk_use, room_to_start
-from paxos_engine.distributed.events.eventlog import read_events, record_exit
+from paxos_engine.distributed.disk_worker import hanging_refusal, hanging_text
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.process import node_process
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS, FAREWELL_SECONDS
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.supervisor.deferred import Deferred
 from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher
+from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.restart_lease import RestartLease
 from paxos_engine.distributed.supervisor.silence import SilenceTimer
 from paxos_engine.distributed.versions import package_version
 from paxos_engine.faults.plan import FaultPlan
-from paxos_engine.storage.disk import DamagedLog, StorageError
+from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.disk import StorageError
 from paxos_engine.wire import codec
 
 MIN_RESTART_SECONDS: Final = 1.0
@@ -52,6 +53,9 @@ STOP_SECONDS: Final = 5.0
 """How long a leader or an acceptor gets to stop before it is killed."""
 
 CLIENT_STOP_SECONDS: Final = DRAIN_SECONDS + FAREWELL_SECONDS + 0.5
+
+STATUS_SECONDS: Final = 0.5
+"""How long a status waits for the disk. Callers take a second of silence for a lost machine."""
 
 UNRESPONSIVE_SECONDS: Final = 2.0
 MAX_ORDER_BYTES: Final = 64 << 10
@@ -69,16 +73,16 @@ class Child:
         self,
         spec: ClusterSpec,
         key: ClusterKey,
-        store: NodeStore,
+        files: NodeFiles,
         accept_damaged_tail: bool,
         launcher: Launcher,
     ) -> None:
-        self.name = store.name
+        self.name = files.name
         self.channel: Connection | None = None
         self.lease = RestartLease()
         self._spec = spec
         self._key = key
-        self._store = store
+        self._files = files
         self._accept_damaged_tail = accept_damaged_tail
         self._launcher = launcher
         self._process: LaunchedProcess | None = None
@@ -86,7 +90,9 @@ class Child:
         self._directory = bytes(spec.directory.resolve())
         self._version = package_version()  # now, because an upgrade may follow
         self._incarnation = 0
-        self._kill_at = math.inf  # finite while the process is being stopped
+        self._counted_start: Future[int] | None = None  # set while a start waits for the disk
+        self._is_stopping = False
+        self._kill_at = math.inf
         self._starts_again = False  # whether that stop is part of a restart
         self._started_at = 0.0
         self._silence = SilenceTimer()
@@ -95,8 +101,13 @@ class Child:
         self._faults: SetFaults | None = None
         self._faults_expire_at = math.inf
         self._check_disk_at = 0.0
-        self._files_seen: dict[Path, tuple[int, int]] = {}
-        self._files_tried: dict[Path, tuple[int, int]] = {}
+        self._disk_is_back: Future[bool] | None = None
+        self._logged_hang = ""
+
+    @property
+    def hanging_disk(self) -> str:
+        """The node's directory that does not answer; empty if there is none."""
+        return self._report.hanging_disk or self._files.events.hanging or self._files.disk.hanging
 
     @property
     def status(self) -> NodeStatus:
@@ -108,39 +119,37 @@ class Child:
             report = NodeStatus(self.name, "unresponsive", f"silent for {silence:.0f} s")
         if silence > node_process.REPORT_SECONDS + self._spec.options.election_timeout:
             report = replace(report, leading=False)
+        if directory := self.hanging_disk:
+            reason = hanging_text(self.name, directory)
+            report = replace(report, reason=reason, hanging_disk=directory)
         pid = None if self._process is None else self._process.pid
         return replace(
             report,
             pid=pid,
             incarnation=self._incarnation,
             clock=now,
-            stopping=report.stopping or self._kill_at < math.inf or self._starts_again,
+            stopping=report.stopping or self._is_stopping or self._starts_again,
             version=self._version,
             wire_version=codec.VERSION,
             lease_owner=self.lease.owner,
         )
 
-    def status_with_disks(self) -> NodeStatus:
-        """Return `status` with the disks that the node knows of, as its files show them now."""
-        use = disk_use(self._spec.data_dir(self.name))
-        status = replace(
-            self.status,
-            directory=self._directory,
-            disk_bytes=use.used,
-            log_bytes=use.log,
-            free_bytes=use.free,
-            volume=use.volume,
-        )
-        if status.pid is None and self._store.is_missing:
-            status = replace(status, disk_lost=True)
-        elif status.is_running and self._store.has_lost_wal:
-            status = replace(status, disk_lost=True, extent=None)  # it writes to a deleted file
-        try:
-            state = self._store.require_state()
-        except StorageError as error:
-            is_lost = status.disk_lost or isinstance(error, DamagedLog)
-            return replace(status, reason=status.reason or str(error), disk_lost=is_lost)
-        return replace(status, seen=state.seen, disks=state.disks)
+    def status_with_disks(self) -> Deferred[NodeStatus]:
+        """Return `status` with the disks that the node knows of, as its files show them now.
+
+        If they are slow, it has the last known ones, and a `reason`: nobody may rely on those.
+        """
+        status = replace(self.status, directory=self._directory)
+        if not status.hanging_disk and self._files.disk.busy_seconds < STATUS_SECONDS:
+            completed = self._files.complete(status)
+            deadline = time.monotonic() + STATUS_SECONDS
+            while not completed.done() and time.monotonic() < deadline:
+                yield
+            if completed.done():
+                return completed.result()
+        state = self._files.last_state
+        reason = status.reason or "its disk is slow to answer"
+        return replace(status, reason=reason, seen=state.seen, disks=state.disks, slow_disk=True)
 
     @property
     def will_restart(self) -> bool:
@@ -148,35 +157,32 @@ class Child:
         return self._restart_at < math.inf
 
     def start(self) -> None:
-        """Start the process; the node is broken if that fails."""
+        """Start the process in a later `tick`; the node is broken if that fails."""
         self._restart_at = math.inf
-        self._started_at = time.monotonic()
         self._starts_again = False
+        self._disk_is_back = None
         self._report = NodeStatus(self.name, "starting")
-        try:
-            if self._incarnation and self.name in self._spec.clients:
-                self._store.repair_client()
-            self._incarnation = self._store.next_incarnation()
-            self._spawn()
-        except (StorageError, OSError) as error:
-            self._report = node_process.broken_status(self.name, str(error), error)
-        self._accept_damaged_tail = False  # the user has accepted only the damage known so far
+        self._counted_start = self._counted_start or self._files.count_start()
 
-    def control(self, action: Action) -> None:
+    def control(self, action: Action) -> Deferred[None]:
         """Apply a control action; raise RpcError if the node's state does not allow it."""
         _log.info("%s: %s, on request", self.name, action)
         self._check_exit()
+        is_killed = self._is_stopping and self._kill_at == math.inf
+        # A broken node reports just before it exits, and reads no more orders.
+        is_down = self._process is None or is_killed or self._report.status == "broken"
         if action == "kill":
-            self.wait(0)
-        elif action == "recover" and (self._process is None or self._report.status == "broken"):
-            self.wait(0)  # a broken node reports just before it exits, and reads no more orders
-            self.start()
+            yield from self._end_process()
+        elif action == "recover" and is_down:
+            yield from self._end_process()
+            if self._process is None:  # otherwise another request has started it meanwhile
+                self.start()
         elif action == "recover" and self._report.has_log_fault:
             raise RpcError(f"{self.name} cannot recover: {self._report.reason}")
         else:
             self._send(Control(action))
 
-    def restart(self, *, force: bool) -> None:
+    def restart(self, *, force: bool) -> Deferred[None]:
         """Stop the process, and start another in a later `tick`; RpcError if it would lack room.
 
         A broken node always gets a new process. That one trusts nothing that a failed sync may
@@ -184,43 +190,39 @@ class Child:
         """
         self._check_exit()
         if not force and self.name not in self._spec.clients:
-            directory = self._spec.data_dir(self.name)
-            needed = room_to_start(directory, is_sealed=self.status.status == "up")
-            if (free := disk_use(directory).free) is not None and free < needed:
-                raise RpcError(
-                    f"{self.name} needs {math.ceil(needed / 1e6):,} MB of free space to start, and"
-                    f" {directory} has {free // 10**6:,}: make room first"
-                )
+            self._refuse_if_hanging()
+            checked = self._files.check_room(is_sealed=self.status.status == "up")
+            while not checked.done():
+                self._refuse_if_hanging()
+                yield
+            checked.result()
         _log.info("%s: restart, on request", self.name)
         self.begin_stop()
         self._starts_again = True
 
     def begin_stop(self) -> None:
         """Tell the process to exit, a client node after its drain. `tick` kills a late one."""
-        self._restart_at = math.inf
-        self._starts_again = False
-        if self._process is None or self._kill_at < math.inf:
+        self._cancel_start()
+        if self._process is None or self._is_stopping:
             return
+        self._is_stopping = True
         drains = self.name in self._spec.clients and self._report.status != "starting"
         self._kill_at = time.monotonic() + (CLIENT_STOP_SECONDS if drains else STOP_SECONDS)
         self._order_stop(drain=drains)
 
-    def replace_disk(self, number: int) -> None:
+    def replace_disk(self, number: int) -> Deferred[None]:
         """Give the node a new disk, and leave it down; RpcError if it runs or that fails."""
         self._check_exit()
         if self.status.is_running:
             raise RpcError(f"{self.name} still runs")
-        self.wait(0)  # a process that is starting would only find that the disk is lost
-        try:
-            if number <= (had := self._store.inspect().number):
-                raise RpcError(f"{self.name} has had disk {had} already: repeat the command")
-            self._store.renew_lock()
-            self._store.replace_disk(number)
-        except StorageError as error:
-            raise RpcError(str(error)) from error
-        _log.info("%s has a new disk (disk %d), on request", self.name, number)
-        self._report = NodeStatus(self.name, "crashed", "its new disk has not been started")
-        self._restart_at = math.inf
+        self._refuse_if_hanging()
+        yield from self._end_process()  # one that is starting would only find that the disk is lost
+        replaced = self._files.replace_disk(number)
+        while not replaced.done():
+            yield
+        replaced.result()
+        if self._report.status in ("broken", "crashed"):  # otherwise it was started meanwhile
+            self._report = NodeStatus(self.name, "crashed", "its new disk has not been started")
         self._restart_delay = MIN_RESTART_SECONDS
 
     def set_faults(self, request: SetFaults) -> None:
@@ -238,27 +240,35 @@ class Child:
         self._faults = None if request.plan == calm else request
         self._faults_expire_at = time.monotonic() + request.lease
 
-    def read_events(self, request: ReadEvents) -> EventsReply:
-        """Read the node's event files, also while it is down; RpcError for an invalid position."""
-        directory = self._spec.events_dir(self.name)
-        chunk = None
-        try:
-            if not request.status_only:
-                chunk = read_events(directory, request.position, newest=request.newest)
-        except (ValueError, OverflowError) as error:
-            raise RpcError(f"the events of {self.name} cannot be read: {error}") from error
+    def read_events(self, request: ReadEvents) -> Deferred[EventsReply | None]:
+        """Read the node's event files, also while it is down; RpcError for an invalid position.
+
+        If they hang, there is no reply, so that a console goes on without this node.
+        """
+        status = self.status
         plan = self._faults.plan if self._faults else None
-        return EventsReply(chunk, self.status, plan, time.time())
+        if request.status_only:
+            return EventsReply(None, status, plan, time.time())
+        if self._files.events.hanging:
+            return None
+        chunk = self._files.read_events(request)
+        while not chunk.done():
+            yield
+        return EventsReply(chunk.result(), status, plan, time.time())
 
     def read_reports(self) -> None:
         """Read all waiting reports, so that a busy supervisor does not fall behind its node."""
         self._silence.advance(time.monotonic())
         while self.channel is not None and self.channel.poll():
             try:
-                self._report = msgspec.msgpack.decode(self.channel.recv_bytes(), type=NodeStatus)
+                report = msgspec.msgpack.decode(self.channel.recv_bytes(), type=NodeStatus)
             except (EOFError, OSError):
                 self._close_channel()
+                return
+            if report.hanging_disk:  # from its watchdog, while the node itself is silent
+                self._report = replace(self._report, hanging_disk=report.hanging_disk)
             else:
+                self._report = report
                 self._silence.reset(time.monotonic())
 
     def tick(self) -> None:
@@ -267,33 +277,56 @@ class Child:
         now = time.monotonic()
         if now >= self._kill_at:
             _log.warning("%s has not stopped in time, and is killed", self.name)
-            self._end(0)
+            self._send_kill()
         if self._starts_again and self._process is None:
             self._restart_delay = MIN_RESTART_SECONDS
             self.start()
         elif now >= self._restart_at:
             self.start()
-        elif self._process is None and self._report.awaits_disk and now >= self._check_disk_at:
-            self._check_disk_at = now + DISK_CHECK_SECONDS
-            self._start_if_disk_is_back()
+        self._finish_start()
+        self._watch_disk(now)
         if self._faults is not None and now >= self._faults_expire_at:
             with contextlib.suppress(RpcError):  # tried again at the next tick
                 self.set_faults(SetFaults(FaultPlan().to_dict(), reason="the fault plan expired"))
 
     def terminate(self) -> None:
         """Ask the process to seal its disk and exit, without a drain."""
+        self._cancel_start()
         self._order_stop(drain=False)
 
-    def wait(self, timeout: float) -> None:
-        """Wait for the process to end, kill it after `timeout` seconds, and leave it down."""
-        self._end(timeout)
-        self._restart_at = math.inf
-        self._starts_again = False
+    def kill(self) -> None:
+        """Kill the process, and leave the node down. A hanging disk may keep the process alive."""
+        self._cancel_start()
+        self._send_kill()
 
-    def _end(self, timeout: float) -> None:
+    def wait(self, timeout: float) -> None:
+        """Wait at most `timeout` seconds for the process to end. This holds up all other nodes."""
+        if self._counted_start is not None:
+            self._files.disk.join()
+            self._finish_start()
         if self._process is not None:
-            self._process.end(timeout)
+            self._process.wait(timeout)
             self._check_exit()
+
+    def _send_kill(self) -> None:
+        self._kill_at = math.inf
+        if self._process is not None:
+            self._is_stopping = True
+            self._process.send_signal(signal.SIGKILL)
+
+    def _end_process(self) -> Deferred[None]:
+        process = self._process
+        self.kill()
+        deadline = time.monotonic() + STOP_SECONDS
+        while process is not None and process is self._process:
+            if time.monotonic() >= deadline:
+                self._refuse_if_hanging()
+                raise RpcError(f"{self.name} was killed, but its process has not ended yet")
+            yield
+
+    def _refuse_if_hanging(self) -> None:
+        if directory := self.hanging_disk:
+            raise RpcError(hanging_refusal({self.name: directory}))
 
     def _order_stop(self, *, drain: bool) -> None:
         if self._process is None:
@@ -307,22 +340,50 @@ class Child:
             self._process.send_signal(signal.SIGTERM)
         self._process.send_signal(signal.SIGCONT)
 
-    def _start_if_disk_is_back(self) -> None:
-        previous = self._files_seen
-        self._files_seen = self._store.file_versions()
-        if self._files_seen != previous or self._files_seen == self._files_tried:
+    def _watch_disk(self, now: float) -> None:
+        """Look for a disk that is missing, and find out whether a silent node's disk hangs."""
+        awaits_disk = self._process is None and self._report.awaits_disk
+        if self._disk_is_back is not None and self._disk_is_back.done():
+            if self._disk_is_back.result() and awaits_disk:
+                _log.info("the disk of %s is back", self.name)
+                self.start()
+            self._disk_is_back = None
+        elif now >= self._check_disk_at and not self.hanging_disk:
+            if awaits_disk and self._disk_is_back is None:
+                self._check_disk_at = now + DISK_CHECK_SECONDS
+                self._disk_is_back = self._files.look_for_disk()
+            elif self._process is not None and self._silence.seconds > STATUS_SECONDS:
+                self._check_disk_at = now + DISK_CHECK_SECONDS
+                self._files.probe()
+        directory = self.hanging_disk
+        if directory and not self._logged_hang:
+            _log.warning("%s", hanging_text(self.name, directory))
+        elif self._logged_hang and not directory:
+            _log.info("nothing waits for the disk of %s any more", self.name)
+        self._logged_hang = directory
+
+    def _cancel_start(self) -> None:
+        self._restart_at = math.inf
+        self._starts_again = False
+        self._disk_is_back = None
+        if self._counted_start is not None:
+            self._report = NodeStatus(self.name, "crashed", "stopped")
+
+    def _finish_start(self) -> None:
+        counted = self._counted_start
+        if counted is None or not counted.done():
             return
-        self._files_tried = self._files_seen
+        self._counted_start = None
+        self._started_at = time.monotonic()
         try:
-            if self._store.inspect().sound is None:
-                return
-            self._store.renew_lock()
-        except StorageError as error:
-            _log.warning("%s stays down: %s", self.name, error)
-            return
-        _log.info("the disk of %s is back", self.name)
-        self._files_tried = {}
-        self.start()
+            self._incarnation = counted.result()
+            if self._report.status == "starting":
+                self._spawn()
+            else:  # it was cancelled, and a console must see every incarnation end
+                self._files.record_exit(self._report.reason, self._incarnation)
+        except (ConfigError, StorageError, OSError) as error:
+            self._report = node_process.broken_status(self.name, str(error), error)
+        self._accept_damaged_tail = False  # the user has accepted only the damage known so far
 
     def _spawn(self) -> None:
         self.channel, theirs = Pipe()
@@ -355,14 +416,15 @@ class Child:
             return
         self.read_reports()
         self._close_channel()
-        was_ordered = self._kill_at < math.inf
+        was_ordered = self._is_stopping
+        self._is_stopping = False
         self._process = None
         self._kill_at = math.inf
         if self._report.status != "broken":
             self._report = NodeStatus(self.name, "crashed", _exit_reason(code))
             if not was_ordered:
                 self._schedule_restart()
-        record_exit(self._spec.events_dir(self.name), self._report.reason, self._incarnation)
+        self._files.record_exit(self._report.reason, self._incarnation)
 
     def _schedule_restart(self) -> None:
         now = time.monotonic()

@@ -39,8 +39,8 @@ class Launcher:
         """Start the node `name` with the descriptor `channel`; OSError if that fails."""
         self.poll()
         self._server = self._server or _start_server()
-        server, connection = self._server
-        os.kill(server.pid, signal.SIGCONT)  # a stopped server answers nothing
+        _, connection = self._server
+        self.wake_server()
         with contextlib.suppress(ConnectionError):  # the missing answer will show it
             socket.send_fds(connection, [name.encode()], [channel])
         while (notice := self._receive(ANSWER_SECONDS)) is not None:
@@ -63,9 +63,13 @@ class Launcher:
         """Wait at most `timeout` seconds for a node to end."""
         deadline = time.monotonic() + timeout
         while process.returncode is None and (left := deadline - time.monotonic()) > 0:
-            assert self._server is not None
-            os.kill(self._server[0].pid, signal.SIGCONT)  # a stopped server reports nothing
+            self.wake_server()
             self._receive(left)
+
+    def wake_server(self) -> None:
+        """Continue the fork server, because a stopped one answers and reports nothing."""
+        assert self._server is not None
+        os.kill(self._server[0].pid, signal.SIGCONT)
 
     def close(self) -> None:
         """Kill the fork server and the nodes that still run."""
@@ -127,13 +131,11 @@ class LaunchedProcess:
         if self.poll() is None:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pid, number)
+            self._launcher.wake_server()
 
-    def end(self, timeout: float) -> None:
-        """Wait for the process to end, and kill it after `timeout` seconds."""
+    def wait(self, timeout: float) -> None:
+        """Wait at most `timeout` seconds for the process to end."""
         self._launcher.wait(self, timeout)
-        self.send_signal(signal.SIGKILL)
-        while self.returncode is None:
-            self._launcher.wait(self, ANSWER_SECONDS)
 
 
 def _start_server() -> tuple[subprocess.Popen[bytes], socket.socket]:

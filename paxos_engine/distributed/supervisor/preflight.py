@@ -7,7 +7,7 @@ import errno
 import ipaddress
 import logging
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -145,6 +145,25 @@ def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> 
         )
 
 
+def check_disks(
+    spec: ClusterSpec,
+    key: ClusterKey,
+    stores: Sequence[NodeStore],
+    *,
+    hanging: Collection[str],
+    new: bool,
+) -> None:
+    """Make sure that nodes may start from their `stores`. Other disks may be `hanging`."""
+    peers = check_peers(spec, key, [store.name for store in stores])
+    for peer in peers:
+        if new and peer.slow_disk:  # it may be the only one to know that a node has run
+            raise StorageError(f"{peer.name} cannot tell which disks it knows: {peer.reason}")
+    seen = nodes_seen(spec, peers, hanging)
+    prepare_disks(spec, stores, seen, new=new)
+    repair_clients(spec, stores, seen)
+    check_not_replaced(stores, peers)
+
+
 def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:
     """Compare the cluster file with that of the running peers, and return their status."""
     with StatusPoller(spec, key, [name for name in spec.nodes if name not in names]) as poller:
@@ -157,10 +176,12 @@ def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> lis
     return peers
 
 
-def nodes_seen(spec: ClusterSpec, peers: Sequence[NodeStatus]) -> set[str]:
+def nodes_seen(
+    spec: ClusterSpec, peers: Sequence[NodeStatus], hanging: Collection[str]
+) -> set[str]:
     """Return the nodes that are known to have run before."""
     seen = {name for peer in peers for name in (*peer.seen, *peer.heard_at)}
-    for name in spec.nodes:
+    for name in set(spec.nodes).difference(hanging):
         with contextlib.suppress(StorageError):  # reported when that node is started
             state = NodeStore(spec, name).read_state()
             seen.update(state.seen if state else ())

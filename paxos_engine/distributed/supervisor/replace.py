@@ -22,6 +22,7 @@ from paxos_engine.distributed.advice_text import (
     restart_command,
 )
 from paxos_engine.distributed.control import Control, NodeStatus, ReplaceDisk
+from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import find_advice, is_sound
 from paxos_engine.distributed.node_store import NodeStore, StoredDisk
@@ -91,6 +92,9 @@ def replace_disks(
     with contextlib.ExitStack() as locks:
         locks.enter_context(handing_over(spec.directory, service_user(spec.directory)))
         nodes = _poll(spec, key, names)
+        reported = {n: nodes[n].hanging_disk for n in names if n in nodes and nodes[n].hanging_disk}
+        if hanging := reported or find_hanging(spec, names):
+            raise StorageError(hanging_refusal(hanging))
         supervised = [name for name in names if _is_supervised(spec, nodes.get(name))]
         unsupervised = [name for name in names if name not in supervised]
         for name in unsupervised:
@@ -133,7 +137,9 @@ def replace_disks(
 def _up_names(spec: ClusterSpec, nodes: Mapping[str, NodeStatus]) -> tuple[str, ...]:
     """Return this machine's nodes that another `up` can start; nothing if that is all of them."""
     local = preflight.select_nodes(spec, ())
-    down = [name for name in local if name not in nodes and not NodeStore(spec, name).is_missing]
+    stopped = [name for name in local if name not in nodes]
+    hanging = find_hanging(spec, stopped)
+    down = [name for name in stopped if name in hanging or not NodeStore(spec, name).is_missing]
     return () if down == local else tuple(down)
 
 

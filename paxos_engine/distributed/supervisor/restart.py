@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from paxos_engine.distributed.advice import Nodes, compaction_point, lacks_history
 from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
+from paxos_engine.distributed.disk_worker import hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
@@ -204,6 +205,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
                 f"the paxos-tui up of {node.name} does not answer at {self._spec.nodes[node.name]}:"
                 " start it there, or check the network and the key"
             )
+        if node.hanging_disk and not self._force:
+            return hanging_refusal({node.name: node.hanging_disk})
         return node.reason if node.status == "refused" else ""
 
 

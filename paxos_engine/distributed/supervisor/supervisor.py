@@ -25,6 +25,7 @@ from paxos_engine.distributed.control import (
     Restart,
     SetFaults,
 )
+from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.node_store import LostDisk, NodeStore
 from paxos_engine.distributed.ownership import handing_over, service_user
@@ -34,13 +35,24 @@ from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
+from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
 from paxos_engine.distributed.supervisor.launcher import Launcher
+from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
-from paxos_engine.storage.disk import InUse
+from paxos_engine.storage.disk import InUse, StorageError
 from paxos_engine.wire.pump import PortInUse
 
 TICK_MILLISECONDS: Final = 50
+
+DISK_TICK_MILLISECONDS: Final = 2
+"""The tick while a reply waits for a healthy disk."""
+
+START_SECONDS: Final = 5.0
+"""How long a node whose disk hangs may keep the others from being ready."""
+
+KILL_SECONDS: Final = 0.4
+"""How long a stop waits for killed processes. One that waits for a disk may not end."""
 
 NOTICE_SECONDS: Final = 1.0
 """How long a drain may take before the log explains the wait."""
@@ -68,8 +80,14 @@ class Supervisor:
         self._spec = spec
         self._key = key
         self._children: dict[Child, RpcServer] = {}
+        self._replies = DeferredReplies()
         self._stop = StopRequest()
         self._listeners: Listeners | None = None
+
+    @property
+    def started_names(self) -> list[str]:
+        """The nodes that have read their disks."""
+        return [child.name for child in self._children if child.status.status != "starting"]
 
     def stop(self) -> None:
         """Make `run` stop the nodes and return; safe in a signal handler or another thread.
@@ -84,7 +102,7 @@ class Supervisor:
         """Run the nodes until `stop`.
 
         Args:
-            on_ready: called once every node has read its disk and listens.
+            on_ready: called once every node has read its disk and listens, unless that hangs.
             new: create the disks.
             accept_damaged_tail: see `read_log`.
 
@@ -99,35 +117,50 @@ class Supervisor:
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
         with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
-            try:
-                stores = [resources.enter_context(NodeStore(spec, name)) for name in self.names]
-                preflight.check_not_retired(spec)
-                preflight.check_addresses(spec, self.names)
-            except (InUse, PortInUse):
-                preflight.check_not_held(spec, key, self.names)
-                raise
-            peers = preflight.check_peers(spec, key, self.names)
-            seen = preflight.nodes_seen(spec, peers)
-            preflight.prepare_disks(spec, stores, seen, new=new)
-            preflight.repair_clients(spec, stores, seen)
-            preflight.check_not_replaced(stores, peers)
+            node_files = self._open_files(resources, new=new)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
             launcher = resources.enter_context(contextlib.closing(Launcher()))
             resources.callback(self._stop_children)
-            for store in stores:
-                server = RpcServer(listeners, spec, store.name, "control", ControlRequest)
-                self._children[Child(spec, key, store, accept_damaged_tail, launcher)] = server
+            for files in node_files:
+                server = RpcServer(listeners, spec, files.name, "control", ControlRequest)
+                self._children[Child(spec, key, files, accept_damaged_tail, launcher)] = server
             if self._start_children():
                 on_ready()
                 self._watch_children()
             self._drain_clients()
         _log.info("stopped")
 
+    def _open_files(self, resources: contextlib.ExitStack, *, new: bool) -> list[NodeFiles]:
+        """Lock and check the nodes' files. For a disk that hangs, that is left to its start."""
+        spec = self._spec
+        hanging = find_hanging(spec, spec.nodes)
+        if hanging and new:
+            raise StorageError(hanging_refusal(hanging))
+        check = partial(preflight.check_disks, spec, self._key, hanging=hanging, new=new)
+        stores = [NodeStore(spec, name) for name in self.names]
+        node_files = [
+            NodeFiles(spec, store, partial(check, [store]) if store.name in hanging else None)
+            for store in stores
+        ]
+        resources.callback(_close_files, node_files)
+        answering = [store for store in stores if store.name not in hanging]
+        try:
+            for store in answering:
+                store.renew_lock()
+            preflight.check_not_retired(spec)
+            preflight.check_addresses(spec, self.names)
+        except (InUse, PortInUse):
+            preflight.check_not_held(spec, self._key, self.names)
+            raise
+        check(answering)
+        return node_files
+
     def _start_children(self) -> bool:
         """Start all nodes and wait for them; return False if `stop` came first."""
         for child in self._children:
             child.start()
+        deadline = time.monotonic() + START_SECONDS
         while not self._stop.is_set:
             nodes = self._serve()
             for child, node in zip(self._children, nodes, strict=True):
@@ -135,7 +168,9 @@ class Supervisor:
                     raise LostDisk(f"{node.name} cannot start: {node.reason}", node.name)
                 if node.status == "broken" or (child.will_restart and not self._stop.is_set):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
-            if all(node.status != "starting" for node in nodes):
+            late = [node for node in nodes if node.status == "starting"]
+            only_hanging = len(late) < len(nodes) and all(node.hanging_disk for node in late)
+            if not late or (only_hanging and time.monotonic() >= deadline):
                 return True
         return False
 
@@ -182,15 +217,20 @@ class Supervisor:
             poller.register(server.socket, READABLE)
             if child.channel is not None:
                 poller.register(child.channel.fileno(), READABLE)
-        ready = dict(poller.poll(TICK_MILLISECONDS))
+        tick = DISK_TICK_MILLISECONDS if self._replies.has_fresh else TICK_MILLISECONDS
+        ready = dict(poller.poll(tick))
         for child, server in self._children.items():
             child.read_reports()
             child.tick()
             if server.socket in ready:
                 server.serve(partial(self._handle, child))
+        self._replies.tick()
         return [child.status for child in self._children]
 
-    def _handle(self, child: Child, caller: Caller, request: ControlRequest) -> object:
+    def _handle(self, child: Child, caller: Caller, request: ControlRequest) -> None:
+        self._replies.add(self._children[child], caller, self._answer(child, request))
+
+    def _answer(self, child: Child, request: ControlRequest) -> Deferred[object]:
         match request:
             case GetSettings():
                 return self._spec.settings
@@ -198,18 +238,18 @@ class Supervisor:
                 if request.lease is not None:
                     child.lease.request(request.lease)
                 child.read_reports()  # earlier requests may have taken long
-                return child.status_with_disks()
+                return (yield from child.status_with_disks())
             case Restart() | Control("recover") if self._stop.is_set:
                 raise RpcError(f"the paxos-tui up of {child.name} is stopping")
             case Restart():
                 child.lease.check(request.owner)
-                child.restart(force=request.force)
+                yield from child.restart(force=request.force)
             case ReplaceDisk():
-                child.replace_disk(request.number)
+                yield from child.replace_disk(request.number)
             case ReadEvents():
-                return child.read_events(request)
+                return (yield from child.read_events(request))
             case Control():
-                child.control(request.action)
+                yield from child.control(request.action)
             case SetFaults():
                 child.set_faults(request)
         return child.status
@@ -217,9 +257,22 @@ class Supervisor:
     def _stop_children(self) -> None:
         for child in self._children:
             child.terminate()
-        deadline = time.monotonic() + STOP_SECONDS
+        self._wait_for_children(STOP_SECONDS)
+        for child in self._children:
+            child.kill()
+        self._wait_for_children(KILL_SECONDS)
+
+    def _wait_for_children(self, timeout: float) -> None:
+        deadline = time.monotonic() + timeout
         for child in self._children:
             child.wait(max(0.0, deadline - time.monotonic()))
+
+
+def _close_files(node_files: Sequence[NodeFiles]) -> None:
+    for files in node_files:
+        files.begin_close()
+    for files in node_files:
+        files.disk.join()
 
 
 def _all_broken(nodes: Sequence[NodeStatus]) -> bool:
