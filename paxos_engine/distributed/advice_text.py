@@ -141,6 +141,24 @@ def restart_command(spec: ClusterSpec, nodes: Nodes) -> str:
     return f"paxos-tui restart {_directory(spec)} {_names(nodes)}"
 
 
+def undo_steps(spec: ClusterSpec, leader: NodeStatus, witnesses: Nodes) -> list[Step]:
+    """Return the way back for a leader whose results differ from those of `witnesses`."""
+    text = f"{_on_host(spec, leader)}put the earlier state machine back, and run"
+    command = restart_command(spec, [leader])
+    if not witnesses:
+        # Nothing that runs has the earlier results, so the way back looks like a change too.
+        return [Step(text, f"{command} --force").after("unless this restart was the way back,")]
+    stored = (
+        f"if {leader.name} still differs, it has stored the new results in a snapshot: move its"
+        f" data/{leader.name} away, and follow"
+    )
+    return [
+        Step(f"keep {_names(witnesses)} running: a takeover by {leader.name} changes the answers"),
+        Step(text, command),
+        Step(stored, f"paxos-tui status {_directory(spec)}"),
+    ]
+
+
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:
     if hanging := [node for node in advice.nodes if node.hanging_disk]:
         yield Step(f"make the disk of {_names(hanging)} answer again")
@@ -178,12 +196,15 @@ def _replace(spec: ClusterSpec, lost: Nodes) -> Iterator[Step]:
 
 
 def _way_out(spec: ClusterSpec, advice: Advice, rescue: Rescue | None) -> list[Step]:
-    """Return the steps to a new cluster, from the disks or the backup, whichever has more."""
+    """Return the steps to a new cluster, from the disks or the backup, or to finding that out."""
     directory = _directory(spec)
     gather = ""
     if any(_directory(spec, node) != directory or _on_host(spec, node) for node in advice.nodes):
         gather = f", copy the present data and state of {_names(advice.nodes)} into {directory},"
     stop = "once the backup is written, stop every up" if rescue else "stop every up"
+    if any(node.has_log_fault for node in advice.lost) and rescue != "with quorum":
+        # The logs may be complete copies, and the nodes save their memory when they stop.
+        return [Step(f"{stop}, start it again, and do what it prints")]
     successor = f"paxos-tui init NEW --from {directory}"
     restore = "paxos-tui init NEW --from FILE"
     if advice.kind == "successor":
@@ -198,7 +219,7 @@ def _way_out(spec: ClusterSpec, advice: Advice, rescue: Rescue | None) -> list[S
     if advice.kind == "backup" and rescue:
         return [Step(f"{accept}: {stop} and run", restore)]
     if advice.kind == "backup":
-        return [Step("only a backup is left")]
+        return [Step("only a backup is left: restore it with", restore)]
     if rescue is None:
         text = f"{accept}: unless a backup reaches further, {stop}{gather} and run"
         return [Step(text, f"{successor} --accept-loss")]

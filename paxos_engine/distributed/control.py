@@ -85,6 +85,7 @@ class NodeStatus(Struct, frozen=True):
         volume: the device number of that file system, on its machine.
         hanging_disk: its directory that does not answer, if any. Versions up to 0.6.0 do not say.
         slow_disk: whether its files were not read in time, so that `seen` and `disks` may be old.
+        uptime: for how many seconds its process has run. Versions up to 0.6.0 do not say.
     """
 
     name: str
@@ -127,6 +128,7 @@ class NodeStatus(Struct, frozen=True):
     volume: int | None = None
     hanging_disk: str = ""
     slow_disk: bool = False
+    uptime: float | None = None
 
     @property
     def takes_part(self) -> bool:

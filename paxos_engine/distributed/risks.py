@@ -13,6 +13,7 @@ from paxos_engine.distributed.disk_use import room_to_go_on
 from paxos_engine.distributed.disk_worker import hanging_text
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
 from paxos_engine.roles.quorum import majority
 
 Kind: TypeAlias = Literal[
@@ -63,7 +64,7 @@ def find_risks(
 def find_unchecked(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None) -> Iterator[Risk]:
     """Yield the risks about which the running nodes tell too little."""
     leaders = [node for node in nodes if node.name in spec.leaders and node.status == "up"]
-    pairs = [pair for pair in combinations(leaders, 2) if _last_common_instance(*pair) is None]
+    pairs = [pair for pair in combinations(leaders, 2) if last_common_instance(*pair) is None]
     if names := _names([node for node in leaders if any(node in pair for pair in pairs)]):
         text = f"the results of {' '.join(names)}, which report no common instance"
         yield Risk("diverged", text, names)
@@ -137,8 +138,7 @@ def _divergence(nodes: Nodes) -> Iterator[Risk]:
     differing = [
         (one, other, instance)
         for one, other in combinations(nodes, 2)
-        if (instance := _last_common_instance(one, other)) is not None
-        and _hashes(one)[instance] != _hashes(other)[instance]
+        if (instance := differing_instance(one, other)) is not None
     ]
     if not differing:
         return
@@ -149,16 +149,6 @@ def _divergence(nodes: Nodes) -> Iterator[Risk]:
         " the state machine is not deterministic, or its code is not the same everywhere",
         _names([node for node in nodes if any(node in pair for pair in differing)]),
     )
-
-
-def _hashes(node: NodeStatus) -> dict[int, str]:
-    if node.applied is None or node.state_hash is None:
-        return {}
-    return node.earlier_hashes | {node.applied: node.state_hash}
-
-
-def _last_common_instance(one: NodeStatus, other: NodeStatus) -> int | None:
-    return max(_hashes(one).keys() & _hashes(other).keys(), default=None)
 
 
 def _filling_log(

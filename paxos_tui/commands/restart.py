@@ -16,6 +16,7 @@ from paxos_tui.commands.shared.cluster_dir import (
     timeout_option,
 )
 from paxos_tui.commands.shared.options import node_names
+from paxos_tui.commands.shared.steps import steps_text
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.supervisor.restart import Restarter
@@ -36,11 +37,19 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
     It also starts a broken node, once you have mended the cause. To load a new version of
     paxos-tui or an edited cluster.toml, restart up instead.
 
-    The exit code is 0 if all are back, 1 if one is not, and 2 if a step was refused.
+    A leader loads your state machine again. If it then gets other results for the old commands, no
+    further node is restarted.
+
+    The exit code is 0 if all are back, 1 if one is not or differs, and 2 if a step was refused.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.spec import load_spec
-    from paxos_engine.distributed.supervisor.restart import NotBack, Restarter, RestartRefused
+    from paxos_engine.distributed.supervisor.restart import (
+        NotBack,
+        Restarter,
+        RestartRefused,
+        ResultsDiffer,
+    )
 
     if not (nodes := node_names(names)):
         raise click.UsageError("name the nodes to restart, such as A1 L1, or all")
@@ -53,12 +62,15 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
                 _restart_each(restarter, restarter.plan(nodes), directory)
             except NotBack as error:
                 _warn(str(error))
+                if isinstance(error, ResultsDiffer):
+                    click.echo(steps_text("To go back:", error.steps), err=True)
                 sys.exit(1)
 
 
 def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> None:
     """Restart `names`. If that ends early, print the command that does the rest."""
     from paxos_engine.distributed.log_format import printable
+    from paxos_engine.distributed.supervisor.restart import ResultsDiffer
 
     left = list(names)
     problem = ""
@@ -70,6 +82,9 @@ def _restart_each(restarter: Restarter, names: list[str], directory: Path) -> No
             click.echo(f"{name} is restarting.")
             problem = restarter.wait(before)
             click.echo(f"{name} is back after {time.monotonic() - began:.1f} s.")
+    except ResultsDiffer:
+        left.clear()  # the rest must keep running
+        raise
     finally:
         if left and left != names:
             command = shlex.join(["paxos-tui", "restart", str(directory), *left])

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 import math
-import shutil
 import sys
 import textwrap
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -19,9 +18,9 @@ from paxos_tui.commands.shared.cluster_dir import (
     one_line_errors,
     timeout_option,
 )
+from paxos_tui.commands.shared.steps import output_width, steps_text
 
 if TYPE_CHECKING:
-    from paxos_engine.distributed.advice_text import Step
     from paxos_engine.distributed.control import NodeStatus
     from paxos_engine.distributed.risks import Risk
     from paxos_engine.distributed.spec import ClusterSpec
@@ -43,8 +42,8 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
     client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
 
-    It warns of lost or nearly full disks, leaders whose states differ, a log that nears retain, and
-    a cluster that one more failure would stop.
+    It warns of lost, hanging or nearly full disks, leaders whose states differ, a log that nears
+    retain, and a cluster that one more failure would stop.
     """
     from paxos_engine.distributed.advice_text import advice_steps, one_line
     from paxos_engine.distributed.keys import load_key
@@ -75,10 +74,9 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
         }
         click.echo(json.dumps({**summary, "advice": advice, **risks, "nodes": nodes}))
     else:
-        width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
-        click.echo("\n".join(table_lines(nodes, width)))
+        click.echo("\n".join(table_lines(nodes, output_width())))
         if steps:
-            click.echo("\n".join(["", "What helps:", *map(printable, step_lines(steps, width))]))
+            click.echo(steps_text("What helps:", steps))
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
         else:
@@ -153,17 +151,6 @@ def _aligned(nodes: list[dict[str, Any]], columns: tuple[str, ...]) -> list[str]
     rows += [["-" if node[key] is None else str(node[key]) for key in columns] for node in nodes]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return ["  ".join(map(str.ljust, row, widths)) for row in rows]
-
-
-def step_lines(steps: Iterable[Step], width: int) -> Iterator[str]:
-    """Yield the lines of the advice. A command is never broken, so that it can be copied."""
-    for step in steps:
-        if len(line := f"- {step}") <= width:
-            yield line
-            continue
-        yield from textwrap.wrap(f"- {step.text}", width, subsequent_indent="  ")
-        if step.command:
-            yield f"  {step.command}"
 
 
 def _note(node: dict[str, Any]) -> str:

@@ -22,7 +22,7 @@ from paxos_engine.distributed.local_disks import find_advice
 from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.status import assess
 from paxos_engine.distributed.supervisor import preflight, replace
-from paxos_tui.commands.status import step_lines
+from paxos_tui.commands.shared.steps import step_lines
 from tests.distributed.commands import mistake, run
 from tests.distributed.disks import LAST, NUMBER
 from tests.distributed.inspection import stored
@@ -91,14 +91,14 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
     backup = cluster.back_up() if saves else None
     cluster.running.clear()
     command = ("init", new, "--from", cluster.spec.directory)
-    if text.endswith("paxos-tui init NEW --from FILE"):
+    if saves and text.endswith("paxos-tui init NEW --from FILE"):
         reach = re.search(r"reaches instance (\d)", mistake(*command))
         assert bool(reach) == ("see how far the disks reach" in text)
         if not reach or int(reach[1]) <= backup.instance:
             restore_cluster(new, backup)
             assert stored(new) == in_memory - 1
             return "restore"
-    if text.endswith("only a backup is left"):
+    if text.endswith("only a backup is left: restore it with paxos-tui init NEW --from FILE"):
         assert mistake(*command, "--accept-loss").endswith("only a backup is left")
         return "backup"
     if re.search(r"paxos-tui init NEW --from \S+ --accept-loss", text):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -78,18 +79,35 @@ def advised_commands(cluster: LocalCluster) -> list[list[str]]:
 )
 def test_the_advice_saves_every_answered_command(cluster, tamper, caplog) -> None:
     answered = lose_all_logs(cluster, tamper, cluster.directory / "data")
-    save, *others, restore = advised_commands(cluster)
+    (save,) = advised_commands(cluster)
     assert f"Before you stop anything, run paxos-tui {shlex.join(save)}" in caplog.text
     with pytest.raises(RpcError, match="L1 cannot recover: its log was"):
         cluster.request("L1", Control("recover"))
     assert run(*save).exit_code == 0
     cluster.stop()
-    if others:  # these compare the disks with the backup, and either has everything
-        compare, accept = others
-        assert run(*compare).exit_code == 0 or run(*accept).exit_code == 0
-        assert stored(Path("NEW").rename("from-disks")) >= answered
-    assert run(*restore).exit_code == 0
+    assert run("init", "NEW", "--from", "FILE").exit_code == 0
     assert stored(Path("NEW")) >= answered
+    renaming, then, *_ = mistake("up", cluster.directory).split("; ")
+    assert then.startswith("then run up again")
+    subprocess.run(re.search("mv .*", renaming)[0], shell=True, check=True)
+    cluster.start()
+    assert int(run("submit", cluster.directory, "get n").output) >= answered
+
+
+@pytest.mark.slow
+def test_a_restart_of_up_is_enough_after_an_idle_cluster_was_moved(cluster) -> None:
+    assert run("submit", cluster.directory, "incr n").output == "1\n"
+    for name in cluster.spec.leaders:
+        wait_for(lambda name=name: cluster.status(name).extent.chosen >= 2)
+    tampering.move_to_another_volume(cluster.directory / "data")
+    wait_for(lambda: all(cluster.status(name).log_state == "lost" for name in SERVERS))
+    advice = json.loads(run("status", cluster.directory, "--json").stdout)["advice"]
+    assert advice.split("; ")[1:] == [
+        "once the backup is written, stop every up, start it again, and do what it prints"
+    ]
+    cluster.stop()
+    cluster.start()
+    assert run("submit", cluster.directory, "get n").output == "1\n"
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import Options
 from paxos_engine.distributed.supervisor import restart
-from tests.distributed.commands import run
+from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import stored
 from tests.distributed.machines import start_machines
@@ -31,6 +31,16 @@ class Machine:
     def apply(self, value): return " ".join(set("abcdefghijklmnop"))
     def snapshot(self): return b""
     def restore(self, data): pass
+"""
+
+TILL = """
+class Till:
+    total = 0
+    def apply(self, value):
+        self.total += {price} * (value == "incr n")
+        return str(self.total)
+    def snapshot(self): return str(self.total).encode()
+    def restore(self, data): self.total = int(data)
 """
 
 
@@ -69,16 +79,21 @@ def type_in(command: str) -> None:
     assert result.exit_code == 0, (result.output, result.exception)
 
 
+def save_and_restart_up(cluster: LocalCluster, found: dict) -> None:
+    (save,) = commands_in(found)
+    type_in(save)
+    assert found["advice"].endswith("start it again, and do what it prints")
+    cluster.stop()
+    type_in(mistake("up", cluster.directory).rpartition("paxos-tui ")[2])
+
+
 @pytest.mark.slow
 def test_every_disk_is_deleted_under_a_running_cluster(cluster: LocalCluster) -> None:
     assert kinds(status(cluster)) == []
     shutil.rmtree(cluster.directory / "data")
     found = status(cluster, 0.5)
     assert (found["can_choose"], kinds(found)) == (False, ["disk_lost"])
-    save, restore = commands_in(found)
-    type_in(save)
-    cluster.stop()
-    type_in(restore)
+    save_and_restart_up(cluster, found)
     assert stored(Path("NEW")) == 21
 
 
@@ -103,10 +118,7 @@ def test_the_last_copy_is_in_the_memory_of_a_leader_without_a_quorum(cluster) ->
         cluster.control(name, "kill")
     for part in ("data", "state"):
         shutil.rmtree(cluster.directory / part)
-    save, restore = commands_in(status(cluster, 0.5))
-    type_in(save)
-    cluster.stop()
-    type_in(restore)
+    save_and_restart_up(cluster, status(cluster, 0.5))
     assert stored(Path("NEW")) == 21
 
 
@@ -161,3 +173,31 @@ def test_leaders_with_their_own_hash_seeds_reveal_the_order_of_a_set(tmp_path, m
         wait_for(lambda: first.status("L1").applied == second.status("L2").applied >= 3)
         assert first.status("L1").earlier_hashes.keys() >= {2}
         assert kinds(status(first)) == ["diverged"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("later_sales", [0, 20], ids=["replayed", "in a snapshot"])
+def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch, later_sales):
+    monkeypatch.chdir(tmp_path)  # for FILE
+    cluster = LocalCluster(tmp_path / "c", machine="shop:Till", options=Options(snapshot_every=20))
+    module = cluster.directory / "shop.py"
+    module.write_text(TILL.format(price=5))
+    with cluster:
+        count(cluster, 10)
+        module.write_text(TILL.format(price=70))
+        result = run("restart", cluster.directory, "L1", "L2")
+        assert result.exit_code == 1
+        go_back, _ = re.findall("paxos-tui (.*)", result.stderr)
+        leader = go_back.split()[-1]
+        count(cluster, later_sales)
+        module.write_text(TILL.format(price="(2 + 3)"))
+        assert run(*shlex.split(go_back)).exit_code == bool(later_sales)
+        if later_sales:
+            cluster.spec.data_dir(leader).rename("away")
+            save, replace = commands_in(status(cluster))
+            type_in(save)
+            cluster.control(leader, "kill")
+            type_in(replace)
+            wait_for(lambda: cluster.status(leader).takes_part)
+        type_in(f"restart {cluster.directory} L1 L2")
+        assert run("submit", cluster.directory, "total").output == f"{5 * (10 + later_sales)}\n"

@@ -150,6 +150,46 @@ def test_a_node_that_does_not_count_again_ends_the_run(cluster, name, state, rea
     assert f"run: paxos-tui restart {cluster.directory} A2\n" in result.stdout
 
 
+OLD_CODE = {"state_hash": "old", "earlier_hashes": {8: "same"}}
+NEW_CODE = {"state_hash": "new"}
+
+
+@pytest.mark.parametrize("flags", [[], ["--force"]])
+def test_a_leader_with_other_results_ends_the_run_until_the_code_is_back(cluster, flags) -> None:
+    cluster.change(L1=OLD_CODE, L2=OLD_CODE)
+    cluster.after_restart["L1"] = NEW_CODE
+    result = run("restart", cluster.directory, "L1", "L2", *flags)
+    assert (result.exit_code, len(cluster.orders)) == (1, 1)
+    assert "L1 now gets other results than L2" in result.stderr
+    assert f"back, and run paxos-tui restart {cluster.directory} L1\n" in result.stderr
+    assert "remaining" not in result.output
+    cluster.after_restart["L1"] = OLD_CODE
+    assert run("restart", cluster.directory, "L1", "L2").exit_code == 0
+
+
+@pytest.mark.parametrize(("uptimes", "older"), [((9, 1), "L1"), ((1, 9), "L2"), ((1, None), "L2")])
+def test_the_older_of_two_differing_leaders_stops_only_by_force(cluster, uptimes, older) -> None:
+    cluster.change(L1=NEW_CODE | {"uptime": uptimes[0]}, L2=NEW_CODE | {"uptime": uptimes[1]})
+    cluster.change(**{older: OLD_CODE})
+    cluster.after_restart[older] = NEW_CODE
+    assert f"than {older}, which has run for longer" in mistake("restart", cluster.directory, older)
+    assert run("restart", cluster.directory, older, "--force").exit_code == 0
+
+
+def test_a_leader_without_peers_is_compared_with_its_own_past(cluster) -> None:
+    cluster.change(L1=DOWN, L2=OLD_CODE)
+    cluster.after_restart["L2"] = NEW_CODE
+    result = run("restart", cluster.directory, "L2", "--force")
+    assert (result.exit_code, "results than before its restart" in result.stderr) == (1, True)
+
+
+def test_an_equal_hash_from_before_the_last_answers_is_not_enough(cluster) -> None:
+    cluster.change(L1=OLD_CODE, L2=OLD_CODE)
+    cluster.after_restart["L1"] = NEW_CODE | {"applied": 11}
+    result = run("restart", cluster.directory, "L1", "L2", "--timeout=0.1")
+    assert (len(cluster.orders), "have not been compared" in result.stderr) == (1, True)
+
+
 def test_an_order_without_a_reply_is_not_called_refused(cluster) -> None:
     cluster.error = Unreachable("A1 does not answer")
     result = run("restart", cluster.directory, "A1")

@@ -128,6 +128,7 @@ class Child:
             pid=pid,
             incarnation=self._incarnation,
             clock=now,
+            uptime=None if pid is None else now - self._started_at,
             stopping=report.stopping or self._is_stopping or self._starts_again,
             version=self._version,
             wire_version=codec.VERSION,

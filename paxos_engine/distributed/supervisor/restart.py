@@ -12,12 +12,14 @@ from typing import Final
 from msgspec.structs import replace
 
 from paxos_engine.distributed.advice import Nodes, compaction_point, lacks_history
+from paxos_engine.distributed.advice_text import Step, restart_command, undo_steps
 from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.disk_worker import hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
+from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
 from paxos_engine.distributed.status import StatusPoller, assess
 from paxos_engine.distributed.versions import has_answered
 from paxos_engine.runtime.config import ConfigError
@@ -47,6 +49,14 @@ class NotBack(Exception):
     """A node was told to restart, and does not count again; the message is one line."""
 
 
+class ResultsDiffer(NotBack):
+    """A restarted leader has got other results than were answered. `steps` say what helps."""
+
+    def __init__(self, message: str, steps: Sequence[Step]) -> None:
+        super().__init__(message)
+        self.steps = steps
+
+
 class Restarter(contextlib.AbstractContextManager["Restarter"]):
     """Restarts nodes from any machine. A supervisor completes a restart even if this one ends.
 
@@ -74,6 +84,7 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
         self._poller = StatusPoller(spec, key, spec.nodes)
         self._notify = notify
         self._lease = Lease(secrets.token_hex(8), LEASE_SECONDS)
+        self._had_differed = False  # whether the leader that restarts differed from its peers
 
     def __exit__(self, *error: object) -> None:
         with self._poller:
@@ -104,7 +115,9 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
             RestartRefused: the cluster needs the node, or its supervisor refuses or is silent.
             NotBack: the supervisor may have got the order, but has not confirmed it.
         """
-        node = _find(self._check([name]), name)
+        nodes = self._check([name])
+        node = _find(nodes, name)
+        self._had_differed = bool(_differing_peers(nodes, node))
         try:
             with RpcClient(self._spec, self._key, name) as client:
                 if node.version:
@@ -125,6 +138,7 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
         Raises:
             NotBack: its new process has ended, or it does not count in time.
+            ResultsDiffer: it is a leader, and its state machine now gives other results.
         """
         name = before.name
         deadline = time.monotonic() + self._timeout
@@ -138,7 +152,9 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
                 raise NotBack(f"{name} has not come back: {node.reason}")
             if is_new and node.status == "up":
                 first_reports = {node.name: node for node in nodes if node.leading} | first_reports
+                self._compare_results(nodes, node, before)
                 lack = what_it_lacks(self._spec, nodes, node, first_reports)
+                lack = lack or _why_not_compared(nodes, node, first_reports)
             else:
                 lack = f"it is {'still stopping' if node.stopping else node.status}"
             if not lack:
@@ -146,6 +162,20 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
             if time.monotonic() >= deadline:
                 raise NotBack(f"{name} does not count again after {self._timeout:g} s: {lack}")
             time.sleep(RETRY_SECONDS)
+
+    def _compare_results(self, nodes: Nodes, node: NodeStatus, before: NodeStatus) -> None:
+        """Raise ResultsDiffer unless a restarted leader agrees with its peers and its past."""
+        if peers := _differing_peers(nodes, node):
+            witness = " and ".join(peer.name for peer in peers)
+        elif not self._had_differed and differing_instance(node, before) is not None:
+            witness = "before its restart"
+        else:
+            return
+        raise ResultsDiffer(
+            f"{node.name} now gets other results than {witness} for the same commands: its state"
+            " machine has changed, or is not deterministic. No further node was restarted.",
+            undo_steps(self._spec, node, peers),
+        )
 
     def _check(self, names: Sequence[str], *, is_plan: bool = False) -> Nodes:
         """Return the status of every node, once nothing speaks against restarting `names`."""
@@ -158,6 +188,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
             if not (refusal or self._force or may_improve):
                 refusals = (why_needed(self._spec, nodes, target) for target in targets)
                 refusal = next(filter(None, refusals), "")
+            if not (refusal or self._force or is_plan):  # an earlier step may end the difference
+                refusal = _why_witness(self._spec, nodes, targets[0])
             if not refusal:
                 return nodes
             if time.monotonic() >= deadline:
@@ -219,6 +251,39 @@ def why_needed(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
         )
     outage = _outage_without(spec, nodes, node)
     return outage and f"{outage}; --force restarts it anyway"
+
+
+def _differing_peers(nodes: Nodes, node: NodeStatus) -> Nodes:
+    return [peer for peer in nodes if differing_instance(node, peer) is not None]
+
+
+def _why_witness(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
+    """Refuse to stop a leader that has the answered results, while one with newer code differs."""
+    newer = [peer for peer in _differing_peers(nodes, node) if _has_run_longer(node, peer)]
+    if not newer:
+        return ""
+    return (
+        f"{newer[0].name} gets other results than {node.name}, which has run for longer: put the"
+        f" earlier state machine back, and run {restart_command(spec, newer)}; --force restarts"
+        f" {node.name} anyway, which may change what was answered"
+    )
+
+
+def _has_run_longer(node: NodeStatus, peer: NodeStatus) -> bool:
+    if node.uptime is None or peer.uptime is None:
+        return node.leading  # a restart would have ended that
+    return node.uptime > peer.uptime
+
+
+def _why_not_compared(nodes: Nodes, node: NodeStatus, first_reports: dict[str, NodeStatus]) -> str:
+    """Say that a leader and a busy primary share no hash yet that covers the earlier answers."""
+    primary = next((report for report in nodes if report.leading), None)
+    if primary is None or not (node.earlier_hashes and primary.earlier_hashes):
+        return ""
+    answered = first_reports[primary.name].applied or 0
+    if (last_common_instance(node, primary) or 0) >= answered:
+        return ""
+    return f"its results have not been compared with those of {primary.name}"
 
 
 def _outage_without(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
