@@ -140,7 +140,8 @@ def run_until_a_power_cut(cluster: Cluster, rng: random.Random) -> None:
                 for server in servers:
                     cluster.recover(server)
         for _ in range(rng.randrange(6)):
-            cluster.submit("incr n")
+            # Many unanswered commands on one key would exhaust the search for a linear order.
+            cluster.submit(f"incr n{rng.randrange(8)}")
         wait(rng.random())
     cut_power(cluster)
 
