@@ -24,6 +24,9 @@ HANG_SECONDS: Final = 2.0
 LONG_CALL_SECONDS: Final = 60.0
 """The same for a call that reads a whole log."""
 
+IDLE_SECONDS: Final = 0.5
+"""How long a thread waits for another call. An attached console asks many times a second."""
+
 
 class _Call(NamedTuple):
     directory: Path
@@ -33,12 +36,18 @@ class _Call(NamedTuple):
 
 
 class DiskWorker:
-    """Runs calls in order. Unlike an executor's, its thread never keeps the program from ending."""
+    """Runs calls in order. Unlike an executor's, its thread never keeps the program from ending.
 
-    def __init__(self) -> None:
+    Args:
+        on_idle: called on that thread whenever all calls are done.
+    """
+
+    def __init__(self, on_idle: Callable[[], None] = lambda: None) -> None:
+        self._on_idle = on_idle
+        self._has_thread = False
         self._calls: deque[_Call] = deque()  # the first one runs
         self._began_at = 0.0
-        self._lock = threading.Lock()
+        self._lock = threading.Condition()
 
     def submit(
         self, directory: Path, function: Callable[[], T], *, is_long: bool = False
@@ -48,8 +57,11 @@ class DiskWorker:
         with self._lock:
             if not self._calls:
                 self._began_at = time.monotonic()
+            if not self._has_thread:
                 threading.Thread(target=self._run, name="paxos-disk", daemon=True).start()
+                self._has_thread = True
             self._calls.append(call)
+            self._lock.notify()
         return call.future
 
     def probe(self, spec: ClusterSpec, name: str) -> None:
@@ -81,9 +93,7 @@ class DiskWorker:
         return ""
 
     def _run(self) -> None:
-        with self._lock:
-            call: _Call | None = self._calls[0]
-        while call is not None:
+        while (call := self._next_call()) is not None:
             try:
                 call.future.set_result(call.function())
             except BaseException as error:
@@ -91,7 +101,14 @@ class DiskWorker:
             with self._lock:
                 self._calls.popleft()
                 self._began_at = time.monotonic()
-                call = self._calls[0] if self._calls else None
+                is_idle = not self._calls
+            if is_idle:
+                self._on_idle()
+
+    def _next_call(self) -> _Call | None:
+        with self._lock:
+            self._has_thread = bool(self._lock.wait_for(lambda: self._calls, IDLE_SECONDS))
+            return self._calls[0] if self._has_thread else None
 
 
 def _look_at(directory: Path) -> None:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-import time
+import contextlib
+import socket
+import threading
 from collections.abc import Generator
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
 
@@ -13,15 +15,11 @@ T = TypeVar("T")
 Deferred: TypeAlias = Generator[None, None, T]
 """Yields while it waits. Then it returns the reply, or None for no reply, or raises RpcError."""
 
-FRESH_SECONDS: Final = 0.1
-"""A healthy disk has answered by then."""
-
 
 class _Request(NamedTuple):
     server: RpcServer
     caller: Caller
     reply: Deferred[object]
-    received_at: float
 
 
 class DeferredReplies:
@@ -29,19 +27,34 @@ class DeferredReplies:
 
     def __init__(self) -> None:
         self._waiting: list[_Request] = []
+        self._woken, self._wake = socket.socketpair()
+        self._woken.setblocking(False)
+        self._wake.setblocking(False)
+        self._closing = threading.Lock()
 
-    @property
-    def has_fresh(self) -> bool:
-        """Whether a reply is likely to be ready at any moment."""
-        since = time.monotonic() - FRESH_SECONDS
-        return any(request.received_at > since for request in self._waiting)
+    def fileno(self) -> int:
+        """Return a descriptor that is readable from `wake` until the next `tick`."""
+        return self._woken.fileno()
+
+    def wake(self) -> None:
+        """Ask for a `tick`, from any thread and also after `close`."""
+        with self._closing, contextlib.suppress(OSError):
+            self._wake.send(b"\0")
+
+    def close(self) -> None:
+        """Close the descriptors."""
+        with self._closing:
+            self._wake.close()
+            self._woken.close()
 
     def add(self, server: RpcServer, caller: Caller, reply: Deferred[object]) -> None:
         """Begin to answer a request."""
-        self._advance(_Request(server, caller, reply, time.monotonic()))
+        self._advance(_Request(server, caller, reply))
 
     def tick(self) -> None:
         """Send the replies that are ready."""
+        with contextlib.suppress(BlockingIOError):
+            self._woken.recv(4096)
         requests = self._waiting
         self._waiting = []
         for request in requests:

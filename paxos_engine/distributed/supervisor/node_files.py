@@ -30,14 +30,19 @@ class NodeFiles:
         spec: the cluster.
         store: the node's files, which are locked unless there is a `preflight`.
         preflight: the checks before the first start, if the disk hung when `up` made them.
+        on_idle: wakes the loop; see `DiskWorker`.
     """
 
     def __init__(
-        self, spec: ClusterSpec, store: NodeStore, preflight: Callable[[], None] | None = None
+        self,
+        spec: ClusterSpec,
+        store: NodeStore,
+        preflight: Callable[[], None] | None = None,
+        on_idle: Callable[[], None] = lambda: None,
     ) -> None:
         self.name = store.name
-        self.disk = DiskWorker()
-        self.events = DiskWorker()  # they may be on another volume
+        self.disk = DiskWorker(on_idle)
+        self.events = DiskWorker(on_idle)  # they may be on another volume
         self.last_state = NodeState(spec.identity)
         self._spec = spec
         self._store = store

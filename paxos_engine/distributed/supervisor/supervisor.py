@@ -45,9 +45,6 @@ from paxos_engine.wire.pump import PortInUse
 
 TICK_MILLISECONDS: Final = 50
 
-DISK_TICK_MILLISECONDS: Final = 2
-"""The tick while a reply waits for a healthy disk."""
-
 START_SECONDS: Final = 5.0
 """How long a node whose disk hangs may keep the others from being ready."""
 
@@ -80,7 +77,7 @@ class Supervisor:
         self._spec = spec
         self._key = key
         self._children: dict[Child, RpcServer] = {}
-        self._replies = DeferredReplies()
+        self._replies: DeferredReplies  # exists during `run`
         self._stop = StopRequest()
         self._listeners: Listeners | None = None
 
@@ -117,6 +114,7 @@ class Supervisor:
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
         with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
+            self._replies = resources.enter_context(contextlib.closing(DeferredReplies()))
             node_files = self._open_files(resources, new=new)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
@@ -140,7 +138,12 @@ class Supervisor:
         check = partial(preflight.check_disks, spec, self._key, hanging=hanging, new=new)
         stores = [NodeStore(spec, name) for name in self.names]
         node_files = [
-            NodeFiles(spec, store, partial(check, [store]) if store.name in hanging else None)
+            NodeFiles(
+                spec,
+                store,
+                partial(check, [store]) if store.name in hanging else None,
+                self._replies.wake,
+            )
             for store in stores
         ]
         resources.callback(_close_files, node_files)
@@ -217,8 +220,8 @@ class Supervisor:
             poller.register(server.socket, READABLE)
             if child.channel is not None:
                 poller.register(child.channel.fileno(), READABLE)
-        tick = DISK_TICK_MILLISECONDS if self._replies.has_fresh else TICK_MILLISECONDS
-        ready = dict(poller.poll(tick))
+        poller.register(self._replies.fileno(), READABLE)
+        ready = dict(poller.poll(TICK_MILLISECONDS))
         for child, server in self._children.items():
             child.read_reports()
             child.tick()
