@@ -77,10 +77,10 @@ class LocalDisks:
         spec = self._spec
         lost = {*lost, *(node.name for node in self._select(stopped, _is_missing))}
         reports = {n.name: replace(n, disk_lost=n.disk_lost or n.name in lost) for n in nodes}
-        if (advice := advise(spec, [*reports.values()])).obstacle is None:
+        if (advice := advise(spec, list(reports.values()))).obstacle is None:
             return advice
         inspected = self._read(stopped, lambda node: _inspected(spec, reports[node.name], nodes))
-        known = [*(reports | inspected).values()]
+        known = list((reports | inspected).values())
         if (advice := advise(spec, known)).way_out is None or advice.way_out.kind == "successor":
             return advice
         # Damaged logs, and those that a new disk has set aside, may still save something.

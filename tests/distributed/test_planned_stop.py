@@ -24,7 +24,7 @@ from paxos_engine.distributed.process.drain import DRAIN_SECONDS, FAREWELL_SECON
 from paxos_engine.distributed.process.session_renewal import RenewingClient
 from paxos_engine.distributed.rpc import Caller
 from paxos_engine.distributed.stop_request import StopRequest
-from paxos_engine.distributed.supervisor import child
+from paxos_engine.distributed.supervisor import node_files
 from paxos_engine.distributed.versions import package_version
 from paxos_engine.faults.plan import FaultPlan
 from tests.distributed.commands import mistake, run
@@ -118,7 +118,7 @@ def test_restart_brings_back_a_node_that_broke_on_a_full_disk(
     monkeypatch.setattr("paxos_engine.distributed.supervisor.restart.SETTLE_SECONDS", 0.0)
     assert "without A1, the primary needs 2 of 3" in mistake("restart", machine.directory, "A1")
     with monkeypatch.context() as full:
-        full.setattr(child, "disk_use", lambda directory: DiskUse(used=0, free=4096))
+        full.setattr(node_files, "disk_use", lambda directory: DiskUse(used=0, free=4096))
         assert "make room first" in mistake("restart", machine.directory, "A3")
 
     (failed_log,) = machine.spec.data_dir("A3").glob("log-*")

@@ -147,7 +147,7 @@ class NodeProcess:
         events = EventWriter(events_dir, launch.incarnation, spec.options.event_bytes)
         self._events = resources.enter_context(contextlib.closing(events))
         watchdog = resources.enter_context(contextlib.closing(DiskWatchdog(self._report_hang)))
-        self._flush_events = lambda: watchdog.call(events_dir, events.flush)
+        self._flush_events: Callable[[], None] = lambda: watchdog.call(events_dir, events.flush)
         # A fresh client id: replies cached for an earlier incarnation must not match new commands.
         protocol = replace(
             spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
