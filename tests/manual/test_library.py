@@ -12,6 +12,7 @@ import pytest
 import paxos_engine
 import paxos_engine.lab
 from docs.tools.generators.api import BUILDING_BLOCKS, GROUPS
+from paxos_engine.roles.history.log import MAX_RESULT_BYTES
 from tests.distributed.harness import LocalCluster
 
 PAGE = Path(__file__).parents[2] / "docs/guide/library.md"
@@ -49,3 +50,8 @@ def test_the_examples_pass_mypy(tmp_path: Path) -> None:
 def test_the_reference_has_every_export_once() -> None:
     listed = " ".join([*GROUPS.values(), *BUILDING_BLOCKS.values()]).split()
     assert sorted(listed) == sorted({*paxos_engine.__all__, *paxos_engine.lab.__all__})
+
+
+def test_the_guide_has_the_limits_of_a_state_machine() -> None:
+    assert f"more than {MAX_RESULT_BYTES:,} bytes is clipped" in TEXT
+    assert f"takes {paxos_engine.ClusterConfig().snapshot_every:,} instances" in TEXT
