@@ -3,8 +3,8 @@
 The modules at the top are Paxos itself. Start with `acceptor_protocol.py` and `leader_protocol.py`,
 or with `paxos-tui help reading`. The folders hold what a running system needs around it.
 
-In comments, "(2.5)" is a section of "Paxos Made Simple", "(rule 4)" is one of the rules for a new
-disk in `paxos-tui help rules`, and "(S12)" is a scenario: `paxos-tui play S12` shows it.
+In comments, "paper 2.5" is a section of "Paxos Made Simple". `paxos-tui help rules` lists
+"new-disk rule 4" under "A new disk", and `paxos-tui play S12` shows "scenario S12".
 """
 
 from typing import TYPE_CHECKING, Final

@@ -99,7 +99,7 @@ class PaxosAcceptor(Role):
         self._page_bytes = page_bytes
         self._rounds = BoundedWatermark(MAX_ROUND_JUMP)
         self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
-        self._mark = 0
+        self._mark = 0  # how many records have been written
         self._last_heartbeat = _LastHeartbeat(ZERO, 0.0)
         self._votes = Votes()
         # Single-instance promises, stored only if they differ from the number of the vote.
@@ -140,7 +140,7 @@ class PaxosAcceptor(Role):
             self._answer_pre_vote(envelope.sender, now, effects)
         elif type(message) is not Admit:  # admissions are repeated
             effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(message)]}"))
-        # A crash must not undo a promise or vote that was already sent (2.5).
+        # A crash must not undo a promise or vote that was already sent (paper 2.5).
         assert effects.required_mark == effects.mark, (
             "an acceptor's answer waits for all its records"
         )
@@ -270,7 +270,7 @@ class PaxosAcceptor(Role):
     # --- a new disk ----------------------------------------------------------------------
 
     def _receive_while_joining(self, envelope: Envelope, effects: Effects) -> None:
-        """Answer heartbeats only: the old disk's promises and votes are unknown (rule 2)."""
+        """Answer heartbeats only: the old promises and votes are unknown (new-disk rule 2)."""
         message = envelope.message
         disk = disk_of(self.disks, self.name)
         if type(message) is Heartbeat:
@@ -280,14 +280,14 @@ class PaxosAcceptor(Role):
             effects.emit(HeartbeatHeard(message.number, envelope.sender))
             effects.send(envelope.sender, Rejoin(disk))
         elif type(message) is Admit and disk_of(message.disks, self.name) == disk:
-            # An admission for an earlier disk knows nothing of that disk's votes (rule 7).
+            # An admission for an earlier disk knows nothing of that disk's votes (new-disk rule 7).
             if reason := self._check_round(message.number) or self._check_instance(message.floor):
                 effects.emit(_refused(envelope, reason))
             else:
                 self._join(message, disk, effects)
 
     def _join(self, admit: Admit, disk: int, effects: Effects) -> None:
-        """Record the floor, the promise and the table of `admit`, in one sync (rule 8)."""
+        """Record the floor, the promise and the table of `admit`, in one sync (new-disk rule 8)."""
         number = admit.number
         floor = self._floor_of(admit)
         if floor:
@@ -310,48 +310,63 @@ class PaxosAcceptor(Role):
     # --- phase 1 -------------------------------------------------------------------------
 
     def _prepare(self, envelope: Envelope, prepare: Prepare, effects: Effects) -> None:
-        """Phase 1b: promise the number and report earlier votes, or reject it with a nack."""
+        """Phase 1b: unless a higher number is promised, promise this one and report the votes."""
+        if not self._check_range(envelope, prepare, effects):
+            return
+
+        promised = self._highest_promise(prepare.first, prepare.last, prepare.number)
+        if not self._protocol(prepare.first, promised).may_promise(prepare.number):
+            _reject(envelope, prepare.number, prepare.first, promised, effects)
+            return
+
+        names_new_disk = self._record_new_disks(prepare, effects)
+        # A value that we have voted for may be chosen, so the leader must hear of it.
+        promise_with_votes = self._page(prepare)
+        # Suppose that we promise L2 the number 2, and forget that in a crash. We could then help
+        # L1 to choose X under 1, while L2, which has heard of no vote, goes on to choose Y. So
+        # the answer waits until the promise is on disk (paper 2.5, scenario S10b).
+        self._record_promise(prepare, names_new_disk, effects)
+        effects.send(envelope.sender, promise_with_votes)
+
+    def _check_range(self, envelope: Envelope, prepare: Prepare, effects: Effects) -> bool:
+        """Return whether the instances of `prepare` can be promised; if not, turn it away."""
+        if prepare.last is not None and self.is_dropped(prepare.last):
+            effects.send(envelope.sender, Compacted(prepare.number, prepare.first, self.compacted))
+            return False
+        if prepare.last not in (None, prepare.first) or prepare.cursor < prepare.first:
+            reason = "a prepare is for one instance, or for all from one on"
+            effects.emit(_refused(envelope, reason))
+            return False
+        return True
+
+    def _record_new_disks(self, prepare: Prepare, effects: Effects) -> bool:
+        """Store the new disks that `prepare` names; return whether there are any.
+
+        Every later promise must tell of them, also after a crash (new-disk rule 3).
+        """
+        disks = merge_tables(self.disks, prepare.disks)
+        if disks == self.disks:
+            return False
+        self.disks = disks
+        effects.record(DisksRecord(disks, is_joining=False))
+        return True
+
+    def _record_promise(self, prepare: Prepare, names_new_disk: bool, effects: Effects) -> None:
+        """Store the promise, unless it is only repeated, and tell the trace."""
         number = prepare.number
         first = prepare.first
         last = prepare.last
-        if last is not None and self.is_dropped(last):
-            effects.send(envelope.sender, Compacted(number, first, self.compacted))
-            return
-        if last not in (None, first) or prepare.cursor < first:
-            reason = "a prepare is for one instance, or for all from one on"
-            effects.emit(_refused(envelope, reason))
-            return
-        # This is checked for every page of a long report. Between two pages nothing below `number`
-        # is accepted, so together they describe the votes as they were at the first page.
-        promised = self._highest_promise(first, last, number)
-        if not self._protocol(first, promised).may_promise(number):
-            effects.emit(Rejected(first, number, promised))
-            effects.send(envelope.sender, Nack(number, first, promised))
-            return
-        disks = merge_tables(self.disks, prepare.disks)
-        names_new_disk = disks != self.disks
-        if names_new_disk:  # every later promise must tell of it, also after a crash (rule 3)
-            self.disks = disks
-            effects.record(DisksRecord(disks, is_joining=False))
-        page = self._page(prepare)
         is_new = self._promise_is_new(number, first, last)
-        # The trace gets the votes of a range only once, because they may be many. They are read
-        # before the promise is stored, like those of the page.
-        should_emit = is_new or names_new_disk or last is not None
-        all_reports = self._reports(first, last) if should_emit else ()
+        if last is None and not (is_new or names_new_disk):
+            return  # the trace gets the votes of a range only once, because they may be many
+        reports = self._reports(first, last)  # as before the promise, like those of the page
         if is_new:
-            # Answering before this is on disk would break agreement after a crash: the leader
-            # would count on a promise that nobody remembers (2.5).
             effects.record(PromiseRecord(number, first, last))
             if last is None:
                 self._promise_range(first, number)
             else:
                 self._promise_one(prepare)
-        if should_emit:
-            effects.emit(
-                Promised(number, first, last, all_reports, self.dropped_up_to, effects.mark)
-            )
-        effects.send(envelope.sender, page)
+        effects.emit(Promised(number, first, last, reports, self.dropped_up_to, effects.mark))
 
     def _promise_one(self, prepare: Prepare) -> None:
         self.highest = max(self.highest, prepare.number)
@@ -366,7 +381,11 @@ class PaxosAcceptor(Role):
         return number > promised
 
     def _page(self, prepare: Prepare) -> Promise:
-        """Return the page of the promise that starts at the cursor and fits one datagram."""
+        """Return the page of the promise that starts at the cursor and fits one datagram.
+
+        The leader repeats its prepare for each page, and is rejected once a higher number is
+        promised. Nothing lower is accepted meanwhile, so the pages agree with each other.
+        """
         reports: list[AcceptedReport] = []
         size = 0
         final = True
@@ -414,28 +433,28 @@ class PaxosAcceptor(Role):
             effects.send_all(learners, accepted)
 
     def _accept(self, envelope: Envelope, accept: Accept, effects: Effects) -> bool:
-        """Phase 2b: vote for `accept` if allowed; return whether to acknowledge it."""
-        if self.is_dropped(accept.instance):
-            # The instance is decided and its vote is gone: a new vote could choose a second value.
-            compacted = Compacted(accept.number, accept.instance, self.compacted)
-            effects.send(envelope.sender, compacted)
+        """Phase 2b: vote, unless a higher number is promised; return whether to acknowledge it."""
+        number = accept.number
+        instance = accept.instance
+        # A dropped instance is decided and its vote is gone: a new one could choose a second value.
+        if self.is_dropped(instance):
+            effects.send(envelope.sender, Compacted(number, instance, self.compacted))
             return False
-        protocol = self._load(accept.instance)
-        if not protocol.may_accept(accept.number):
-            effects.emit(Rejected(accept.instance, accept.number, protocol.promised))
-            nack = Nack(accept.number, accept.instance, protocol.promised)
-            effects.send(envelope.sender, nack)
+
+        # A leader with a higher number relies on the votes that we have reported to it. One more
+        # could choose a value behind its back (P1a, scenario S21).
+        protocol = self._load(instance)
+        if not protocol.may_accept(number):
+            _reject(envelope, number, instance, protocol.promised, effects)
             return False
-        is_duplicate = protocol.accepted_number == accept.number
-        if is_duplicate and protocol.accepted_value != accept.value:
-            # Only a leader that reuses a number asks this. The first value may be chosen already.
-            effects.emit(_refused(envelope, f"a second value under {accept.number}"))
-            return False
-        # A duplicate accept is acknowledged again: the first acknowledgement may be lost.
-        if not is_duplicate:
-            mark = effects.record(AcceptRecord(accept.number, accept.instance, accept.value))
-            self._vote(protocol, accept)
-            effects.emit(AcceptedValue(accept.instance, accept.number, accept.value, mark))
+        if protocol.accepted_number == number:
+            return _check_repeated_accept(envelope, accept, protocol, effects)
+
+        # This vote may complete a quorum. If a crash erased it, the next leader could miss the
+        # chosen value. So the answer waits until it is on disk (paper 2.5, scenario S10a).
+        mark = effects.record(AcceptRecord(number, instance, accept.value))
+        self._vote(protocol, accept)
+        effects.emit(AcceptedValue(instance, number, accept.value, mark))
         return True
 
     def _vote(self, protocol: PaxosAcceptorProtocol, accept: Accept) -> None:
@@ -529,6 +548,29 @@ class PaxosAcceptor(Role):
         del self._range_numbers[keep:]
         self._range_starts.append(first)
         self._range_numbers.append(number)
+
+
+def _reject(
+    envelope: Envelope,
+    number: ProposalNumber,
+    instance: int,
+    promised: ProposalNumber,
+    effects: Effects,
+) -> None:
+    """Tell the sender of `number` that the higher number `promised` stands in its way."""
+    effects.emit(Rejected(instance, number, promised))
+    effects.send(envelope.sender, Nack(number, instance, promised))
+
+
+def _check_repeated_accept(
+    envelope: Envelope, accept: Accept, protocol: PaxosAcceptorProtocol, effects: Effects
+) -> bool:
+    """Return whether to acknowledge a vote again, since the first answer may be lost."""
+    if protocol.accepted_value != accept.value:
+        # Only a leader that reuses a number asks this. The first value may be chosen already.
+        effects.emit(_refused(envelope, f"a second value under {accept.number}"))
+        return False
+    return True
 
 
 def _refused(envelope: Envelope, reason: str) -> Refused:

@@ -57,14 +57,14 @@ class PaxosAcceptorProtocol:
         return AcceptorState.FREE if self.promised == ZERO else AcceptorState.PROMISED
 
     def may_promise(self, number: ProposalNumber) -> bool:
-        """Return whether `number` may be promised: no earlier promise is higher (2.2).
+        """Return whether `number` may be promised: no earlier promise is higher (paper 2.2).
 
         An equal number is promised again in the same way, since the first answer may be lost.
         """
         return number >= self.promised
 
     def may_accept(self, number: ProposalNumber) -> bool:
-        """Return whether a proposal may be accepted: no higher number is promised (P1a, 2.2).
+        """Return whether a proposal may be accepted: no higher number is promised (P1a, paper 2.2).
 
         It need not have promised `number` itself: the leader has a quorum of promises, and this
         acceptor may be outside of it.
@@ -72,7 +72,7 @@ class PaxosAcceptorProtocol:
         return number >= self.promised
 
     def report(self) -> AcceptedReport | None:
-        """Return the highest-numbered accepted proposal, which a promise reports (2.2, P2c).
+        """Return the highest-numbered accepted proposal, which a promise reports (P2c, paper 2.2).
 
         Reporting the highest *promised* number instead would hide a chosen value from the leader.
         """
@@ -88,7 +88,7 @@ class PaxosAcceptorProtocol:
             if not self.may_accept(number):
                 return False
             # An accept is also a promise: without this a late accept below `number`, from a
-            # leader whose prepare never reached us, could overwrite a chosen value (S13).
+            # leader whose prepare never reached us, could overwrite a chosen value (scenario S13).
             self.promised = number
             self.accepted_number = number
             self.accepted_value = message.value

@@ -192,7 +192,7 @@ class PaxosLeader(Role):
     def _may_claim(self) -> bool:
         """Whether this leader may run for primary.
 
-        One with a new disk may not, because it could reuse a round of its old disk (rule 2).
+        One with a new disk may not: it could reuse a round of its old disk (new-disk rule 2).
         """
         return self.state is FOLLOWING and not self._disk.is_joining
 
@@ -370,39 +370,48 @@ class PaxosLeader(Role):
             self._prepare(reason, now, effects, admits)
 
     def _prepare(self, reason: str, now: float, effects: Effects, admits: DiskTable = ()) -> None:
-        """Begin phase 1 under a new number, for every instance not known as chosen (2.2, 3)."""
+        """Phase 1a: take a new number, and ask the acceptors to promise it (paper 2.2)."""
         number = self.election.next_number()
         assert number > self.number, "a leader never returns to an earlier number"
         assert number.round > self._round_used, "a round is used once, also over restarts"
         self.number = number
-        # Before this is on disk no prepare may leave: after a crash the same number could be
-        # used again, for another value (S12).
-        self._round_used = self.number.round
-        self._round_mark = effects.record(RoundRecord(self.number.round))
+
+        # Suppose that we propose X, and forget the number in a crash. We could then propose Y
+        # under it, and nobody could tell the votes apart. So the prepares wait until the round is
+        # on disk (paper 2.5, scenario S12).
+        self._round_used = number.round
+        self._round_mark = effects.record(RoundRecord(number.round))
+
+        # One prepare serves all instances from the first that we do not know as chosen (paper 3).
         first = self.log.chosen_up_to + 1
+        phase = self._phase_one_class(number, first, self.quorums, reason, admits)
+        self._enter_phase_one(phase, now, effects)
+        phase.send_prepares(now, self.timing, self._rng, effects)
+
+    def _enter_phase_one(self, phase: PhaseOne, now: float, effects: Effects) -> None:
+        """Pause the proposals until `phase` is complete. A primary stays the primary meanwhile."""
         self._proposals.pause()
         self._probe.clear()
-        self._phase_one = self._phase_one_class(self.number, first, self.quorums, reason, admits)
-        effects.emit(Prepared(self.number, first, None, reason, self._round_mark))
+        self._phase_one = phase
+        effects.emit(Prepared(phase.number, phase.first, None, phase.reason, self._round_mark))
         if self.state is not PRIMARY:
             self.state = PREPARING
             self.learner.catch_up_now(now)
-        self._phase_one.send_prepares(now, self.timing, self._rng, effects)
 
     def _on_promise(
         self, envelope: Envelope, promise: Promise, now: float, effects: Effects
     ) -> None:
-        """Count one page of a promise, and ask for the next if there is one."""
-        acceptor = envelope.sender
+        """Count a promise, with the votes it reports. With a quorum, `_finish` begins phase 2."""
         if promise.last is not None:  # only classic mode prepares single instances
             self._phase_two.on_classic_promise(self.number, envelope, promise, now, effects)
             return
+        acceptor = envelope.sender
         phase = self._phase_one
+        # An acceptor that has lost its disk since cannot keep its promise (scenario S25).
         if phase is None or phase.drop_replaced(acceptor, promise, effects):
             return
-        is_expected_page = phase.on_promise(acceptor, promise, envelope.id)
-        if is_expected_page and acceptor not in phase.promised_by:
-            effects.send(acceptor, phase.next_prepare(acceptor))
+        if phase.on_promise(acceptor, promise, envelope.id):
+            phase.request_missing_page(acceptor, effects)
 
     def _begin_when_caught_up(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Begin phase 2, unless an acceptor has compacted instances that we have not learned.
@@ -416,20 +425,25 @@ class PaxosLeader(Role):
             self.learner.on_peer_progress(phase.compacted, now)
 
     def _begin_phase_two(self, phase: PhaseOne, now: float, effects: Effects) -> None:
-        """Become primary, or continue as such under the new number."""
+        """Lead on the promises of a quorum, and plan to propose again what they report."""
         assert phase.is_complete, "phase 2 begins with the promises of a quorum"
         assert phase.number == self.number, "only promises for this number count"
         self._phase_one = None
         was_primary = self.state is PRIMARY
         self.state = PRIMARY
+        # An earlier primary may have had values chosen that only these promises tell of. So their
+        # instances come first, and new commands take those after them (paper 3).
         self._phase_two.begin(phase, self._round_mark, self._admissions.highest_floor)
         self._gaps.reset()
         self._admissions.on_phase_one(phase, self._phase_two.recover_last, effects)
         if not was_primary:
-            self._heartbeats.begin(phase.promised_by, now)
-            self.election.on_elected(self.number)
-            effects.emit(BecamePrimary(self.number, phase.reason))
-            self._send_heartbeat(now, effects)
+            self._announce_takeover(phase, now, effects)
+
+    def _announce_takeover(self, phase: PhaseOne, now: float, effects: Effects) -> None:
+        self._heartbeats.begin(phase.promised_by, now)
+        self.election.on_elected(self.number)
+        effects.emit(BecamePrimary(self.number, phase.reason))
+        self._send_heartbeat(now, effects)
 
     def _propose_more(self, now: float, effects: Effects) -> None:
         if self._phase_one is None:
@@ -470,7 +484,7 @@ class PaxosLeader(Role):
         """Send a heartbeat to the acceptors, and to the peers only while a quorum responds.
 
         A primary that can send but not receive must stop announcing itself, or its heartbeats would
-        prevent a takeover for ever (S15).
+        prevent a takeover for ever (scenario S15).
         """
         self.snapshot_tracker.update(self.name, self.learner.snapshot_applied)
         compacted = min(self.snapshot_tracker.compaction_point, self.log.chosen_up_to)
@@ -485,7 +499,7 @@ class PaxosLeader(Role):
         self._heartbeats.schedule_next(now)
 
     def may_say_that_it_leads(self, now: float) -> bool:
-        """Return whether phase 1 is complete and a quorum has responded recently (S15)."""
+        """Return whether phase 1 is complete and a quorum still responds (scenario S15)."""
         return self._heartbeats.has_quorum(now) and self._phase_one is None
 
     def _outbid(
@@ -526,7 +540,7 @@ class PaxosLeader(Role):
     # --- new disks -----------------------------------------------------------------------
 
     def _begin_admission(self, node: str, disk: int, now: float, effects: Effects) -> None:
-        """Run phase 1 for a new disk, to find or stop every vote of the old one (rule 3).
+        """Run phase 1 for a new disk, to find or stop the old one's votes (new-disk rule 3).
 
         It pauses the proposals, so it begins only while enough acceptors answer.
         """
@@ -535,7 +549,7 @@ class PaxosLeader(Role):
             self._request_phase_one("rejoin", now, effects, ((node, disk),))
 
     def _on_admit(self, admit: Admit, now: float, effects: Effects) -> None:
-        """Take an admission for this disk (rule 7) once the log reaches its floor (rule 9).
+        """Take an admission for this disk once the log reaches its floor (new-disk rules 7, 9).
 
         Its number is above every number under which the old disk can have proposed. Its records
         follow those of the history, so the sync that makes it durable covers them too.

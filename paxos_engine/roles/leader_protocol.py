@@ -102,11 +102,11 @@ class PaxosLeaderProtocol:
         self.value: Value | None = None
 
     def is_quorum(self, voters: Collection[str], size: int) -> bool:
-        """Return whether `voters` has `size` distinct acceptors; duplicates count once (2.2)."""
+        """Return whether `voters` has `size` acceptors; duplicates count once (paper 2.2)."""
         return len(voters) >= size and len(self.quorums.distinct(voters)) >= size
 
     def value_to_propose(self, own: Value) -> Value:
-        """Return the value of the highest-numbered report, or `own` if there is none (P2c, 2.2).
+        """Return the value of the highest-numbered report, or `own` if there is none (P2c).
 
         Not the most common one, not the last one: a value reported under a higher number may
         be chosen already, and everything proposed above it must then be equal to it.

@@ -176,8 +176,8 @@ class Learner:
     ) -> list[int]:
         """Count an acceptor's votes or a leader's decision; return the newly decided instances.
 
-        Both messages may cover many instances. If the accept for one was lost, its value is
-        unknown, and a catch-up is scheduled.
+        A value is chosen once a quorum has voted for the same proposal (paper 2.3). Both messages
+        may cover many instances.
         """
         received: VoteReceived | DecisionReceived
         if isinstance(votes, Accepted):
@@ -191,16 +191,25 @@ class Learner:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 chosen_without_value = proposal.instance
+        # Votes carry no value, so if the accept was lost, a peer has to supply it. A leader that
+        # is cut off from the primary alone has no other sign that it is behind.
         if chosen_without_value:
-            # This is the only sign of lag for a leader that is cut off from the primary alone.
             self.on_peer_progress(chosen_without_value, now)
         if type(votes) is Decision:
-            last_decided = max((high for _, high in votes.intervals), default=0)
-            self.on_peer_progress(last_decided, now)
+            self._catch_up_with(votes, now)
         elif new and self._distinguished:
-            for decision in decisions(votes.number, new):
-                effects.send_all(self.peers, decision)
+            self._announce_decisions(votes.number, new, effects)
         return new
+
+    def _catch_up_with(self, decision: Decision, now: float) -> None:
+        last_decided = max((high for _, high in decision.intervals), default=0)
+        self.on_peer_progress(last_decided, now)
+
+    def _announce_decisions(
+        self, number: ProposalNumber, instances: list[int], effects: Effects
+    ) -> None:
+        for decision in decisions(number, instances):
+            effects.send_all(self.peers, decision)
 
     def _open_proposals(self, votes: Accepted | Decision) -> Iterator[PaxosLeaderProtocol]:
         """Yield the proposals that `votes` refers to, skipping instances known as chosen."""

@@ -129,6 +129,11 @@ class PhaseOne:
         self.retransmit_at = now + timing.retransmit_timeout(self.attempts, rng)
         self.attempts += 1
 
+    def request_missing_page(self, acceptor: str, effects: Effects) -> None:
+        """Ask for the rest of a long promise, which may hold the vote for a chosen value."""
+        if acceptor not in self.promised_by:
+            effects.send(acceptor, self.next_prepare(acceptor))
+
     def next_prepare(self, acceptor: str) -> Prepare:
         """Return the prepare that requests the next page from `acceptor`."""
         return Prepare(self.number, self.first, None, self._cursor[acceptor], self.admits)
@@ -137,8 +142,8 @@ class PhaseOne:
         """Drop all promises from replaced disks; return whether `promise` itself is from one.
 
         The old disk may have promised more than the new one was admitted under. Every quorum with
-        such a promise has an acceptor that knows of the new disk (rule 5). `send_prepares` then
-        asks again.
+        such a promise has an acceptor that knows of the new disk (new-disk rule 5).
+        `send_prepares` then asks again.
         """
         if not (promise.disks or self.disks) or not self._is_ours(promise):
             return False
@@ -167,7 +172,7 @@ class PhaseOne:
         )
 
     def _is_fresh(self, promise: Promise) -> bool:
-        """Return whether `promise` was given after the disk to be admitted was made (rule 4).
+        """Return whether `promise` is newer than the disk to be admitted (new-disk rule 4).
 
         The number does not prove that: a leader with a new disk may repeat a number, and then
         receive promises that were meant for its old disk.
@@ -204,7 +209,7 @@ class PhaseOne:
 
         The result is the same for every instance after the last reported vote, which is nearly
         every instance that a primary proposes for. That is why one phase 1 is enough for all of
-        them (3). No promise is added or dropped after the first call.
+        them (paper 3). No promise is added or dropped after the first call.
         """
         assert instance >= self.first, f"nobody was asked to promise anything for {instance}"
         if self._default_promises is None:

@@ -47,7 +47,7 @@ class PhaseTwo:
         """Plan to re-propose the reported values, and no-ops for the holes, at least up to `floor`.
 
         Any two quorums share an acceptor, so whatever may be chosen already is in these reports.
-        Beyond the last instance that they name, the leader is free to propose new commands (3).
+        Beyond the last instance that they name, the leader may propose new commands (paper 3).
         """
         self.promises = promises
         self._round_mark = round_mark
@@ -61,12 +61,7 @@ class PhaseTwo:
         in_flight = self._proposals.in_flight
         while len(in_flight) < self._pipeline:
             if self.recover_next <= self.recover_last:
-                instance = self.recover_next
-                self.recover_next += 1
-                if not self._log.knows(instance):
-                    self._filling[instance] = OpenGap(self.promises.reason, None)
-                    effects.emit(GapFound(instance, self.promises.reason))
-                    self.propose(number, instance, prepare=False, now=now, effects=effects)
+                self._recover_next_instance(number, now, effects)
             elif self._log.knows(self.next_instance):
                 self.next_instance += 1
             elif (value := self._proposals.next_value(self._log)) is not None:
@@ -76,6 +71,15 @@ class PhaseTwo:
                 self.propose(number, instance, self._classic, now, effects)
             else:
                 return
+
+    def _recover_next_instance(self, number: ProposalNumber, now: float, effects: Effects) -> None:
+        """Propose in the next instance that phase 1 left open, since it holds up all later ones."""
+        instance = self.recover_next
+        self.recover_next += 1
+        if not self._log.knows(instance):
+            self._filling[instance] = OpenGap(self.promises.reason, None)
+            effects.emit(GapFound(instance, self.promises.reason))
+            self.propose(number, instance, prepare=False, now=now, effects=effects)
 
     def propose(
         self, number: ProposalNumber, instance: int, prepare: bool, now: float, effects: Effects
@@ -88,15 +92,21 @@ class PhaseTwo:
         proposal = self._learner.record(instance).proposal(number)
         assert proposal.value is None, f"{number} has proposed for {instance} already"
         if prepare:
-            effects.emit(Prepared(number, instance, instance, "classic", self._round_mark))
-            everyone = self._quorums.acceptors
-            send_proposal(proposal, everyone, self._learner.peers, self._log.chosen_up_to, effects)
+            self._send_classic_prepare(proposal, effects)
         else:
             assert self.promises.number == number, "only promises for this number count"
+            # A value may be chosen here already. If so, one of these promises reports it, and
+            # the proposal takes it in place of our own (P2c, scenario S06).
             for promise in self.promises.promises_for(instance):
                 proposal.transition(promise)
             self._send_accept(proposal, now, effects)
         self._proposals.track(proposal, now)
+
+    def _send_classic_prepare(self, proposal: PaxosLeaderProtocol, effects: Effects) -> None:
+        instance = proposal.instance
+        effects.emit(Prepared(proposal.number, instance, instance, "classic", self._round_mark))
+        everyone = self._quorums.acceptors
+        send_proposal(proposal, everyone, self._learner.peers, self._log.chosen_up_to, effects)
 
     def on_classic_promise(
         self,
@@ -108,7 +118,7 @@ class PhaseTwo:
     ) -> None:
         """Count a promise of classic mode, and propose when it completes the quorum.
 
-        It needs no check for replaced disks (rule 5). Such a promise is requested only after
+        It needs no check for replaced disks (new-disk rule 5). It is requested only after
         `promises` is complete, and by then no disk that was replaced under a lower number answers.
         """
         proposal = self._proposals.in_flight.get(promise.first)

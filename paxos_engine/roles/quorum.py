@@ -39,7 +39,7 @@ class Quorums:
 
     @property
     def admission(self) -> int:
-        """How many promises admit a new disk: enough to meet every possible quorum (rule 4)."""
+        """How many promises admit a new disk: enough to meet every quorum (new-disk rule 4)."""
         return max(self.phase1, self.phase2)
 
     def distinct(self, voters: Iterable[str]) -> frozenset[str]:

@@ -10,6 +10,7 @@ from functools import cache
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_engine.scenarios import read_scenario
 from paxos_engine.wire.pump import AdversarialMessagePump
 from paxos_tui.cli import cli
 from tests.layers import ENGINE, ROOT
@@ -102,6 +103,18 @@ def test_a_command_passes_the_methods_in_the_order_of_the_page():
     later_calls = iter(calls_for_one_command())
     for step in steps:
         assert step in later_calls, f"{step} is not called after the steps before it"
+
+
+def test_the_references_in_the_six_files_can_be_followed():
+    paths = re.findall(r"\d\. `(roles/\w+\.py)`", section("Six files, in this order"))
+    assert len(paths) == 6
+    source = "".join((ENGINE / path).read_text(encoding="utf-8") for path in paths)
+    assert re.findall(r" \((?:rule \d|[23](?:\.\d)?|S\d\d\w?)[,)]", source) == []
+    for name in set(re.findall(r"scenario (S\w+)", source)):
+        assert read_scenario(ENGINE / f"scenarios/canon/{name}.toml").wrong_rule
+    rules = (ROOT / "docs/reference/rules.md").read_text(encoding="utf-8")
+    for number in re.findall(r"new-disk rules? (\d+)", source):
+        assert f"\n{number}. **" in rules.partition("## A new disk")[2]
 
 
 def test_a_running_cluster_sends_through_the_adversarial_pump():

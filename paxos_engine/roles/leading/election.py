@@ -225,7 +225,7 @@ class Election:
 
         Heartbeats may be queued after the primary's other traffic, and a chosen value also shows
         that it is working. An accept alone would not: a primary that receives nothing retransmits
-        it for ever (S15).
+        it for ever (scenario S15).
         """
         if number == self.primary_number and self.primary != self.name:
             self.suspect_at = max(self.suspect_at, now + self._failure_detector.timeout)
@@ -256,7 +256,7 @@ class Election:
     def back_off(self, now: float) -> None:
         """Delay the next claim by a randomized exponential backoff, to break up duels.
 
-        Two leaders that outbid each other at once can go on for ever (2.4); random waits that
+        Two leaders that outbid each other at once can go on for ever (paper 2.4); random waits that
         grow with every claim that failed let one of them finish phase 1, however long it takes.
         """
         if self.primary == self.name:

@@ -74,7 +74,7 @@ class HeartbeatTracker:
         self.next_at = now + self._timing.heartbeat_every
 
     def has_quorum(self, now: float) -> bool:
-        """Return whether a phase 2 quorum responded within the election timeout (S15)."""
+        """Return whether a phase 2 quorum responded within the election timeout (scenario S15)."""
         return len(self.active_acceptors(now)) >= self._quorums.phase2
 
     def active_acceptors(self, now: float) -> frozenset[str]:
