@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import itertools
 import json
+import os
 import re
 import shutil
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -27,6 +29,7 @@ from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.roles.events import Admitted, Sent
 from paxos_engine.roles.messages import SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
+from paxos_engine.storage.saved_memory import saved_files
 from paxos_tui.console.keymap import named_actions
 from paxos_tui.console.settings import Settings
 from paxos_tui.site.addresses import linked_lab
@@ -43,6 +46,8 @@ each_release = each_release_with("surface.json")
 each_release_with_turns = each_release_with("simulated.jsonl.gz")
 each_release_with_lab = each_release_with("branches")
 each_release_with_new_disks = each_release_with("renewed.tar.xz")
+
+LAST_VALUES = [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
 
 REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
 """Fields that moved between two releases. Their constructors accept both orders."""
@@ -73,7 +78,7 @@ def test_rows_and_their_messages_answer_to_their_released_names() -> None:
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
     extract(release / "data.tar.xz", tmp_path)
-    assert read(tmp_path / "stopped") == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
+    assert read(tmp_path / "stopped") == LAST_VALUES
     answered = int((release / "answered.json").read_text(encoding="utf-8"))
     for key, found in enumerate(read(tmp_path / "killed")):
         assert found % KEYS == key
@@ -156,32 +161,66 @@ def test_lessons_pass_their_check(release: Path) -> None:
     assert "adopt" in result.stdout
 
 
+def statuses_with(progress: Path, state: Path) -> dict[str, str]:
+    """Return the status of each lesson, for a user who has the file `progress`."""
+    (state / "paxos-tui").mkdir()
+    shutil.copyfile(progress, state / "paxos-tui" / "progress.json")
+    with patch.dict(os.environ, XDG_STATE_HOME=str(state)):
+        lessons = json.loads(call("learn", "--list", "--json").stdout)
+    return {lesson["id"]: lesson["status"] for lesson in lessons}
+
+
 @each_release_with_lab
-def test_course_progress_is_kept(
-    release: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    (tmp_path / "paxos-tui").mkdir()
-    shutil.copyfile(release / "progress.json", tmp_path / "paxos-tui" / "progress.json")
-    lessons = json.loads(call("learn", "--list", "--json").stdout)
-    assert [lesson["status"] for lesson in lessons[:3]] == ["solved", "watched", "new"]
+def test_course_progress_is_kept(release: Path, tmp_path: Path) -> None:
+    statuses = statuses_with(release / "progress.json", tmp_path)
+    assert list(statuses.values())[:3] == ["solved", "watched", "new"]
 
 
-@each_release_with("nodes.tar.xz", slow=("547f02c",), soak=("b7d54aa",))  # the format of 4062804
+@each_release_with("finished.json")
+def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Path) -> None:
+    finished = json.loads((release / "finished.json").read_bytes())["built-in"]
+    assert len(finished) >= 20
+    statuses = statuses_with(release / "finished.json", tmp_path)
+    assert {name for name, status in statuses.items() if status == "solved"} == finished.keys()
+
+
+# These have the format of 4062804.
+@each_release_with("nodes.tar.xz", slow=("547f02c", "03556d9"), soak=("b7d54aa",))
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
 ) -> None:
     extract(release / "nodes.tar.xz", tmp_path)
-    spec = tmp_path / "nodes" / "cluster.toml"
+    assert read_from_processes(tmp_path / "nodes") == LAST_VALUES
+
+
+def read_from_processes(directory: Path) -> list[int]:
+    """Start a cluster of processes on free ports, and return what its keys hold."""
+    spec = directory / "cluster.toml"
     ports = itertools.count(free_ports(7 * 3), 3)  # seven nodes with three ports each
     text = spec.read_text(encoding="utf-8")
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(next(ports)), text)
     spec.write_text(text, encoding="utf-8")
     with LocalCluster(spec.parent), connect(spec.parent) as cluster:
         answers = [cluster.submit(f"get k{key}") for key in range(KEYS)]
-        found = [int(answer.result(60).result) for answer in answers]
-    assert found == [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
+        return [int(answer.result(60).result) for answer in answers]
+
+
+@each_release_with("memory.tar.xz")
+@pytest.mark.parametrize(
+    "kind", ["data", pytest.param("nodes", marks=[pytest.mark.slow, pytest.mark.real_time])]
+)
+def test_nodes_start_from_their_saved_memory(release: Path, tmp_path: Path, kind: str) -> None:
+    extract(release / "memory.tar.xz", tmp_path)
+    directory = tmp_path / kind
+    assert not list(directory.rglob("log-*"))
+    memories = [file for folder in directory.rglob("[LA]?") for file in saved_files(folder)]
+    assert len(memories) == sum(SHAPE.values())
+    for memory in memories:
+        _, _, log_name = memory.name.partition(".")
+        memory.rename(memory.with_name(log_name))
+    values = read(directory) if kind == "data" else read_from_processes(directory)
+    assert values == LAST_VALUES
 
 
 @each_release_with_new_disks
@@ -213,13 +252,13 @@ def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
     assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
 
 
-@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c"))  # the same file as in 4062804
+@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9"))  # as in 4062804
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with("right-log.py.txt", slow=("547f02c",))
+@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9"))
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],

@@ -24,7 +24,7 @@ from urllib.parse import urlsplit
 
 from benchmarks.grading.log_variants import UNSAFE, log_variant
 from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
-from paxos_engine import Cluster, ClusterConfig, Lab, StateReached, connect, scenarios
+from paxos_engine import Cluster, ClusterConfig, Connection, Lab, StateReached, connect, scenarios
 from paxos_engine.distributed.spec import Options
 from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import WRONG_RULES
@@ -106,6 +106,8 @@ def main(folder: Path) -> None:
             archive.add(killed, "killed", filter=_without_owner)
         _write_processes(folder, Path(scratch) / "nodes")
         _write_course(folder, Path(scratch))
+        _write_finished_course(folder, Path(scratch) / "finished")
+        _write_saved_memory(folder, Path(scratch) / "memory")
         _write_new_disks(folder, Path(scratch) / "renewed")
         _write_backup(folder, Path(scratch) / "saved")
         _write_class(folder, Path(scratch) / "class")
@@ -148,6 +150,27 @@ def _write_new_disks(folder: Path, directory: Path) -> None:
         wait_for(lambda: cluster.applied("L1")[0] >= last)
     with tarfile.open(folder / "renewed.tar.xz", "w:xz") as archive:
         archive.add(directory, "renewed", filter=_without_owner)
+
+
+def _write_saved_memory(folder: Path, directory: Path) -> None:
+    """Archive both kinds of cluster after their nodes have lost all logs and saved their memory."""
+    data = directory / "data"
+    nodes = directory / "nodes"
+    directory.mkdir()
+    with Cluster(ClusterConfig(**SHAPE, data_dir=data)) as cluster:
+        _fill_and_lose_logs(cluster, data)
+    with LocalCluster(nodes), connect(nodes) as connection:
+        _fill_and_lose_logs(connection, nodes)
+    with tarfile.open(folder / "memory.tar.xz", "w:xz") as archive:
+        archive.add(data, "data", filter=_without_owner)
+        archive.add(nodes, "nodes", filter=_without_owner)
+
+
+def _fill_and_lose_logs(cluster: Cluster | Connection, directory: Path) -> None:
+    for n in range(KEYS * (ROUNDS - 1), KEYS * ROUNDS):
+        cluster.submit(f"set k{n % KEYS} {n}").result(60)
+    for log in directory.rglob("log-*"):
+        log.unlink()
 
 
 def _write_backup(folder: Path, directory: Path) -> None:
@@ -223,6 +246,16 @@ def _write_course(folder: Path, state: Path) -> None:
         progress.record(course.lessons[0], "solved")
         progress.record(course.lessons[1], "watched")
     shutil.copyfile(progress.path, folder / "progress.json")
+
+
+def _write_finished_course(folder: Path, state: Path) -> None:
+    """Save the progress of a user who has solved every lesson."""
+    course = read_course()
+    with patch.dict(os.environ, XDG_STATE_HOME=str(state)):
+        progress = CourseProgress(course)
+        for lesson in course.lessons:
+            progress.record(lesson, "solved")
+    shutil.copyfile(progress.path, folder / "finished.json")
 
 
 def _write_branches(folder: Path) -> None:

@@ -37,12 +37,17 @@ async def _visit(site: str, scratch: Path) -> dict[str, object]:
         await _solve_first_lesson(page)
         await _go_to(page, f"lesson={LAST_LESSON}", "(?i)lesson 4 of")
         link = await _link_to_branch(page)
-        code = {
-            "grade": await _edit(page, "grade", "My Paxos"),
-            "grade=log": await _edit(page, "grade=log", "My Paxos, for a .*log"),
-        }
+        code = {}
+        earlier = {}
+        for address, title in (("grade", "My Paxos"), ("grade=log", "My Paxos, for a .*log")):
+            await _go_to(page, address, title)
+            for attempt in ("first", "second"):
+                await _edit(page, f"# My {attempt} attempt\n")
+                await page.evaluate("document.querySelector('#reset').click()")
+            code[address] = await _edit(page, COMMENT)
+            earlier[address] = await earlier_versions(page)
         storage = await page.evaluate("JSON.stringify(localStorage)")
-    return {"link": link, "code": code, "storage": json.loads(storage)}
+    return {"link": link, "code": code, "earlier": earlier, "storage": json.loads(storage)}
 
 
 async def _go_to(page: Page, address: str, pattern: str) -> None:
@@ -70,9 +75,14 @@ async def _link_to_branch(page: Page) -> str:
     return await page.evaluate("location.hash")
 
 
-async def _edit(page: Page, address: str, pattern: str) -> str:
-    """Add a comment to the code of an exercise, and return that code."""
-    await _go_to(page, address, pattern)
+async def earlier_versions(page: Page) -> list[str]:
+    """Return the texts that the menu offers for the open exercise, newest first."""
+    options = "[...document.querySelectorAll('#versions option:enabled')]"
+    return json.loads(await page.evaluate(f"JSON.stringify({options}.map(({{value}}) => value))"))
+
+
+async def _edit(page: Page, comment: str) -> str:
+    """Add a comment to the code of the open exercise, and return that code."""
     editor = "ace.edit('editor')"
-    await page.evaluate(f"{editor}.session.insert({{row: 0, column: 0}}, {json.dumps(COMMENT)})")
+    await page.evaluate(f"{editor}.session.insert({{row: 0, column: 0}}, {json.dumps(comment)})")
     return await page.evaluate(f"{editor}.getValue()")

@@ -18,7 +18,7 @@ from benchmarks.grading.paxos_variants import variant
 from tests.grader.files import FIRST_LINE, REPEATED_PROMISE, TIMEOUT_BODY
 from tests.layers import ROOT
 from tests.released.stored import each_release_with
-from tests.released.write_site import LAST_LESSON, LINK_KEYS, SITE_FOLDER
+from tests.released.write_site import LAST_LESSON, LINK_KEYS, SITE_FOLDER, earlier_versions
 from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
@@ -267,6 +267,8 @@ async def test_what_a_release_left_in_a_browser_opens(site, tmp_path, release):
             await page.evaluate(f"location.hash = {address!r}")
             await see(page, code.splitlines()[1])
             assert await page.evaluate("ace.edit('editor').getValue()") == code
+            if "earlier" in known:
+                assert await earlier_versions(page) == known["earlier"][address]
 
 
 async def test_a_link_brings_a_branch_and_a_bad_one_a_sentence(site, tmp_path):
