@@ -112,6 +112,7 @@ def provide(extra=""):
     return environment.installed
 
 
+@pytest.mark.slow
 def test_only_what_is_missing_or_outdated_is_installed():
     assert provide("dev") == ".[dev]"
     own = packages() / "own.py"
@@ -133,6 +134,7 @@ DAMAGES = {
 }
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("reason", DAMAGES)
 def test_a_broken_environment_is_replaced_once(reason, capsys):
     provide("test")
@@ -143,6 +145,7 @@ def test_a_broken_environment_is_replaced_once(reason, capsys):
     assert (VENV / "notes.txt").exists()
 
 
+@pytest.mark.slow
 def test_a_failed_installation_is_repeated_and_spoils_nothing(monkeypatch):
     provide()
     monkeypatch.setattr(subprocess, "call", lambda *_, **__: 1)
