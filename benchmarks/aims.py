@@ -13,7 +13,7 @@ from benchmarks.headline import Metric
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
 from benchmarks.report import Results, format_spread, markdown, number
-from benchmarks.ui import console, console_memory, keys
+from benchmarks.ui import console, console_memory, jumps, keys
 from paxos_tui.console.handlers.submit import MAX_RATE
 
 
@@ -69,8 +69,18 @@ def _highest_load(unit: str) -> Metric:
     return Metric(label, "console", console.KEYS_TITLE, console.HIGHEST_LOAD, unit, keys.ALL)
 
 
-def _cpu_use(case: str) -> Metric:
-    return Metric(case, "console", console.CPU_TITLE, "ours", console.PERCENT, case)
+def _folded_story(unit: str) -> Metric:
+    label = f"key to paint on a folded story, {keys.ALL}"
+    return Metric(label, "console", console.KEYS_TITLE, console.FOLDED, unit, keys.ALL)
+
+
+def _far_jump(case: str) -> Metric:
+    label = f"{console.JUMP_TITLE}, {case}"
+    return Metric(label, "console", console.JUMP_TITLE, "ours", jumps.MEAN, case)
+
+
+def _left_alone(case: str, unit: str) -> Metric:
+    return Metric(case, "console", console.CPU_TITLE, "ours", unit, case)
 
 
 def _uptime(row: str, unit: str) -> Metric:
@@ -100,6 +110,7 @@ STATE_MEMORY: Final = Metric(
     "memory with a state of 50 MB", "state", large_state.TITLE, "50 MB", large_state.PEAK
 )
 FETCH: Final = Metric("a new disk fetches 50 MB", "fetch", fetch.TITLE, "50 MB", fetch.UNTIL_UP)
+SWIPE: Final = Metric(console.SWIPE_TITLE, "console", console.SWIPE_TITLE, console.FOLDED, "ms")
 
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 3, console.IDLE),
@@ -107,8 +118,14 @@ AIMS: Final = (
     Aim(headline.key_metric(keys.ALL, keys.SLOWEST), "at most", 150),
     Aim(_highest_load(keys.P95), "at most", 2.5, console.IDLE),
     Aim(_highest_load(keys.SLOWEST), "at most", 400),
-    Aim(_cpu_use(console.IDLE), "at most", 1, BASELINE),
-    Aim(_cpu_use(console.WORKLOAD), "at most", 1, BASELINE),
+    Aim(_folded_story(keys.P95), "at most", 3, console.IDLE),
+    Aim(_folded_story(keys.SLOWEST), "at most", 150),
+    Aim(SWIPE, "at most", 1_000),
+    Aim(_far_jump(console.WORKLOAD), "at most", 1, BASELINE),
+    Aim(_far_jump(console.HIGHEST_LOAD), "at most", 1, BASELINE),
+    Aim(_left_alone(console.IDLE, console.PERCENT), "at most", 1, BASELINE),
+    Aim(_left_alone(console.WORKLOAD, console.PERCENT), "at most", 1.1, BASELINE),
+    Aim(_left_alone(console.WORKLOAD, "MiB"), "at most", 1.1, BASELINE),
     Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
     *(Aim(metric, "at least", 1, reference) for metric, reference in headline.IN_PROCESS),
     Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),
@@ -148,12 +165,13 @@ def as_markdown(results: Results) -> str:
     """Return the aims that were measured, with their verdicts, as a table."""
     rows = [
         (
-            aim["figure"],
-            f"{aim['bound']} {number(aim['limit'])} {aim['unit']}",
-            format_spread(Spread(aim["measured"], *aim["range"])),
-            aim["verdict"],
+            data["figure"],
+            f"{data['bound']} {number(data['limit'])} {data['unit']}",
+            format_spread(Spread(data["measured"], *data["range"])) + aim.metric.load_note(results),
+            data["verdict"],
         )
-        for aim in as_data(results)
+        for aim in AIMS
+        if (data := aim.evaluate(results))
     ]
     if not rows:
         return '\nThis run measured no aim. "paxos-tui help bench" lists them.\n'

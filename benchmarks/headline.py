@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from benchmarks.measuring.harness import Figure, Spread
@@ -46,6 +46,11 @@ class Metric:
             if self.title in table.title and (found := table.find(row or self.row, self.case)):
                 return found.figures.get(self.unit)
         return None
+
+    def load_note(self, results: Results) -> str:
+        """Return " at 120 commands/s" for a figure of keys, as counted meanwhile; else ""."""
+        rate = replace(self, unit=console.REACHED).find(results)
+        return f" at {number(rate.spread.median)} commands/s" if rate else ""
 
     def ratio(self, results: Results, reference: str) -> Spread | None:
         """Return the ratio to the row `reference`, or None if either was not measured."""
@@ -126,7 +131,7 @@ def _rows(results: Results, flag: str) -> Iterator[tuple[str, ...]]:
             ratio = metric.ratio(results, reference)
             yield (
                 metric.label,
-                _with_unit(figure, metric.unit),
+                _with_unit(figure, metric.unit) + metric.load_note(results),
                 f"{reference}: {_with_unit(metric.find(results, reference), metric.unit)}",
                 format_spread(ratio) if ratio else "",
                 f"`paxos-tui bench --only {metric.benchmark}{flag}`",

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
-import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -14,8 +14,9 @@ from typing import Final
 from benchmarks.measuring import versions
 from benchmarks.measuring.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.measuring.scale import Scale
-from benchmarks.ui import bare_app, frames, keys, terminal
-from paxos_tui.console.handlers.submit import MAX_RATE, RATE_PROMPT
+from benchmarks.ui import bare_app, frames, jumps, keys, terminal
+from benchmarks.ui.command_counter import CommandCounter
+from paxos_tui.console.handlers.submit import DEFAULT_RATE, MAX_RATE, RATE_PROMPT
 
 CONSOLE: Final = (sys.executable, "-m", "paxos_tui")
 BARE: Final = (sys.executable, "-m", "benchmarks.ui.bare_app")
@@ -37,12 +38,12 @@ TOLERANCE: Final = 0.1
 SATURATION: Final = 0.95
 """The cluster is saturated if a lower command rate gave this fraction of the event rate."""
 
-RUNNING_RATE: Final = re.compile(r"load (?:\d+/s, (?:slowed to )?)?(\d+)(?:\.\d+)?/s")
-"""Matches the commands per second that run: the lower rate, if the console names one."""
-
 SETTLE: Final = 3.0
 COUNT_SECONDS: Final = 2.0
 """Seconds to wait after changing the workload, and then to count events."""
+
+LEFT_ALONE_SECONDS: Final = 5.0
+"""Seconds for which commands are counted before the first key."""
 
 FIRST: Final = "paxos-tui"
 """Text that identifies the first frame: the title."""
@@ -56,12 +57,22 @@ CLEAR: Final = "\x05\x15"
 STARTS: Final = 5
 """Start-ups per round. They are quick and noisy, so they get more samples."""
 
+RUN_SECONDS: Final = 60.0
+"""The length of a run before a far jump. Its start has left the caches by then."""
+
+STORY_SECONDS: Final = 30.0
+"""The length of the run with a failover, on whose folds keys and the wheel are measured."""
+
 MIB: Final = 2**20
 
 IDLE: Final = "console, idle"
 WORKLOAD: Final = "console, 20 commands/s"
 HIGHEST_LOAD: Final = f"console, W {MAX_RATE}"
+FOLDED: Final = "console, folded story"
 REACHED: Final = "commands/s reached"
+LEFT_ALONE: Final = "commands/s left alone"
+JUMP_TITLE: Final = "a far jump"
+SWIPE_TITLE: Final = f"the next key after {jumps.WHEEL_STEPS} steps of the wheel"
 CPU_TITLE: Final = "CPU use of a console that is left alone"
 PERCENT: Final = "% of a core"
 KEYS_TITLE: Final = "key to paint"
@@ -86,9 +97,17 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     seconds = 2.0 if scale.is_quick else 10.0
     yield _cpu_table(scale, seconds, progress)
     yield from _key_tables(scale, progress)
+    yield _swipe_table(scale, progress)
+    yield _jump_table(scale, progress)
     if scale.is_long:
         yield frames.frames(scale, progress)
         yield frames.pages(scale, progress)
+
+
+def measure_jumps(scale: Scale, progress: Progress) -> Iterator[Table]:
+    """Yield only the table of far jumps, which also has the CPU use and memory before them."""
+    versions.precompile(versions.ROOT)
+    yield _jump_table(scale, progress)
 
 
 def loaded(load: int) -> str:
@@ -107,6 +126,27 @@ def _cpu_table(scale: Scale, seconds: float, progress: Progress) -> Table:
     return table
 
 
+def _jump_table(scale: Scale, progress: Progress) -> Table:
+    seconds = _shortened(RUN_SECONDS, scale)
+    table = Table(JUMP_TITLE, notes=[f"CPU and memory: left alone for {seconds:g} s before"])
+    for case, rate in ((WORKLOAD, round(DEFAULT_RATE)), (HIGHEST_LOAD, MAX_RATE)):
+        samplers = {"ours": partial(far_jump, seconds, rate)}
+        if scale.baseline:
+            samplers[versions.BASELINE] = partial(far_jump, seconds, rate, scale.baseline)
+        results = interleave(samplers, scale.capped_rounds(1), progress)
+        table.rows += make_rows(results, [versions.BASELINE], case)
+    return table
+
+
+def _swipe_table(scale: Scale, progress: Progress) -> Table:
+    samplers = {FOLDED: partial(key_after_swipe, _shortened(STORY_SECONDS, scale))}
+    return Table(SWIPE_TITLE, make_rows(interleave(samplers, scale.capped_rounds(1), progress)))
+
+
+def _shortened(seconds: float, scale: Scale) -> float:
+    return seconds / 5 if scale.is_quick else seconds
+
+
 def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
     tours = 1 if scale.is_quick else keys.TOURS
     results: dict[str, dict[str, list[Sample]]] = {}  # by key, and then by load
@@ -114,6 +154,7 @@ def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
     consoles: dict[str, Callable[[int], dict[str, Sample]]] = {
         **{loaded(load): partial(key_to_paint, load=load) for load in loads},
         HIGHEST_LOAD: key_to_paint_at_highest_load,
+        FOLDED: partial(key_to_paint_on_folds, seconds=_shortened(STORY_SECONDS, scale)),
     }
     for _ in range(scale.capped_rounds(1)):
         for row, measure_keys in consoles.items():
@@ -123,7 +164,7 @@ def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
     process = results.pop(PROCESS)
     rows = [row for name, samples in results.items() for row in make_rows(samples, [IDLE], name)]
     count = tours * sum(bool(step.name) for step in keys.tour())
-    yield Table(KEYS_TITLE, rows, [f"{count} keys in each console"])
+    yield Table(KEYS_TITLE, rows, [f"{count} keys in each console; the folded story has its own"])
     yield Table("the console while those keys are pressed", make_rows(process))
 
 
@@ -141,7 +182,45 @@ def cpu_use(seconds: float, pressed: str, checkout: Path | None = None) -> Sampl
         screen.wait_for(READY)
         screen.press(pressed)
         screen.drain(seconds)
-        return {PERCENT: 100 * screen.watch(seconds, EVENTS if pressed else None).share}
+        share = screen.watch(seconds, EVENTS if pressed else None).share
+        return {PERCENT: 100 * share, "MiB": screen.memory() / MIB}
+
+
+def far_jump(seconds: float, rate: int, checkout: Path | None = None) -> Sample:
+    """Leave a console alone under a load for `seconds`, and then jump to the early part of that."""
+    with terminal.started(CONSOLE, checkout) as screen:
+        screen.wait_for(READY)
+        set_workload(screen, rate)
+        counter = CommandCounter(screen)
+        cpu = screen.cpu_seconds()
+        screen.drain(seconds)
+        left_alone = {
+            PERCENT: 100 * (screen.cpu_seconds() - cpu) / seconds,
+            "MiB": screen.memory() / MIB,
+            LEFT_ALONE: counter.rate(),
+        }
+        counter = CommandCounter(screen)
+        times = jumps.time_far_jumps(screen, seconds)
+        return {**times, REACHED: counter.rate(), **left_alone}
+
+
+def key_after_swipe(seconds: float) -> Sample:
+    """Return the latency of the key that follows a swipe over a story of `seconds`."""
+    with _folded_story(seconds) as screen:
+        counter = CommandCounter(screen)
+        latency = jumps.time_key_after_swipe(screen)
+        return {"ms": latency * 1e3, REACHED: counter.rate()}
+
+
+@contextmanager
+def _folded_story(seconds: float) -> Iterator[terminal.Terminal]:
+    """Yield a console under the usual load, whose primary has failed and come back."""
+    with terminal.started(CONSOLE) as screen:
+        screen.wait_for("is primary")
+        for key in "wpr":
+            screen.press(key)
+            screen.drain(seconds / 3)
+        yield screen
 
 
 def key_to_paint(tours: int, load: int) -> dict[str, Sample]:
@@ -171,19 +250,35 @@ def key_to_paint_at_highest_load(tours: int) -> dict[str, Sample]:
         return _measure_keys(screen, tours, is_loaded=True)
 
 
-def _measure_keys(screen: terminal.Terminal, tours: int, *, is_loaded: bool) -> dict[str, Sample]:
-    rates: list[int] = []
+def key_to_paint_on_folds(tours: int, seconds: float) -> dict[str, Sample]:
+    """Like `key_to_paint`, for the keys of `keys.fold_tour` on a story of `seconds`."""
+    with _folded_story(seconds) as screen:
+        return _measure_keys(screen, tours, partial(keys.fold_tour, screen.text), is_loaded=True)
 
-    def read_rate() -> None:
-        rates.append(screen.read_number(RUNNING_RATE) if is_loaded else 0)
 
+def _rate_left_alone(screen: terminal.Terminal) -> float:
+    counter = CommandCounter(screen)
+    screen.drain(LEFT_ALONE_SECONDS)
+    return counter.rate()
+
+
+def _measure_keys(
+    screen: terminal.Terminal,
+    tours: int,
+    steps: Callable[[], Iterator[keys.Step]] = keys.tour,
+    *,
+    is_loaded: bool,
+) -> dict[str, Sample]:
+    left_alone = _rate_left_alone(screen) if is_loaded else 0.0
     events = screen.read_number(EVENTS) if is_loaded else 0
+    counter = CommandCounter(screen) if is_loaded else None
     start = time.perf_counter()
     cpu = screen.cpu_seconds()
-    figures = keys.summarize(keys.time_keys(screen, tours, read_rate))
+    latencies = keys.summarize(keys.time_keys(screen, tours, steps))
+    rates = {REACHED: counter.rate() if counter else 0.0, LEFT_ALONE: left_alone}
     events = screen.read_number(EVENTS) - events if is_loaded else 0
     seconds = time.perf_counter() - start
-    figures[keys.ALL] = {**figures[keys.ALL], REACHED: statistics.fmean(rates)}
+    figures: dict[str, Sample] = {key: {**sample, **rates} for key, sample in latencies.items()}
     figures[PROCESS] = {
         "events/s": events / seconds,
         PERCENT: 100 * (screen.cpu_seconds() - cpu) / seconds,

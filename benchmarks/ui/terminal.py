@@ -59,11 +59,16 @@ class Terminal:
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
         self._screen = ScreenText()
 
+    @property
+    def text(self) -> ScreenText:
+        """What is on the screen, as far as the output has been read."""
+        return self._screen
+
     def press(self, keys: str) -> None:
         """Send keys to the program."""
         os.write(self._master, keys.encode())
 
-    def time_key(self, keys: str, observe: Callable[[ScreenText], object], busy: str) -> float:
+    def time_key(self, keys: str, observe: Callable[[ScreenText], object], busy: str = "") -> float:
         """Press `keys`, and return the seconds until `observe` finds the screen changed.
 
         A change does not count while the text `busy` is on the screen.
@@ -72,15 +77,28 @@ class Terminal:
             RuntimeError: it did not change in time, or the program exited.
         """
         before = observe(self._screen)
+
+        def has_effect(screen: ScreenText) -> bool:
+            return observe(screen) != before and not (busy and busy in screen)
+
         start = time.perf_counter()
         self.press(keys)
+        return self.wait_until(has_effect, f"the key {keys!r} had no effect") - start
+
+    def wait_until(self, holds: Callable[[ScreenText], object], failure: str) -> float:
+        """Read whole frames until `holds` is true, and return `perf_counter` at the last one.
+
+        Raises:
+            RuntimeError: with the text `failure`, on timeout or if the program exited.
+        """
+        start = time.perf_counter()
         painted = start
-        while observe(self._screen) == before or busy in self._screen:
+        while not holds(self._screen):
             if time.perf_counter() - start > TIMEOUT or self._program.poll() is not None:
                 status = "".join(self._screen.lines[-2:-1]).strip()
-                raise RuntimeError(f"the key {keys!r} had no effect; status line: {status!r}")
+                raise RuntimeError(f"{failure}; status line: {status!r}")
             painted = self._read_frame()
-        return painted - start
+        return painted
 
     def read_number(self, number: re.Pattern[str]) -> int:
         """Return the number that the pattern's only group matches, once it is on the screen.

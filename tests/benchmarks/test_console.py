@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
-from benchmarks import aims
+from benchmarks import aims, headline
 from benchmarks.measuring.scale import USUAL
-from benchmarks.ui import console, keys, terminal
+from benchmarks.ui import console, jumps, keys, terminal
 from benchmarks.ui.screen_text import ScreenText
 from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.submit import SubmitHandler
-from paxos_tui.picture.status import load_note
 
 
 class Cluster:
@@ -82,12 +82,73 @@ def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) 
     assert console.EVENTS.findall(text) == [f"{events:,}"]
 
 
-@pytest.mark.parametrize(
-    ("running", "limit", "read"), [(5_000, "", "5000"), (400, "", "400"), (312, "it", "310")]
-)
-def test_the_rate_that_runs_is_read_off_the_status_line(running, limit, read) -> None:
-    note = load_note(5_000, 1_234, is_held_back=False, running=running, limit=limit)
-    assert console.RUNNING_RATE.findall(note) == [read]
+class LoadedTerminal:
+    """Paints a frame each second, with `rate` further commands and another rate as its note."""
+
+    def __init__(self, rate: int) -> None:
+        self.text = ScreenText()
+        self.rate = rate
+        self._now = 0
+        self._count = 0
+
+    def drain(self, seconds: float) -> None:
+        """Let time pass."""
+        self._now += seconds
+        self._count += round(seconds * self.rate)
+        self.text.feed(f"\x1b[1;1Hwork-{self._count}\nwork-1\nload 5000/s, slowed to 66/s")
+
+    def wait_until(self, holds, failure: str) -> float:
+        """Return the time of the first frame of which `holds` is true."""
+        while not holds(self.text):
+            self.drain(1)
+        return self._now
+
+
+def test_the_counted_rate_stands_beside_every_figure_for_keys(monkeypatch) -> None:
+    screen = Mock(wraps=(loaded := LoadedTerminal(300)), text=loaded.text)
+    screen.configure_mock(read_number=lambda _: 0, cpu_seconds=lambda: 0, memory=lambda: 0)
+
+    def time_keys(*_):
+        loaded.rate = 120
+        loaded.drain(10)
+        return {"End": [0.1], keys.PANES_FOLLOW: [2.0]}
+
+    monkeypatch.setattr(keys, "time_keys", time_keys)
+    figures = console._measure_keys(screen, 1, is_loaded=True)
+    for key in (keys.ALL, "End", keys.PANES_FOLLOW):
+        assert (figures[key][console.LEFT_ALONE], figures[key][console.REACHED]) == (300, 120)
+    assert figures[keys.ALL][keys.SLOWEST] == 100
+    for name in ("key_to_paint", "key_to_paint_at_highest_load", "key_to_paint_on_folds"):
+        monkeypatch.setattr(console, name, lambda *_, **__: figures)
+    results = {"console": [*console._key_tables(USUAL, lambda step: None)]}
+    verdicts = aims.as_markdown(results).strip().splitlines()[2:]
+    assert sum("folded story" in line for line in verdicts) == 2
+    assert all(" at 120 commands/s" in line for line in verdicts)
+    assert " at 120 commands/s" in headline.as_markdown(results, USUAL)
+
+
+def test_jumps_and_memory_are_judged_against_the_baseline(monkeypatch, tmp_path) -> None:
+    def far_jump(seconds, rate, checkout=None):
+        return {jumps.MEAN: 500 if checkout else rate}
+
+    def cpu_use(seconds, pressed, checkout=None):
+        return {"MiB": 100 if checkout else 111}
+
+    monkeypatch.setattr(console, "far_jump", far_jump)
+    monkeypatch.setattr(console, "cpu_use", cpu_use)
+    monkeypatch.setattr(console, "key_after_swipe", lambda seconds: {"ms": 900})
+    scale = replace(USUAL, baseline=tmp_path)
+    tables = [
+        console._swipe_table(scale, Mock()),
+        *console.measure_jumps(scale, Mock()),
+        console._cpu_table(scale, 1, Mock()),
+    ]
+    assert {aim["figure"]: aim["verdict"] for aim in aims.as_data({"console": tables})} == {
+        "the next key after 300 steps of the wheel, ms": "met",
+        "a far jump, console, 20 commands/s, mean ms": "met",
+        "a far jump, console, W 5000, mean ms": "missed",
+        "console, 20 commands/s, MiB": "missed",
+    }
 
 
 def test_the_highest_load_is_judged_against_an_idle_console(monkeypatch) -> None:
@@ -96,6 +157,7 @@ def test_the_highest_load_is_judged_against_an_idle_console(monkeypatch) -> None
 
     monkeypatch.setattr(console, "key_to_paint", lambda tours, load: figures(0.1))
     monkeypatch.setattr(console, "key_to_paint_at_highest_load", lambda tours: figures(0.3))
+    monkeypatch.setattr(console, "key_to_paint_on_folds", lambda tours, seconds: {})
     judged = aims.as_data({"console": [*console._key_tables(USUAL, lambda step: None)]})
     assert [aim["verdict"] for aim in judged if "W 5000" in aim["figure"]] == ["missed", "met"]
 
@@ -124,6 +186,7 @@ def test_each_key_is_judged_against_the_same_key_in_an_idle_console(
 
     monkeypatch.setattr(console, "key_to_paint", key_to_paint)
     monkeypatch.setattr(console, "key_to_paint_at_highest_load", partial(key_to_paint, load=0))
+    monkeypatch.setattr(console, "key_to_paint_on_folds", lambda tours, seconds: {})
     results = {"console": [*console._key_tables(USUAL, lambda step: None)]}
     missed = [aim["figure"] for aim in aims.as_data(results) if aim["verdict"] == "missed"]
     assert [name.partition("events/s, ")[2] for name in missed] == [
