@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from typing import Final
 
 from paxos_engine import Ladder
@@ -53,6 +54,7 @@ class FoldedLog:
         self._first: Row | None = None  # all rows before this one are cleared
         self._fitted: tuple[object, list[Line]] = (None, [])
         self._lines: tuple[object, list[RowOrFold]] = (None, [])
+        self._older: tuple[object, list[RowOrFold]] = (None, [])
 
     def move_anchor(self, seq: int, near: Ladder) -> None:
         """Lay the log out for entry `seq`; `near` has the rows around it."""
@@ -119,12 +121,26 @@ class FoldedLog:
 
         A row that a typed command shares with the load is whole, unless `narrows` wants that part.
         """
-        story = [
-            line._replace(narrowed=None) if line.narrowed and not narrows(line.narrowed) else line
-            for line in self._story.lines()
-        ]
-        lines = merge([*story, *self._in_memory(near)])
-        return shown(lines, self._latest.end_marker())
+        story = self._story.lines()
+        lines = [*self._evicted(story, near), *self._latest.rows]
+        for line in story:
+            if line.narrowed and narrows(line.narrowed):
+                lines[row_at(lines, line.seq)] = line.narrowed
+        return lines
+
+    def _evicted(self, story: list[Line], near: Ladder) -> list[RowOrFold]:
+        """Return what the story and `near` have of the time before the latest ladder's rows."""
+        if not self._latest.dropped:
+            return []
+        end = self._latest.rows[0]
+        key = (end.seq, near, near.version)
+        if key != self._older[0]:
+            older = story[: row_at(story, end.seq - 1) + 1]
+            lines = [line._replace(narrowed=None) if line.narrowed else line for line in older]
+            if near is not self._latest:
+                lines = merge([*lines, *_lines_between(near, 0, end.seq)])
+            self._older = key, shown(lines, end)
+        return self._older[1]
 
     @property
     def _moving_rows(self) -> int:
@@ -154,15 +170,22 @@ class FoldedLog:
         """Add the rows of the opened folds. Those that are not in memory stay folded."""
         if not (self.opened and lines):
             return lines
-        added = [line for line in self._in_memory(near) if self.open_fold_at(line.seq)]
-        added += [Line.folded(fold.following) for fold in self.opened]
+        added = [Line.folded(fold.following) for fold in self.opened]
+        for fold in self.opened:
+            for ladder in dict.fromkeys((self._latest, near)):
+                added += _lines_between(ladder, fold.seq, fold.following.seq)
         return merge([*lines, *(line for line in added if line.seq >= lines[0].seq)])
 
-    def _in_memory(self, near: Ladder) -> Iterator[Line]:
-        yield from map(Line.unfolded, self._latest.rows)
-        if near is not self._latest:
-            yield from map(Line.unfolded, near.rows)
-            yield Line.folded(near.end_marker())
+
+def _lines_between(ladder: Ladder, start: int, stop: int) -> Iterator[Line]:
+    """Yield the rows that begin in a range of entries, and a fold if the ladder ends in it."""
+    rows = ladder.rows
+    first = row_at(rows, start - 1) + 1
+    last = row_at(rows, stop - 1)
+    yield from map(Line.unfolded, islice(rows, first, last + 1))
+    end = ladder.end_marker()
+    if start <= end.seq < stop:
+        yield Line.folded(end)
 
 
 def _row_after(ladder: Ladder, seq: int) -> Row:

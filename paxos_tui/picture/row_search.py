@@ -15,19 +15,33 @@ MAX_CACHED_TEXTS: Final = 12_000
 
 
 class RowSearch:
-    """Matches the rows of one run, and caches their texts."""
+    """Matches the rows of one run, and caches their texts and results."""
 
     def __init__(self) -> None:
         self._texts: dict[tuple[object, ...], str] = {}
+        self._query = ""
+        self._results: dict[tuple[object, ...], bool] = {}  # for that query
 
     def matches(self, row: Row, query: str) -> bool:
         """Return whether a row has every word of `query`."""
+        if query != self._query:
+            self._query = query
+            self._results.clear()
         key = (row.seq, row.what, row.told, row.count)
+        result = self._results.get(key)
+        if result is None:
+            text = self._text(row, key)
+            result = all(_matches(row, text, word) for word in query.lower().split())
+            self._results[key] = result
+        return result
+
+    def _text(self, row: Row, key: tuple[object, ...]) -> str:
         if key not in self._texts:
             if len(self._texts) > MAX_CACHED_TEXTS:
                 self._texts.clear()
+                self._results.clear()
             self._texts[key] = _search_text(row)
-        return all(_matches(row, self._texts[key], word) for word in query.lower().split())
+        return self._texts[key]
 
 
 def _matches(row: Row, text: str, word: str) -> bool:
