@@ -301,7 +301,8 @@ class _ChangeLog:
         has_new_fault = node.has_log_fault and node.log_state != last.log_state
         if node.status != last.status or has_new_fault:
             level = logging.WARNING if node.reason else logging.INFO
-            _log.log(level, "%s: %s (%s)", node.name, node.status, node.reason or f"pid {node.pid}")
+            detail = node.reason or (f"pid {node.pid}" if node.pid else "no process yet")
+            _log.log(level, "%s: %s (%s)", node.name, node.status, detail)
         directory = shlex.quote(str(self._spec.directory))
         if has_new_fault:
             _log.warning(
