@@ -30,9 +30,11 @@ from paxos_engine.runtime.new_disks import NewDisks
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.observers import Observers
 from paxos_engine.runtime.scheduler import TurnScheduler
+from paxos_engine.runtime.shutdown import close_nodes
 from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.writeoffs import WriteOffs
+from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
 
 
@@ -145,17 +147,37 @@ class Assembly:
 
     def _stop_all(self) -> None:
         steps: list[Callable[[], None]] = [loop.stop for loop in self.loops]
-        steps += [*(loop.join for loop in self.loops), self.new_disks.close, self.disks.close]
+        steps += [self._close_nodes]
         if self._journal_writer is None:
             steps += [self.observers.stop]
         else:  # the recording needs the last inputs, and the past needs the last events
             steps += [self._journal_writer.stop, self.observers.stop, self._journal_writer.flush]
         # Subscribers come last: they may be slow, or wait for the answer to a command.
         for step in (*steps, self._end_submissions, self.histories.close):
-            try:
-                step()
-            except Exception as error:
-                self.failures.report("the cluster did not stop cleanly", error)
+            self._attempt(step)
+
+    def _attempt(self, step: Callable[[], None]) -> None:
+        try:
+            step()
+        except Exception as error:
+            self.failures.report("the cluster did not stop cleanly", error)
+
+    def _close_nodes(self) -> None:
+        data_dir = self._config.data_dir
+        if data_dir is None or not any(loop.has_thread for loop in self.loops):
+            for loop in self.loops:
+                self._attempt(loop.join)
+            self._close_disks()
+        elif hanging := close_nodes(self.loops, self._close_disks, self._attempt):
+            self.new_disks.close()
+            raise StorageError(
+                f"the disk of {' '.join(hanging)} does not answer, and {data_dir} stays locked"
+                " until it does or the program ends"
+            )
+
+    def _close_disks(self) -> None:
+        self._attempt(self.new_disks.close)
+        self.disks.close()
 
     def _end_submissions(self) -> None:
         make_error: Callable[[], OutcomeUnknown] | None = self.failures.fatal

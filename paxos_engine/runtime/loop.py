@@ -113,6 +113,16 @@ class NodeLoop:
         """Whether the caller is running on this loop's thread."""
         return threading.get_ident() == self._thread_id
 
+    @property
+    def has_thread(self) -> bool:
+        """Whether the loop has run on a thread of its own."""
+        return self._thread_id is not None
+
+    def hanging_nodes(self, seconds: float) -> list[str]:
+        """Return the nodes that have been waiting for their disks for longer than `seconds`."""
+        since = time.monotonic() - seconds
+        return [running.node.name for running in self._nodes if running.disk.busy_since < since]
+
     def start(self, runner: Runner = THREADS) -> None:
         """Start the nodes and the thread."""
         self._selector.register(self._wake_in, selectors.EVENT_READ, None)

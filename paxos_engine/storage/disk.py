@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final, Literal, NamedTuple, Protocol
@@ -63,12 +64,14 @@ class Disk(Protocol):
     `append` buffers records, `sync` makes them durable, and `records` reads the durable ones back
     for a restart. `mark` counts all durable records that the node has ever written. `wiped` is set
     if the contents were erased. `refusal` is the reason why writes are refused, or empty.
+    `busy_since` is the monotonic time at which the present write or check began, or infinite.
     """
 
     kind: str
     mark: int
     wiped: bool
     refusal: str
+    busy_since: float
 
     @property
     def pending(self) -> Sequence[Record]:
@@ -123,6 +126,7 @@ class BufferedDisk:
         self.mark = 0
         self.wiped = False
         self.refusal = ""
+        self.busy_since = math.inf
         self._pending: list[Record] = []
 
     @property

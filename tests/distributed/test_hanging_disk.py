@@ -175,7 +175,8 @@ def test_commands_name_the_disk_of_a_stopped_cluster(stopped: Path) -> None:
         assert problem in mistake("up", stopped, "--new")
 
 
-def test_status_ends_if_a_disk_hangs_after_its_first_answer(stopped: Path) -> None:
+def test_status_ends_if_a_disk_hangs_after_its_first_answer(stopped: Path, monkeypatch) -> None:
+    monkeypatch.setattr(disk_worker, "HANG_SECONDS", TIMEOUT)
     with hanging(stopped / "data/A1", "stat scandir"):
         assert "the disk of A1 was not read in time" in hang_warnings(stopped, 0.1)
 

@@ -24,7 +24,7 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_engine import Cluster, Reply, why_waiting
-from paxos_engine.runner import Runner
+from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.value_text import text_of
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
@@ -356,14 +356,18 @@ class _StallReporter:
 
 
 def _resource_usage(commands: int, data_dir: Path | None) -> ResourceUsage:
-    disk = None
-    if data_dir is not None:
-        written = 0
-        for path in data_dir.glob("*/log-*"):
-            with contextlib.suppress(FileNotFoundError):  # compaction has replaced the file
-                written += path.stat().st_size
-        disk = round(written / 2**20, 1)
-    return ResourceUsage(commands, round(_resident_bytes() / 2**20, 1), disk)
+    sizes: list[float] = []
+    if data_dir is not None:  # on another thread, because a disk may hang
+        THREADS.call("paxos-size", lambda: sizes.append(_log_megabytes(data_dir)), STALL_SECONDS)
+    return ResourceUsage(commands, round(_resident_bytes() / 2**20, 1), sizes[0] if sizes else None)
+
+
+def _log_megabytes(data_dir: Path) -> float:
+    written = 0
+    for path in data_dir.glob("*/log-*"):
+        with contextlib.suppress(FileNotFoundError):  # compaction has replaced the file
+            written += path.stat().st_size
+    return round(written / 2**20, 1)
 
 
 def _resident_bytes() -> int:
