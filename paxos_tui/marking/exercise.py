@@ -47,6 +47,8 @@ class Exercise:
         if not self.excludes(mark):
             return mark
         written_for = DESCRIPTIONS[mark.written_for]
+        if mark.skeleton_of:
+            written_for = f"the untouched skeleton {written_for}"
         cause = f"This is {written_for}, but the class is marked {DESCRIPTIONS[self.name]}."
         return Mark(
             "invalid",

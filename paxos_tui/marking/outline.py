@@ -99,6 +99,26 @@ def outline_of(source: str) -> Outline:
     )
 
 
+def is_skeleton(source: str) -> bool:
+    """Return whether both classes are still empty, as in our skeleton or in a teacher's own."""
+    tree = parse(source)
+    statements = tree.body if tree else []
+    classes = {node.name: node for node in statements if isinstance(node, ast.ClassDef)}
+    names = CLASSES.intersection(classes)
+    return are_both(names) and all(_is_placeholder(classes[name]) for name in names)
+
+
+def _is_placeholder(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.ClassDef(bases=[], decorator_list=[]) | ast.FunctionDef(decorator_list=[]):
+            return all(map(_is_placeholder, statement.body))
+        case ast.Pass() | ast.Raise() | ast.Expr(value=ast.Constant()):
+            return True
+        case ast.Assign(value=ast.Name(id="node")):
+            return True
+    return False
+
+
 def _guess_outline(source: str) -> Outline:
     classes = set(re.findall(r"class\s+(\w+)", source))
     modules = frozenset(_IMPORT_LINE.findall(source))

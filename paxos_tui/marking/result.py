@@ -48,9 +48,9 @@ def best_result(
 ) -> Result:
     """Return a student's highest level in an exercise. It is final unless another may be higher."""
 
-    def rank(solution: Solution) -> tuple[bool, int]:
+    def rank(solution: Solution) -> tuple[bool, int, bool]:
         mark = marks[solution]
-        return exercise.excludes(mark), -mark.level
+        return exercise.excludes(mark), -mark.level, bool(mark.skeleton_of)
 
     best, *rest = sorted(submission.solutions, key=rank)
     mark = exercise.counted(marks[best])

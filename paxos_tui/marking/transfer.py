@@ -47,6 +47,7 @@ class Transfer:
         replaced: those who had another mark before.
         kept: those who have another mark, and keep it.
         to_check: those whose mark is entered, but may be too low through no fault of theirs.
+        skeletons: those whose mark is entered for an untouched skeleton.
         left_out: those who seem to be on both sides, but get no mark.
     """
 
@@ -56,6 +57,7 @@ class Transfer:
     replaced: list[Difference] = field(default_factory=list)
     kept: list[Difference] = field(default_factory=list)
     to_check: list[Notice] = field(default_factory=list)
+    skeletons: list[Notice] = field(default_factory=list)
     left_out: list[Notice] = field(default_factory=list)
     only_in_download: list[Notice] = field(default_factory=list)
     only_in_gradebook: list[Enrolled] = field(default_factory=list)
@@ -110,6 +112,8 @@ def _enter(transfer: Transfer, result: Result, student: Enrolled, *, keep_marks:
     if has_mark and keep_marks:
         return
     transfer.scores[student.row] = new
+    if result.mark.skeleton_of:
+        transfer.skeletons.append(Notice(student))
     if reason := _reason_to_check(result):
         transfer.to_check.append(Notice(student, reason))
 

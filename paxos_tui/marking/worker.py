@@ -5,7 +5,6 @@ It ends when its standard input closes, which happens however the command ends.
 
 from __future__ import annotations
 
-import ast
 import json
 import os
 import sys
@@ -19,13 +18,13 @@ from msgspec.structs import replace
 from paxos_engine.grader.levels import Level, grade_level, missed_level
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.source import read_source, skeleton
+from paxos_engine.grader.source import read_source
 from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.marking.containment import adopt_orphans, kill_descendants, limit_resources
 from paxos_tui.marking.mark import Mark, as_sentence
-from paxos_tui.marking.outline import outline_of
+from paxos_tui.marking.outline import is_skeleton, outline_of
 from paxos_tui.marking.skipping import skip_failing_statements
 
 
@@ -170,14 +169,7 @@ def _with_exercise(mark: Mark, program: Program) -> Mark:
 
 
 def _is_skeleton(program: Program) -> bool:
-    source = "\n".join(program.source)
-    return _class_trees(source) == _class_trees(skeleton(is_log=program.is_log))
-
-
-def _class_trees(source: str) -> list[str]:
-    """Return the syntax trees of the classes in some code, which ignore comments and layout."""
-    statements = ast.parse(source).body
-    return [ast.dump(node) for node in statements if isinstance(node, ast.ClassDef)]
+    return is_skeleton("\n".join(program.source))
 
 
 def _sentence(text: str) -> str:

@@ -6,9 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from paxos_engine.grader.source import write_skeleton
+from paxos_engine.grader.source import skeleton, write_skeleton
+from paxos_tui.commands.reports.gradebook import GradebookReport
 from paxos_tui.marking.gradebook import read_gradebook
 from paxos_tui.marking.mark import Mark
+from paxos_tui.marking.outline import is_skeleton
 from paxos_tui.marking.transfer import transfer_marks
 from paxos_tui.marking.worker import marks
 from tests.marking.downloads import report_of
@@ -77,3 +79,29 @@ def test_the_option_chooses_the_skeleton_and_refuses_the_other_exercise(tmp_path
     assert call("grade", "--new", "--exercise", "log", path).returncode == 0
     assert "this is a log" in call("grade", "--exercise", "value", path).stderr
     assert "choose one" in call("grade", "--exercise", "value", "--log", path).stderr
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("        pass", '        "Your turn."; raise NotImplementedError', True),
+        ("        pass", "        self.node.save(1)", False),
+        ("class Acceptor", "class Acceptor(Base)", False),
+        ("class Acceptor", "from other import Acceptor\nclass Unused", False),
+    ],
+)
+def test_a_teachers_skeleton_is_one_too_but_begun_work_is_not(old, new, expected):
+    assert is_skeleton(skeleton().replace(old, new)) == expected
+
+
+def test_an_untouched_skeleton_is_listed_as_such(tmp_path):
+    report = report_of(LOG_SKELETON, [LOG_SKELETON, BEGUN_LOG])
+    text = " ".join(report.lines())
+    assert "2 students: 1 stuck, 1 with an untouched skeleton." in text
+    assert "Also handed in: a.py, which is an untouched skeleton." in text
+    path = tmp_path / "grades.csv"
+    login = report.rows[0].submission.student.name
+    path.write_text(f"Student,ID,SIS Login ID,Paxos (5)\nPoints Possible,,,6\nAda,1,{login},")
+    filled = GradebookReport(path, transfer_marks(report.rows[:1], read_gradebook(path)), None)
+    assert list(filled.lines())[-2:] == ["The mark is for an untouched skeleton:", "    Ada (1)"]
+    assert len(filled.as_data()["skeletons"]) == 1

@@ -40,11 +40,12 @@ TOTALS: Final = {
     "unsafe": "not safe",
     "stuck": "stuck",
     "broken": "with failing code",
+    "skeleton": "with an untouched skeleton",
     "invalid": "not loaded",
     "incomplete": "incomplete",
     "error": "not graded",
 }
-"""The verdicts as they follow a count of students."""
+"""The verdicts and the skeleton, as they follow a count of students."""
 
 LEVELS: Final = {
     Level.LOADS: "loads",
@@ -222,7 +223,9 @@ class ClassReport:
             yield f"The file name may also stand for the group {group.name}, with id {group.id}."
         for other, mark in row.others:
             name = self._label(other) or other.main.path.name
-            if row.exercise.excludes(mark):
+            if mark.skeleton_of:
+                yield f"Also handed in: {name}, which is an untouched skeleton."
+            elif row.exercise.excludes(mark):
                 written_for = DESCRIPTIONS[mark.written_for]
                 yield f"Also handed in: {name}, which is {written_for} and does not count."
             elif mark.level:
@@ -279,7 +282,7 @@ def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
     for level, meaning in LEVELS.items():
         yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""
-    counts = Counter(mark.verdict for mark in marks)
+    counts = Counter("skeleton" if mark.skeleton_of else mark.verdict for mark in marks)
     parts = [f"{counts[verdict]} {word}" for verdict, word in TOTALS.items() if counts[verdict]]
     yield from wrapped("", f"{counted(len(marks), 'student')}: {', '.join(parts)}.")
     if not all(mark.is_final for mark in marks):

@@ -50,6 +50,7 @@ class GradebookReport:
             "replaced": list(map(_difference_data, transfer.replaced)),
             "kept": list(map(_difference_data, transfer.kept)),
             "to_check": list(map(_notice_data, transfer.to_check)),
+            "skeletons": list(map(_notice_data, transfer.skeletons)),
             "warnings": self._warnings(),
         }
 
@@ -91,6 +92,8 @@ class GradebookReport:
         for notice in transfer.to_check:
             title = "Check before the import, since the mark may be too low"
             lists[title].append(f"{_label(notice.student)}: {notice.reason}")
+        for notice in transfer.skeletons:
+            lists["The mark is for an untouched skeleton"].append(_label(notice.student))
         return lists
 
     def _warnings(self) -> list[str]:
