@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 CLASSES: Final = frozenset({"Acceptor", "Proposer", "Leader"})
 
 _FILE_SUFFIX: Final = re.compile(r"\.\w{1,8}\Z")
+_ASSIGNS_METHOD: Final = re.compile(r"\.on_\w+ *=|\bsetattr\(")
 _IMPORT_LINE: Final = re.compile(r"(?m)^[ \t]*(?:from|import)[ \t]+\.*(\w+)")
 
 
@@ -105,6 +106,8 @@ def is_skeleton(source: str) -> bool:
     statements = tree.body if tree else []
     classes = {node.name: node for node in statements if isinstance(node, ast.ClassDef)}
     names = CLASSES.intersection(classes)
+    if _ASSIGNS_METHOD.search(source):  # as a notebook may, in a later cell
+        return False
     return are_both(names) and all(_is_placeholder(classes[name]) for name in names)
 
 

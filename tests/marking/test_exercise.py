@@ -86,6 +86,7 @@ def test_the_option_chooses_the_skeleton_and_refuses_the_other_exercise(tmp_path
     [
         ("        pass", '        "Your turn."; raise NotImplementedError', True),
         ("        pass", "        self.node.save(1)", False),
+        ("class Proposer", "Acceptor.on_accept = vote\nclass Proposer", False),
         ("class Acceptor", "class Acceptor(Base)", False),
         ("class Acceptor", "from other import Acceptor\nclass Unused", False),
     ],
