@@ -14,12 +14,17 @@ from typing import Final
 LIMITS: Final = {resource.RLIMIT_AS: 2**30, resource.RLIMIT_FSIZE: 2**26, resource.RLIMIT_CORE: 0}
 """The bytes of memory of one process, of one file, and of a core dump."""
 
+MEMORY_PER_EFFORT: Final = 2**28
+"""The bytes that each further unit of effort adds, since a search keeps the states of its runs."""
+
 _PR_SET_CHILD_SUBREAPER: Final = 36
 
 
-def limit_resources() -> None:
+def limit_resources(effort: int) -> None:
     """Apply `LIMITS` to this process and its descendants. macOS refuses that of memory."""
-    for kind, limit in LIMITS.items():
+    limits = dict(LIMITS)
+    limits[resource.RLIMIT_AS] += (effort - 1) * MEMORY_PER_EFFORT
+    for kind, limit in limits.items():
         soft, _ = resource.getrlimit(kind)
         lowest = limit if soft == resource.RLIM_INFINITY else min(soft, limit)
         with contextlib.suppress(ValueError, OSError):

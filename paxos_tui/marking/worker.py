@@ -30,7 +30,7 @@ from paxos_tui.marking.skipping import skip_failing_statements
 
 def main(path: Path, effort: int) -> None:
     """Grade the copy of a file within the limits, and then wait to be ended."""
-    limit_resources()
+    limit_resources(effort)
     adopt_orphans()
     watcher = threading.Thread(target=_end_with_parent)
     watcher.start()

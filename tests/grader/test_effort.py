@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import resource
 import sys
 
 import pytest
@@ -14,6 +15,7 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage, grade, stages_of
 from paxos_tui.commands.grade import grade as grade_command
 from paxos_tui.commands.reports.grade_class import ClassReport
+from paxos_tui.marking.containment import limit_resources
 from paxos_tui.marking.worker import marks
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -80,6 +82,15 @@ def test_the_time_limit_grows_unless_it_is_given(path, monkeypatch, options, sec
     monkeypatch.setattr(ClassReport, "grade", lambda _, jobs, limit: limits.append(limit))
     _output(path.parent, "--effort", 7, *options)
     assert limits == [seconds]
+
+
+@pytest.mark.parametrize(("effort", "gigabytes"), [(1, 1), (5, 2)])
+def test_the_memory_limit_grows(monkeypatch, effort, gigabytes):
+    limits = {}
+    monkeypatch.setattr(resource, "getrlimit", lambda _: (resource.RLIM_INFINITY,) * 2)
+    monkeypatch.setattr(resource, "setrlimit", limits.__setitem__)
+    limit_resources(effort)
+    assert limits[resource.RLIMIT_AS] == (gigabytes * 2**30,) * 2
 
 
 def test_stages_are_numbered_in_their_order():
