@@ -65,7 +65,7 @@ def _lesson_buttons(app: PaxosApp) -> Iterator[Button]:
     """Yield the keys that a lesson's own text asks for, which the footer leaves out."""
     if (lesson := as_lesson(app.timeline)) is None:
         return
-    if app.main.lesson.has_more:
+    if app.main.lesson.text.has_more:
         yield Button(PROCEED.key_label, "read on")
     answers = [action for action in LESSON_ACTIONS if action.name == "lesson.answer"]
     for action in answers[: len(lesson.session.choices)]:

@@ -225,11 +225,11 @@ class ConsoleDriver:
 
     def progress(self) -> str:
         """Return the text that shows the position in the recording."""
-        return self.app.main._progress.text
+        return self.app.main.playback.progress.text
 
     def narration(self) -> str:
         """Return the scenario's narration."""
-        return self.app.main._narration.text
+        return self.app.main.playback.narration.text
 
     def question_text(self) -> str:
         """Return the text of the question dialog, once it is shown."""

@@ -54,13 +54,13 @@ class LabDriver(ConsoleDriver):
 
     def choices(self) -> list[str]:
         """Return the lines of what can happen next, with single spaces."""
-        return [" ".join(line.split()) for line in lines_of(self.app.main.choices)[1:] if line]
+        return [" ".join(line.split()) for line in lines_of(self.app.main.lab.choices)[1:] if line]
 
     def acceptors(self) -> list[str]:
         """Return the lines with the acceptors' state: the title's first word, and their cells."""
-        columns = self.app.main._columns
+        columns = self.app.main.picture.columns
         cells = slice(columns.positions["A1"] - 2, columns.label_x - 1)
-        lines = lines_of(self.app.main.acceptors)[1:]
+        lines = lines_of(self.app.main.lab.acceptors)[1:]
         return [
             " ".join([line.split()[0], *line[cells].replace("*", "").split()]) for line in lines
         ]

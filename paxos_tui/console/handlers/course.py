@@ -48,7 +48,7 @@ class CourseHandler(Handler):
         if name in ("lesson.answer", "lesson.mark"):
             return bool(session.choices)
         if name == "lesson.proceed":
-            has_next = session.stage is not Stage.TASK or self.main.lesson.has_more
+            has_next = session.stage is not Stage.TASK or self.main.lesson.text.has_more
             return self.timeline.follows and has_next
         return name == "lesson.skip" or not session.can_move or not session.timeline.moves
 
@@ -125,8 +125,8 @@ class CourseHandler(Handler):
         """Go to the next page or lesson."""
         if (session := self.session) is None:
             return
-        if self.main.lesson.has_more:
-            self.main.lesson.show_more()
+        if self.main.lesson.text.has_more:
+            self.main.lesson.text.show_more()
             self.main.redraw()
         elif session.is_finished:
             self.skip()

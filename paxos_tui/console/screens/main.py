@@ -1,64 +1,44 @@
-"""The main screen: lays out the node headers, the instance table, the ladder and side panes."""
+"""The main screen: composes the containers, and keeps the focus, the zoom and the filter."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Horizontal, Vertical
+from textual.containers import Vertical
 from textual.screen import Screen
 from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
+from paxos_tui.console.containers.lab import LabPanes
+from paxos_tui.console.containers.lesson import LessonPanes
+from paxos_tui.console.containers.picture import LOWEST, Picture
+from paxos_tui.console.containers.playback import PlaybackPanes
+from paxos_tui.console.containers.side import SidePanes
 from paxos_tui.console.screens.footer_actions import footer_actions
-from paxos_tui.console.screens.lists import TITLES
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
-from paxos_tui.console.view_spec import CODE_SIDE, SIDE, Mode, ViewSpec, view_spec
-from paxos_tui.console.widgets.activity_strip import ActivityStrip
-from paxos_tui.console.widgets.choice_pane import ChoicePane
-from paxos_tui.console.widgets.client_pane import ClientPane
-from paxos_tui.console.widgets.code_panes import CodePane, CodeSummary
-from paxos_tui.console.widgets.disk_pane import DiskPane
+from paxos_tui.console.view_spec import Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.footer import KeyLine
-from paxos_tui.console.widgets.gap_pane import GapPane
-from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.heads import Heads
-from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
-from paxos_tui.console.widgets.instances import Instances, NodeTable
-from paxos_tui.console.widgets.lab_panes import AcceptorPane, BranchPane, MovePane, RemarkPane
 from paxos_tui.console.widgets.ladder import LadderPane
-from paxos_tui.console.widgets.lesson_pane import CastPane, LessonPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
-from paxos_tui.console.widgets.message_log import MessageLogPane
-from paxos_tui.console.widgets.narration import FaultPane, NarrationPane
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
-from paxos_tui.console.widgets.progress import Progress
 from paxos_tui.console.widgets.quoting import Field
-from paxos_tui.console.widgets.state_pane import StatePane
-from paxos_tui.console.widgets.welcome import WelcomePane
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.course.detect import as_lesson
-from paxos_tui.picture.columns import (
-    Columns,
-    active_nodes,
-    lay_out,
-    lay_out_lab,
-    lay_out_overview,
-    ordered,
-)
+from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.legend import HEADINGS, glyphs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
-    from paxos_tui.course.session import LessonSession, LessonTimeline
+    from paxos_tui.course.session import LessonTimeline
 
 MIN_SIZE: Final = (60, 16)
 """Minimum usable terminal size, as (columns, rows)."""
@@ -68,25 +48,6 @@ WIDE: Final = 160
 
 LOW: Final = 30
 """Below this terminal height, the panes give up rows to the ladder."""
-
-LOWEST: Final = 20
-"""Below this terminal height, they give up more, and a scenario has no rows of votes."""
-
-SINGLE_FIRST_COLUMN: Final = 12
-"""Without a column for clients, the titles of the nodes' state need room before L1."""
-
-CONTEXT_ROWS: Final = 40
-"""If not all nodes fit, those active within this many rows of the cursor get a column."""
-
-MIN_STORY_ROWS: Final = 2
-MAX_STORY_ROWS: Final = 5
-"""The limits of a scenario's instance table in a low terminal."""
-
-SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs"}
-"""Short tab titles for narrow terminals, in the order in which they replace the long ones."""
-
-PINNED: Final = ("hearts",)
-"""The side panes that stay visible below the others in a large terminal."""
 
 
 class MainScreen(UsesLatestSize, Screen[None]):
@@ -118,45 +79,17 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
-        self._session: LessonSession | None = None  # the lesson that was shown last
-        self._has_log = True  # a page of a lesson may leave it no room
-        self._columns: Columns | None = None
-        self._table_height: int | None = None  # the limit for a scenario's instance table
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
-        self._heads = Heads(id="heads")
-        self._instances = Instances("instances")
         self.ladder = LadderPane(id="ladder")
-        self._node = NodeTable("node").add_class("-front")
-        self._log = MessageLogPane("log")
-        self.acceptors = AcceptorPane()
-        self.choices = ChoicePane()
-        self.remark = RemarkPane()
-        self.last_move = MovePane()
-        self.lesson = LessonPane()
-        self._cast = CastPane()
-        self.branches = BranchPane("branches")
-        self._code = CodePane("code")
-        self._code_summary = CodeSummary()
-        self._lists: dict[str, LineTable] = {
-            "code": self._code,
-            "branches": self.branches,
-            "instances": self._instances,
-            "node": self._node,
-            "log": self._log,
-            "gaps": GapPane("gaps"),
-            "disks": DiskPane("disks"),
-            "clients": ClientPane("clients"),
-            "state": StatePane("state"),
-            "hearts": HeartbeatPane("hearts"),
-        }
-        self._gap_summary = GapSummary()
-        self._activity = ActivityStrip(glyphs)
+        self.ladder.glyphs = glyphs
+        self.lab = LabPanes()
+        self.lesson = LessonPanes(self.ladder)
+        self.playback = PlaybackPanes(self.lab.acceptors)
+        self.picture = Picture(self.ladder, self.lab, self.lesson, self.playback, glyphs)
+        self.side = SidePanes(glyphs)
+        self._lists = {"instances": self.picture.instances, **self.side.tables}
         self.why = WhyPane(id="why")
-        self._tabs = PaneTabs({name: TITLES[name] for name in SIDE}, SHORT, id="tabs")
-        self._progress = Progress()
-        self._narration = NarrationPane()
-        self._faults = FaultPane()
         self._status = StatusLine()
         self.footer = KeyLine()
 
@@ -165,41 +98,20 @@ class MainScreen(UsesLatestSize, Screen[None]):
         yield Static(id="too-small", markup=False)
         yield self._top
         with Vertical(id="body"):
-            with Vertical(id="picture"):
-                yield self._cast
-                with Horizontal(id="overview"):
-                    yield self._heads
-                    yield self._activity
-                yield self.acceptors
-                yield self._faults
-                yield self._instances
-                yield WelcomePane()
-                yield self._gap_summary
-                yield self.ladder
-                yield self.last_move
-                yield self._code_summary
-                yield self.choices
-            with Vertical(id="side"):
-                yield self._tabs
-                for name in sorted(CODE_SIDE, key=lambda name: name in PINNED):
-                    yield self._lists[name]
+            yield self.picture
+            yield self.side
             yield self.why
         yield Field(placeholder="words that a row must have: A1 accept, #4, pay Ann", id="filter")
-        yield self.remark
-        yield self.lesson
-        yield self._narration
-        yield self._progress
+        yield self.lab.remark
+        yield self.lesson.text
+        yield self.playback.narration
+        yield self.playback.progress
         yield self._status
         yield self.footer
 
     def on_mount(self) -> None:
         """Hide the filter and focus the ladder."""
         self.query_one("#filter").display = False
-        self._instances.glyphs = self.glyphs
-        self._node.glyphs = self._instances.glyphs
-        self.ladder.glyphs = self._instances.glyphs
-        for name in PINNED:
-            self._lists[name].add_class("-pinned").set_titles(TITLES[name], "")
         self._mark_active("ladder")
         self.ladder.focus()
         self.ready = True
@@ -238,44 +150,24 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """
         self._timeline = timeline
         self._notes = notes
-        view = timeline.view
+        lab = as_lab(timeline)
         lesson = as_lesson(timeline)
         spec = view_spec(timeline)
-        self._follow_spec(spec, as_lab(timeline))
-        self._update_selection(view, lesson)
-        columns = self._lay_out_columns(timeline)
-        columns = columns if spec.has_times else replace(columns, has_times=False)
-        self._columns = columns
-        view_changed = (timeline.follows, view) != self._seen
-        self._seen = (timeline.follows, view)
-        if (lab := as_lab(timeline)) is not None:
-            self._show_lab(lab, columns)
-        elif spec.has_votes and timeline.story is not None:
-            self.acceptors.show_story(timeline.story, spec, view, timeline.seq, columns)
+        self._follow_spec(spec, lab)
+        self._update_selection(timeline.view, lesson)
+        columns = self.picture.lay_out_columns(timeline, spec, self.selected_node)
         if lesson is None:
             self._top.show(timeline, columns.hidden)
+        else:
+            self._top.show_lesson(lesson, spec)
+        if lab is not None:
+            instances = self.picture.instances
+            picked = instances.instance_at_cursor if self.active == "instances" else None
+            self.lab.show(lab, spec, columns, picked)
         self._show_lesson(lesson, columns)
-        is_selecting = spec.marks_selection or self.selected_node != "L1"
-        self._heads.show(
-            view, columns, self.selected_node if is_selecting else "", self.glyphs, spec
-        )
-        self._activity.show(timeline)
-        self._gap_summary.show(timeline)
-        self._instances.columns = columns
-        self._instances.set_run(timeline)
-        self._fit_instance_table(timeline)
-        for table in self._lists.values():
-            if view_changed or not timeline.follows:
-                table.invalidate()  # time may have gone backwards
-            if table.is_on_screen and table.size:
-                table.show(view)
-        if self.ladder.is_on_screen and self.ladder.size:
-            self.ladder.show(timeline, columns)
-        self._update_titles(view)
-        if spec.has_progress:
-            self._progress.show(timeline)
-            self._narration.show(timeline)
-            self._faults.show(timeline)
+        self.picture.show(timeline, spec, columns, self.selected_node)
+        self._show_lists(timeline, columns)
+        self.playback.show(timeline, spec, columns)
         message = self.status_message()
         self._status.show(timeline, spec, notes, message)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
@@ -284,18 +176,17 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
         """Select the node that a new lesson names, or the first leader if the node is gone."""
         node = self.selected_node
-        if lesson is not None and lesson.session is not self._session:
-            self._session = lesson.session
+        if lesson is not None and self.lesson.enter(lesson):
             node = lesson.session.lesson.puzzle.select
         if node not in view.nodes:
             node = view.leaders[0].name if view.leaders else self.selected_node
         if node != self.selected_node:
             self.selected_node = node
-            self._node.focus_on(node)
+            self.side.node_table.focus_on(node)
 
     def show_heartbeats(self, view: ClusterView) -> None:
         """Update only the heartbeat strips, because nothing else has changed."""
-        self._heads.show_heartbeats(view, self.glyphs)
+        self.picture.heads.show_heartbeats(view, self.glyphs)
 
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
@@ -313,91 +204,34 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if spec.css_classes != before.css_classes:
             self.update_classes(spec.css_classes)
             self.call_after_refresh(self.redraw)
-        if lab is not self.branches.timeline or spec.side != before.side:
-            self.branches.timeline = lab
-            self._code.timeline = lab
-            tabs = (name for name in spec.side if name not in spec.untaught_panes)
-            self._tabs.set_names({name: TITLES[name] for name in tabs})
-            self._bring_to_front(spec.side[0])
+        if not self.side.is_set_up_for(spec, lab):
+            self.side.set_up(spec, lab)
             if self.active not in spec.panes:
                 self.activate("ladder")
             self.call_after_refresh(self.redraw)
 
-    def _show_lab(self, lab: LabTimeline, columns: Columns) -> None:
-        picked = self._instances.instance_at_cursor if self.active == "instances" else None
-        self.acceptors.show(lab, self.spec, columns, picked)
-        self.last_move.show(lab, columns)
-        self.choices.show(lab, self.spec, columns)
-        self.remark.show(lab.remark)
-        self._code_summary.show(lab)
-
-    def _fit_instance_table(self, timeline: Timeline) -> None:
-        """Give a scenario's table the rows of its story's instances, and the log all others."""
-        height = None
-        if timeline.story is not None and self.ladder.is_low and self.active != "instances":
-            lowest = timeline.story.instances_at(timeline.seq).lowest
-            rows = self._instances.rows_since(timeline.view, lowest)
-            height = 1 + max(MIN_STORY_ROWS, min(rows, MAX_STORY_ROWS))  # with its heading
-        if height != self._table_height:  # setting a style lays the screen out again
-            self._table_height = height
-            self._instances.styles.max_height = height
-
     def _show_lesson(self, lesson: LessonTimeline | None, columns: Columns) -> None:
-        """Show the text of a lesson, and give a page the room that it needs."""
-        self.ladder.legend = lesson.log_legend if lesson is not None else None
-        startup = lesson.startup if lesson is not None else (0, 0)
-        self.ladder.startup_seq, self._instances.startup_instance = startup
-        has_log = self.spec.has_log
-        if lesson is not None:
-            self._top.show_lesson(lesson, self.spec)
-            self._cast.show(lesson.header, self.spec, columns)
-            if self.spec.has_page and self.is_ladder_active:
-                rows = len(self.ladder.rows(lesson)) if has_log else 0
-                has_log = self.lesson.show_page(lesson.session, self._page_room(), rows)
-            else:
-                self.lesson.show_task(lesson.session)
-        if has_log != self._has_log:
-            self._has_log = has_log
-            self.set_class(not has_log, "-no-log")
+        hid_log = self.lesson.hides_log
+        self.picture.set_lesson(lesson)
+        self.lesson.show(lesson, self.spec, columns, is_ladder_active=self.is_ladder_active)
+        if self.lesson.hides_log != hid_log:
+            self.set_class(self.lesson.hides_log, "-no-log")
             self.call_after_refresh(self.redraw)
 
-    def _page_room(self) -> int:
-        """Return the lines that a lesson's page shares with the message log."""
-        panes = (*self.query_one("#picture").children, *self.children)
-        shared = (self.ladder, self.lesson, self.query_one("#body"))
-        fixed = (pane for pane in panes if pane.display and pane not in shared)
-        return self.size.height - sum(pane.outer_size.height for pane in fixed)
-
-    def _lay_out_columns(self, timeline: Timeline) -> Columns:
-        nodes = ordered(timeline.header, timeline.senders)
-        if not self.spec.has_clients:
-            nodes = [*timeline.header.leaders, *timeline.header.acceptors]
-        width = self.query_one("#picture").size.width or self.size.width
-        first = 0 if self.spec.has_clients else SINGLE_FIRST_COLUMN
-        columns = lay_out_lab(nodes, width, min_first=first)
-        shows_votes = self.spec.has_votes and self.size.height >= LOWEST
-        is_like_lab = self.spec.mode is Mode.LAB or (shows_votes and not columns.hidden)
-        if not is_like_lab:
-            columns = lay_out_overview(nodes, width)
-        if not columns.hidden:
-            return columns
-        rows = list(timeline.ladder().rows)
-        here = timeline.selected_row(rows)
-        leading = [node.name for node in timeline.view.leaders if node.leads]
-        around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]
-        busy = [self.selected_node, *leading, *active_nodes(around, nodes)]
-        shown = set(self._columns.positions) if self._columns is not None else set()
-        kept = shown if shown.issuperset(busy) else busy
-        if self.spec.mode is Mode.LAB:
-            return lay_out_lab(nodes, width, kept, min_first=first)
-        return lay_out(nodes, width, kept)
-
-    def _update_titles(self, view: ClusterView) -> None:
-        node = self._node
-        found = view.nodes.get(self.selected_node)
-        port = f"  port {found.port}" if found is not None and found.port else ""
-        node.set_titles(f"{self.selected_node}{port}", node.counters())
-        self._tabs.show(self.active)
+    def _show_lists(self, timeline: Timeline, columns: Columns) -> None:
+        """Update the tables and the ladder, as far as they are on the screen."""
+        view = timeline.view
+        view_changed = (timeline.follows, view) != self._seen
+        self._seen = (timeline.follows, view)
+        self.picture.fit_instance_table(timeline, is_active=self.active == "instances")
+        for table in self._lists.values():
+            if view_changed or not timeline.follows:
+                table.invalidate()  # time may have gone backwards
+            if table.is_on_screen and table.size:
+                table.show(view)
+        if self.ladder.is_on_screen and self.ladder.size:
+            self.ladder.show(timeline, columns)
+        self.side.show_titles(view, self.selected_node, self.active)
 
     def redraw(self) -> None:
         """Repaint at the same cursor position, after a display setting has changed."""
@@ -407,7 +241,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def select_node(self, node: str) -> None:
         """Select `node` and show it in the node pane."""
         self.selected_node = node
-        self._node.focus_on(node)
+        self.side.node_table.focus_on(node)
         self.redraw()
 
     def follow(self) -> None:
@@ -422,7 +256,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         width, height = event.size
         self.is_too_small = width < MIN_SIZE[0] or height < MIN_SIZE[1]
         self.ladder.is_low = height < LOW
-        self.choices.is_low = self.ladder.is_low
+        self.lab.choices.is_low = self.ladder.is_low
         self.update_classes(
             {
                 "-too-small": self.is_too_small,
@@ -434,7 +268,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         )
         text = f"The terminal is {width}x{height}.\npaxos-tui needs {MIN_SIZE[0]}x{MIN_SIZE[1]}."
         self.query_one("#too-small", Static).update(text)
-        if self._columns is None:  # nothing is drawn yet
+        if self.picture.columns is None:  # nothing is drawn yet
             self.call_next(self.redraw)
         self.call_after_refresh(self._restore_focus)
 
@@ -470,18 +304,13 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _focus_active(self) -> None:
         (self.table() or self.ladder).focus()
 
-    def _bring_to_front(self, name: str) -> None:
-        for other in CODE_SIDE:
-            self._lists[other].set_class(other == name, "-front")
-        self._tabs.show(name)
-
     def _mark_active(self, name: str) -> None:
         self.active = name
         for other, table in self._lists.items():
             table.set_active(other == name)
-        if name in CODE_SIDE:
-            self._bring_to_front(name)
-        self.set_class(name in CODE_SIDE, "-aside")
+        if name in self.side.tables:
+            self.side.bring_to_front(name)
+        self.set_class(name in self.side.tables, "-aside")
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
@@ -516,7 +345,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             remedy: advice to the user, or "".
             headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
-        drawn = self._heads.text if headings == "heads" else self._drawn_at_cursor()
+        picture = self.picture
+        drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
         area = "heads" if headings == "heads" else "ladder" if self.table() is None else "instances"
         glyphs = [*glyphs_in(drawn, self.glyphs, area), *HEADINGS.get(headings, {}).items()]
         self._set_explaining(is_open=True)
@@ -535,18 +365,6 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.is_explaining = is_open
         self.set_class(is_open, "-why")
 
-    def _drawn_at_cursor(self) -> str:
-        """Return the text of the node columns in the line under the cursor."""
-        drawn: Sequence[Part] = ()
-        if self.table() is None:
-            drawn = self.ladder.line_at_cursor().parts
-        elif self.table() is self._instances and self._instances.row_count():
-            return self._instances.glyphs_at_cursor
-        if self._columns is None:
-            return ""
-        first, last = self._columns.ends
-        return "".join(part.text for part in drawn)[first - 1 : last + 2]
-
     # --- the filter ----------------------------------------------------------------------
 
     def open_filter(self) -> None:
@@ -559,7 +377,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     @on(Input.Changed, "#filter")
     def _filter_changed(self, event: Input.Changed) -> None:
         self.ladder.filter_text = event.value
-        self._log.filter = self.ladder.filter_text
+        self.side.messages.filter = self.ladder.filter_text
         self.redraw()
 
     @on(Input.Submitted, "#filter")
@@ -571,8 +389,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         field = self.query_one("#filter", Input)
         if self.is_explaining:
             self.close_explanation()
-        elif self._instances.has_focus and self._instances.has_open_stretch:
-            self._instances.close_stretch()
+        elif self.picture.instances.has_focus and self.picture.instances.has_open_stretch:
+            self.picture.instances.close_stretch()
         elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
             field.value = ""
             self.ladder.cleared_seq = 0

@@ -221,7 +221,7 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
         narration = narrate(program, story)
         async with open_lab(story_timeline(program, narration, "")) as console:
             main = console.app.main
-            heading, blamed, *rest = lines_of(main._code_summary)
+            heading, blamed, *rest = lines_of(main.lab.code_summary)
             assert "L1 ran on_promise" in heading
             assert f"look at line {narration.focus.line}" in heading
             assert re.search(r"tab: \d+ more lines", heading)
@@ -229,12 +229,12 @@ async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: 
             assert "proposal='X'" in " ".join(rest)
             assert "YOUR CODE" in main._top.text
             assert main._top.text.endswith(" SAFE ")
-            assert lines_of(main._heads)[1].split()[:2] == ["up", "up"]
-            assert " ".join(lines_of(main.acceptors)[0].split()) == (
+            assert lines_of(main.picture.heads)[1].split()[:2] == ["up", "up"]
+            assert " ".join(lines_of(main.lab.acceptors)[0].split()) == (
                 "promised (1,1) - - what the acceptors have sent"
             )
             await console.keys("ctrl+r tab")
-            listed = "\n".join(lines_of(main._code))
+            listed = "\n".join(lines_of(main.side.code))
             assert "A1 ran on_accept" in listed
             assert "look at" not in listed
             assert "vote='X'" in listed

@@ -33,5 +33,5 @@ async def test_the_message_log_gets_the_rows_that_other_panes_do_not_use() -> No
         assert console.app.main.query_one(GapSummary).size.height == 1
     async with open_lab(size=(80, 24)) as lab:
         await lab.keys("full_stop")
-        assert lab.app.main.choices.size.height == 1 + len(lab.choices())
+        assert lab.app.main.lab.choices.size.height == 1 + len(lab.choices())
         assert len(lab.ladder()) >= 6

@@ -30,7 +30,7 @@ def queued_moves_wait_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def text(console: LabDriver) -> str:
     """Return the lesson's pane as one line."""
-    return " ".join(" ".join(lines_of(console.app.main.lesson)).replace("┃", "").split())
+    return " ".join(" ".join(lines_of(console.app.main.lesson.text)).replace("┃", "").split())
 
 
 async def read_introduction(

@@ -100,7 +100,7 @@ async def test_enter_on_votes_for_several_instances_explains_the_one_with_two_va
 async def test_two_chosen_values_and_the_outcome_are_not_painted_as_good():
     async with open_run(NarratedScenario(played("S24", True))) as console:
         await console.press("end")
-        assert console.app.main._narration._lines[-1][-1].paint == "fault"
+        assert console.app.main.playback.narration._lines[-1][-1].paint == "fault"
         rows = [at for at, text in enumerate(console.rows("instances")) if "#3" in text]
         assert len(rows) == 2
         for at in rows:

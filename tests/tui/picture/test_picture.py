@@ -169,7 +169,7 @@ def test_the_sender_of_a_request_stays_marked_after_the_reply() -> None:
 
 async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None:
     async with open_trace("two_primaries", size=(80, 24)) as console:
-        _, standing, _ = console.app.main._heads._lines
+        _, standing, _ = console.app.main.picture.heads._lines
         assert text_of(standing).split() == ["state", "up", "cut", "cut", "cut", "up", "up", "up"]
         assert "reply #3 ok" in console.ladder()[-1]
 

@@ -74,7 +74,7 @@ class MoveHandler(LabHandler):
         main = self.main
         message = self.timeline.choices.message
         if main.active == "branches" and not main.why.has_focus:
-            name = main.branches.branch_at_cursor
+            name = main.side.branches.branch_at_cursor
             self.change(lambda lab: lab.switch(name), lambda _: main.activate("ladder"))
         elif main.is_ladder_active and self.timeline.follows and message is not None:
             self._explain.message(message.envelope.id)

@@ -129,7 +129,7 @@ async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
 
 async def test_the_next_theme_is_worn_at_once() -> None:
     async with open_trace("fresh") as console:
-        heads = console.app.main._heads
+        heads = console.app.main.picture.heads
 
         def colours() -> set[str]:
             return {str(segment.style) for y in range(4) for segment in heads.render_line(y)}
@@ -254,11 +254,11 @@ async def test_the_mouse_picks_a_node_a_row_and_a_list_and_opens_an_instance() -
     async with open_trace(size=(160, 48)) as console:
         main = console.app.main
         instances = console.pane("instances")
-        heads = main._heads
-        await console.pilot.click("#heads", offset=(main._columns.positions["A3"], 1))
+        heads = main.picture.heads
+        await console.pilot.click("#heads", offset=(main.picture.columns.positions["A3"], 1))
         await console.until(lambda: main.selected_node == "A3")
         assert "▸A3" in lines_of(heads)[0]
-        tabs = main._tabs.text
+        tabs = main.side.tabs.text
         await console.pilot.click("#tabs", offset=(2 + tabs.index("disks"), 0))
         await console.until(lambda: console.pane("disks").has_focus)
         await console.wait_until_hidden(console.pane("node"))
@@ -294,7 +294,7 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
         await console.resize(80, 24)
         await console.wait_until_hidden(main.ladder)
         await console.until(lambda: log.size.height > 5)
-        await console.until(lambda: "[single messages]" in main._tabs.text)
+        await console.until(lambda: "[single messages]" in main.side.tabs.text)
         for size in ((60, 15), (59, 16)):
             await console.resize(*size)
             await console.until(lambda: main.is_too_small)
@@ -309,7 +309,7 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
         for size in ((60, 16), (200, 50)):
             await console.resize(*size)
             await console.until(lambda size=size: main._top.size.width == size[0])
-            for line in (main._top, main._progress, main._status, main.footer):
+            for line in (main._top, main.playback.progress, main._status, main.footer):
                 assert line.region.height == 1
             await console.until(lambda: main.ladder.size.height >= 4)
             await console.until(lambda: console.pane("instances").size.height >= 4)

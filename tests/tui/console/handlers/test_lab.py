@@ -101,7 +101,7 @@ async def test_undo_restores_the_screen_and_a_move_in_the_past_starts_a_branch()
 
 async def test_the_mouse_selects_and_delivers() -> None:
     async with open_lab() as console:
-        pane = console.app.main.choices
+        pane = console.app.main.lab.choices
         footer = console.app.main.footer
         await console.pilot.double_click(pane, (lines_of(pane)[1].index("A3"), 1))
         await console.until(lambda: console.acceptors()[2] == "value - - X")

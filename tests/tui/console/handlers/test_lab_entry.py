@@ -107,7 +107,7 @@ async def test_a_saved_textbook_branch_plays_without_clients_and_elections(tmp_p
     async with open_lab(timeline_of(NarratedScenario(perform(read_scenario(path))))) as console:
         await console.press("end")
         assert "X is chosen" in console.status()
-        assert not any(word in console.app.main._heads.text for word in ("C1", "★"))
+        assert not any(word in console.app.main.picture.heads.text for word in ("C1", "★"))
         assert "L1 leads" not in console.screen()
 
 

@@ -24,7 +24,7 @@ def test_a_takeover_in_the_lab(snap_compare: Any, size: str) -> None:
     app = new_console(timeline=LabTimeline(lab))
 
     async def settle(pilot: Pilot[None]) -> None:
-        while not app.main.choices.size:
+        while not app.main.lab.choices.size:
             await pilot.pause()
         await ConsoleDriver(app, pilot).next_frame()
 

@@ -45,8 +45,8 @@ def narration(console: ConsoleDriver) -> str:
 
 def acceptors_row(console: ConsoleDriver, title: str) -> list[str]:
     """Return the cells below the acceptors in a row of their state."""
-    columns = console.app.main._columns
-    row = next(line for line in lines_of(console.app.main.acceptors) if title in line)
+    columns = console.app.main.picture.columns
+    row = next(line for line in lines_of(console.app.main.lab.acceptors) if title in line)
     cells = row[: columns.label_x].replace("*", " ").split()
     return cells[-len(console.view.acceptors) :]
 

@@ -82,14 +82,14 @@ def painted(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
         for number in range(min(len(console.rows(name)), 100)):
             row = table.row(number, 100)
             if name == "instances":
-                yield from in_columns(name, row, main._columns)
+                yield from in_columns(name, row, main.picture.columns)
                 continue
             row_text = "".join(part.text for part in row) if name in LABELLED else ""
             for at, (text, paint) in enumerate(row):
                 if text.strip():
                     yield (name, at, text.strip(), row_text), paint
     for shown in main.ladder._shown[1:]:
-        yield from in_columns("ladder", shown.parts, main._columns)
+        yield from in_columns("ladder", shown.parts, main.picture.columns)
     for line in (main._top, main._status):
         yield from ((part.text, part.paint) for part in line.parts)
     yield from heads(console)
@@ -99,9 +99,9 @@ def heads(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
     """Yield each column head, read as one text, with its styles."""
     lines = [
         [(sign, part.paint) for part in line for sign in part.text]
-        for line in console.app.main._heads._lines
+        for line in console.app.main.picture.heads._lines
     ]
-    columns = console.app.main._columns
+    columns = console.app.main.picture.columns
     for x in columns.positions.values():
         around = slice(x - columns.step // 2, x + columns.step // 2 + 1)
         cells = [cell for line in lines for cell in line[around] if not cell[0].isspace()]

@@ -1,0 +1,164 @@
+"""The part of the main screen in which each node has a column."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from textual.app import ComposeResult
+from textual.containers import Horizontal, Vertical
+
+from paxos_tui.console.containers.lab import LabPanes
+from paxos_tui.console.containers.lesson import LessonPanes
+from paxos_tui.console.containers.playback import PlaybackPanes
+from paxos_tui.console.view_spec import Mode, ViewSpec
+from paxos_tui.console.widgets.activity_strip import ActivityStrip
+from paxos_tui.console.widgets.gap_summary import GapSummary
+from paxos_tui.console.widgets.heads import Heads
+from paxos_tui.console.widgets.instances import Instances
+from paxos_tui.console.widgets.ladder import LadderPane
+from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.console.widgets.welcome import WelcomePane
+from paxos_tui.picture.columns import (
+    Columns,
+    active_nodes,
+    lay_out,
+    lay_out_lab,
+    lay_out_overview,
+    ordered,
+)
+from paxos_tui.picture.parts import Glyphs, Part
+from paxos_tui.timeline.timeline import Timeline
+
+if TYPE_CHECKING:
+    from paxos_tui.course.session import LessonTimeline
+
+LOWEST: Final = 20
+"""Below this terminal height, the panes are smallest, and a scenario has no rows of votes."""
+
+SINGLE_FIRST_COLUMN: Final = 12
+"""Without a column for clients, the titles of the nodes' state need room before L1."""
+
+CONTEXT_ROWS: Final = 40
+"""If not all nodes fit, those active within this many rows of the cursor get a column."""
+
+MIN_STORY_ROWS: Final = 2
+MAX_STORY_ROWS: Final = 5
+"""The limits of a scenario's instance table in a low terminal."""
+
+
+class Picture(Vertical):
+    """The node headers, the instance table and the ladder, and the columns that they share.
+
+    It also places some panes of `lab`, `lesson` and `playback`, which their owners update.
+    """
+
+    def __init__(
+        self,
+        ladder: LadderPane,
+        lab: LabPanes,
+        lesson: LessonPanes,
+        playback: PlaybackPanes,
+        glyphs: Glyphs,
+    ) -> None:
+        super().__init__(id="picture")
+        self.columns: Columns | None = None  # None until the first frame
+        self.heads = Heads(id="heads")
+        self.instances = Instances("instances")
+        self.instances.glyphs = glyphs
+        self._activity = ActivityStrip(glyphs)
+        self._gap_summary = GapSummary()
+        self._ladder = ladder
+        self._lab = lab
+        self._lesson = lesson
+        self._playback = playback
+        self._glyphs = glyphs
+        self._table_height: int | None = None  # the limit for a scenario's instance table
+
+    def compose(self) -> ComposeResult:
+        """Stack the panes; the stylesheet hides those that a view does not have."""
+        yield self._lesson.cast
+        with Horizontal(id="overview"):
+            yield self.heads
+            yield self._activity
+        yield self._lab.acceptors
+        yield self._playback.faults
+        yield self.instances
+        yield WelcomePane()
+        yield self._gap_summary
+        yield self._ladder
+        yield self._lab.last_move
+        yield self._lab.code_summary
+        yield self._lab.choices
+
+    def lay_out_columns(self, timeline: Timeline, spec: ViewSpec, selected_node: str) -> Columns:
+        """Choose the columns for this frame, and return them."""
+        columns = self._fit_columns(timeline, spec, selected_node)
+        self.columns = columns if spec.has_times else replace(columns, has_times=False)
+        return self.columns
+
+    def _fit_columns(self, timeline: Timeline, spec: ViewSpec, selected_node: str) -> Columns:
+        nodes = ordered(timeline.header, timeline.senders)
+        if not spec.has_clients:
+            nodes = [*timeline.header.leaders, *timeline.header.acceptors]
+        width = self.size.width or self.screen.size.width
+        first = 0 if spec.has_clients else SINGLE_FIRST_COLUMN
+        columns = lay_out_lab(nodes, width, min_first=first)
+        shows_votes = spec.has_votes and self.screen.size.height >= LOWEST
+        is_like_lab = spec.mode is Mode.LAB or (shows_votes and not columns.hidden)
+        if not is_like_lab:
+            columns = lay_out_overview(nodes, width)
+        if not columns.hidden:
+            return columns
+        rows = list(timeline.ladder().rows)
+        here = timeline.selected_row(rows)
+        leading = [node.name for node in timeline.view.leaders if node.leads]
+        around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]
+        busy = [selected_node, *leading, *active_nodes(around, nodes)]
+        shown = set(self.columns.positions) if self.columns is not None else set()
+        kept = shown if shown.issuperset(busy) else busy
+        if spec.mode is Mode.LAB:
+            return lay_out_lab(nodes, width, kept, min_first=first)
+        return lay_out(nodes, width, kept)
+
+    def set_lesson(self, lesson: LessonTimeline | None) -> None:
+        """Take the legend of `lesson`, and the end of its cluster's startup."""
+        self._ladder.legend = lesson.log_legend if lesson is not None else None
+        startup = lesson.startup if lesson is not None else (0, 0)
+        self._ladder.startup_seq, self.instances.startup_instance = startup
+
+    def show(
+        self, timeline: Timeline, spec: ViewSpec, columns: Columns, selected_node: str
+    ) -> None:
+        """Update the headers, the chart and the gaps, and give the instance table its run."""
+        is_selecting = spec.marks_selection or selected_node != "L1"
+        marked_node = selected_node if is_selecting else ""
+        self.heads.show(timeline.view, columns, marked_node, self._glyphs, spec)
+        self._activity.show(timeline)
+        self._gap_summary.show(timeline)
+        self.instances.columns = columns
+        self.instances.set_run(timeline)
+
+    def fit_instance_table(self, timeline: Timeline, *, is_active: bool) -> None:
+        """Give a scenario's table the rows of its story's instances, and the log all others."""
+        height = None
+        if timeline.story is not None and self._ladder.is_low and not is_active:
+            lowest = timeline.story.instances_at(timeline.seq).lowest
+            rows = self.instances.rows_since(timeline.view, lowest)
+            height = 1 + max(MIN_STORY_ROWS, min(rows, MAX_STORY_ROWS))  # with its heading
+        if height != self._table_height:  # setting a style lays the screen out again
+            self._table_height = height
+            self.instances.styles.max_height = height
+
+    def drawn_at_cursor(self, table: LineTable | None) -> str:
+        """Return the text of the node columns at the cursor of `table`, or else of the ladder."""
+        drawn: Sequence[Part] = ()
+        if table is None:
+            drawn = self._ladder.line_at_cursor().parts
+        elif table is self.instances and self.instances.row_count():
+            return self.instances.glyphs_at_cursor
+        if self.columns is None:
+            return ""
+        first, last = self.columns.ends
+        return "".join(part.text for part in drawn)[first - 1 : last + 2]
