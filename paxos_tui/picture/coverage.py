@@ -8,7 +8,7 @@ from paxos_tui.timeline.timeline import Timeline
 def coverage(timeline: Timeline) -> str:
     """Return a phrase such as "only the rows from 12 s on"; "" if all rows are in memory."""
     near = timeline.ladder()
-    latest = timeline.cursor.index.ladder
+    latest = timeline.latest_ladder
     if timeline.has_all_rows or not (near.rows and latest.rows):
         return ""
     start = f"from {near.rows[0].t:.1f} s"

@@ -204,6 +204,11 @@ class Timeline:
         return self.cursor.index.view
 
     @property
+    def latest_ladder(self) -> Ladder:
+        """The ladder with the newest rows, wherever the cursor is."""
+        return self.cursor.index.ladder
+
+    @property
     def activity(self) -> ActivitySeries:
         """The answers, waits and faults of the whole run, as far as it is indexed."""
         return self.cursor.index.activity

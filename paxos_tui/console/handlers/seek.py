@@ -248,12 +248,12 @@ class SeekHandler(Handler):
         self._waiting_keys.clear()
         timeline = self.timeline
         was_seeking = timeline.is_seeking
-        moves = timeline.cursor.moves
+        selected = timeline.selection
         timeline.halt()
         yield
         is_far = was_seeking or abs(timeline.log_seq - timeline.seq) > NEAR_ENTRIES
         if timeline.selection and is_far:  # of many steps, only the last is worth a replay
-            if timeline.cursor.moves != moves:
+            if timeline.selection is not selected:
                 self._rest_until = self.clock() + REST_SECONDS
             self.viewer.repaint()
             self._schedule_slice(timeline.is_seeking)

@@ -106,7 +106,7 @@ class LadderPane(Drawn, can_focus=True):
         self._painted = timeline, columns
         ladder = timeline.ladder()
         display_key = self._display_key(timeline, columns)
-        key = (ladder, ladder.version, timeline.cursor.index.ladder.version, display_key)
+        key = (ladder, ladder.version, timeline.latest_ladder.version, display_key)
         if key == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = key
@@ -154,7 +154,7 @@ class LadderPane(Drawn, can_focus=True):
 
     def _display_key(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return a cache key of all settings that affect how rows are displayed."""
-        at = None if timeline.follows else (timeline.log_seq, timeline.cursor.moves)
+        at = None if timeline.follows else (timeline.log_seq, timeline.selection)
         wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
         return (
             timeline,
