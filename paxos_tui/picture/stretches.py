@@ -113,7 +113,7 @@ def _absence_remarks(view: ClusterView, stretch: Stretch) -> list[str]:
     shares = stretch.shares
     touching = view.absences.between(stretch.first, stretch.last)
     absences = [absence for absence in touching if _matters(absence, stretch)]
-    lasting = [absence for absence in absences if _has_left_holes(view, absence, stretch)]
+    lasting = _lasting(view, absences, stretch)
     is_unreliable = any(absence.node == NETWORK for absence in touching)
     if is_unreliable and not lasting and any(share.missed for share in shares.values()):
         return ["on a bad network", "bad network"]
@@ -136,10 +136,18 @@ def _absence_remarks(view: ClusterView, stretch: Stretch) -> list[str]:
     return [plain]
 
 
-def _has_left_holes(view: ClusterView, absence: Absence, stretch: Stretch) -> bool:
-    first = max(absence.first, stretch.first)
-    last = min(absence.last, stretch.last)
-    return count_missed(view, view.nodes[absence.node], first, last) > 0
+def _lasting(view: ClusterView, absences: list[Absence], stretch: Stretch) -> list[Absence]:
+    """Return the absences that have left holes in a stretch, one for each node and cause."""
+    found: dict[tuple[str, AbsenceCause], Absence] = {}
+    for absence in absences:
+        key = absence.node, absence.cause
+        if key in found or not stretch.shares[absence.node].missed:
+            continue
+        first = max(absence.first, stretch.first)
+        last = min(absence.last, stretch.last)
+        if count_missed(view, view.nodes[absence.node], first, last):
+            found[key] = absence
+    return list(found.values())
 
 
 def _matters(absence: Absence, stretch: Stretch) -> bool:

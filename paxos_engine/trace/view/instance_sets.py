@@ -53,10 +53,12 @@ class InstanceBitmap:
 
     def discard(self, instance: int) -> None:
         """Remove an instance, if present."""
-        if instance not in self:
-            return
+        offset = instance % PAGE_SIZE
         at = bisect_right(self._starts, instance) - 1
-        self._bits[at] ^= 1 << (instance % PAGE_SIZE)
+        bit = 1 << offset
+        if at < 0 or self._starts[at] != instance - offset or not self._bits[at] & bit:
+            return
+        self._bits[at] ^= bit
         self._counts[at] -= 1
         if not self._counts[at]:
             del self._starts[at], self._bits[at], self._counts[at]
