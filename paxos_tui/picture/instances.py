@@ -16,6 +16,9 @@ from paxos_tui.text import Quoted, fit
 HOLDS: Final = frozenset({CellState.ACCEPTED, CellState.CHOSEN, CellState.NOOP})
 """The cell states in which a node has accepted or learned a value."""
 
+SHARE: Final = "n%"
+"""Stands for the percentages of stretches in the legend."""
+
 NOT_SEEN = "before this recording: not seen"
 GONE = "no longer kept: go back to see it"
 
@@ -108,6 +111,9 @@ def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose
     transient[glyphs.compacted] = "compacted"
     short = {glyph: text for glyph, text in transient.items() if glyph in used}
     short |= {glyphs.knows: "chosen", glyphs.accepted: "accepted", glyphs.differs: "another value"}
+    if SHARE in used and glyphs.differs not in used:  # in ASCII, both have a percent sign
+        del short[glyphs.differs]
+        short[SHARE] = "has a part"
     full = short | {glyphs.knows: "knows it is chosen", glyphs.accepted: "has accepted it"}
     needed = [(glyph, text) for glyph, text in short.items() if glyph in used]
     truncated = [needed[:count] for count in range(len(needed), 0, -1)]

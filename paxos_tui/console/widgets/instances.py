@@ -18,6 +18,7 @@ from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.instances import (
     GONE,
     NOT_SEEN,
+    SHARE,
     cell_glyph,
     instance_legend,
     instance_row,
@@ -284,6 +285,8 @@ class Instances(InstanceTable):
             del hints[0]
         room -= sum(len(hint) + 2 for hint in hints)
         used = self._glyphs_in(self.rows_on_screen())
+        if self._stretches:
+            used.add(SHARE)
         legend = instance_legend(used, self.glyphs, room, verbose=width >= 100)
         right = "  ".join(filter(None, (legend, *hints)))
         return pane_heading(TITLE, width, right, inline, active=self.has_focus)

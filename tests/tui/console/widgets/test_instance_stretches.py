@@ -37,6 +37,7 @@ async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
     async with open_trace(outage_run()) as console:
         assert names(console) == STORY
         assert lines_of(console.pane("instances"))[4].endswith("set x 1")
+        assert "n% has a part" in heading(console)
         await console.press("tab", "up", "up", "up", "up")
         assert "enter opens" in heading(console)
         await console.press("enter")
