@@ -12,7 +12,7 @@ from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.rows import NOW
 from paxos_engine.roles.events import Entry, Proposed, Submitted
 from paxos_engine.roles.messages import Reply
-from paxos_engine.roles.values import MAX_INSTANCE, Command, ProposalNumber, Value, commands_of
+from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
 from paxos_engine.trace.holes import Spans
 
 LOAD_PREFIX: Final = "work-"
@@ -65,7 +65,6 @@ class NotableCommands:
     """
 
     def __init__(self) -> None:
-        self.load_from = MAX_INSTANCE  # the first instance that was proposed with a load
         self.load_seq = NOW  # the entry that submitted the first command of a load
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
@@ -117,8 +116,6 @@ class NotableCommands:
     def on_proposed(self, event: Proposed) -> None:
         """Remember a proposal if it is notable."""
         if not self._is_in(event.value):
-            if self.has_load and event.instance < self.load_from:
-                self.load_from = event.instance
             return
         proposal = NotableProposal(event.instance, event.number, event.value)
         insort(self._proposals, proposal, key=_INSTANCE)

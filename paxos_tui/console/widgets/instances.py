@@ -115,7 +115,7 @@ class Instances(InstanceTable):
         """Take what a view does not know: which commands are load, and the checker's verdict."""
         is_scripted = timeline.takes_moves or timeline.header.is_scripted
         commands = timeline.notable_commands
-        has_load = commands.load_from <= timeline.view.highest_instance and not is_scripted
+        has_load = commands.load_seq <= timeline.seq and not is_scripted
         self._commands = commands if has_load else None
         violation = timeline.verdict.violation if has_load else None
         named = dict(violation.fields).get("instance", "") if violation else ""
