@@ -116,7 +116,7 @@ def _absence_remarks(view: ClusterView, stretch: Stretch) -> list[str]:
     lasting = _lasting(view, absences, stretch)
     is_unreliable = any(absence.node == NETWORK for absence in touching)
     if is_unreliable and not lasting and any(share.missed for share in shares.values()):
-        return ["on a bad network", "bad network"]
+        return ["some on a bad network", "bad network"]
     absences = lasting or absences
     absent = {absence.node for absence in absences}
     names = [name for name in shares if name in absent]
