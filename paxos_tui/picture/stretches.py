@@ -127,6 +127,8 @@ def _absence_remarks(view: ClusterView, stretch: Stretch) -> list[str]:
     who = " ".join(names)
     plain = f"{who} {'were' if len(names) > 1 else 'was'} {cause}"
     if not stretch.open and all(shares[name].held == stretch.chosen > 0 for name in names):
+        if cause == AbsenceCause.CUT_OFF and any(it.name in absent for it in view.acceptors):
+            return [plain]  # it may have had these values from the old primary all along
         return [f"{plain}, and caught up", f"{who} caught up"]
     if len(names) > 1:
         return [plain, f"{who} {cause}", f"{len(names)} were {cause}"]
