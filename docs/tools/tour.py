@@ -13,7 +13,7 @@ SIZE: Final = (80, 24)
 CONFIG: Final = ClusterConfig(threads="each", past_bytes=1 << 24)
 """The cluster of plain `paxos-tui`."""
 
-KEY_NAMES: Final = {"↓": "down", "Enter": "enter", "Escape": "escape"}
+KEY_NAMES: Final = {"↓": "down", "Enter": "enter", "Escape": "escape", "End": "end"}
 """Textual's names for the keys that the page spells differently."""
 
 SECONDS_PER_KEY: Final = 0.4
@@ -78,6 +78,8 @@ STEPS: Final = (
         ("time stands still", "what can happen next", "set x 1?"),
     ),
     Step("adopted", ("p", "T", ">", ">"), ("accept #2 set x 1  as reported",)),
+    Step("split", ("Escape", "End", "r", "w", "x"), ("≈", "cut off", "·"), seconds=7.0),
+    Step("healed", ("h",), ("fetched", "A1 A2 were cut off"), seconds=5.0),
 )
 
 
