@@ -49,6 +49,7 @@ def test_a_merged_row_still_says_who_missed_how_much() -> None:
     assert text == "#1… ■ ■ 75% □ □ 41 chosen under 1.L2 A1 was down, missed 10"
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize(
     ("fault", "cause"),
     [
