@@ -21,6 +21,7 @@ from paxos_tui.course.progress import Status
 from paxos_tui.site.addresses import address_of, linked_lab
 from paxos_tui.site.driver import PageDriver
 from paxos_tui.site.guide import Guide, GuideLine
+from paxos_tui.site.log_text import log_text
 from paxos_tui.site.messages import Opening, Send
 from paxos_tui.site.runner import LoopRunner
 from paxos_tui.text import visible
@@ -172,6 +173,11 @@ class SiteApp(VisitorApp):
         """Do what the guide's button says."""
         if self._guide is not None and self._guide.proceed(self.viewer.home.latest):
             self.action_do("nodes.toggle_primary")
+
+    def report_log(self) -> None:
+        """Send the message log as text. That takes too long for every frame, so the page asks."""
+        if self.main.is_fully_mounted:
+            self._send("log", log_text(self.timeline))
 
     def _report_reading(self) -> None:
         super()._report_reading()

@@ -63,6 +63,8 @@ class Tab:
                 self._app.progress.merge(statuses)
             case ["proceed", _] if self._app is not None:
                 self._app.call_later(self._app.proceed_in_guide)
+            case ["log", _] if self._app is not None:
+                self._app.call_later(self._app.report_log)
             case ["open", opening]:
                 self._open(msgspec.convert(opening, Opening))
             case ["grade", source]:

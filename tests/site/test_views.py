@@ -145,6 +145,9 @@ def test_the_guide_follows_a_slow_load_and_its_button_fails_the_primary(page):
     primary = line_with("is the primary")["text"][:2]
     page.send("proceed", None)
     page.see(f"{primary}, the primary, failed")
+    line_with("took over")
+    page.send("log", None)
+    assert f"{primary} fails" in "\n".join(page.take("log"))
 
 
 @pytest.mark.parametrize("view", ["live", "lab"])

@@ -14,7 +14,9 @@ import { copy, download, hasTouch, openTerminal } from "./terminal.js";
 import { isOutdated, reloadWithWork, restoreWork } from "./update.js";
 
 /** @import { Grader } from "./grader.js" */
+/** @import { Reading } from "./reader.js" */
 
+const LOG_TEXT_MS = 2000;
 const LOADING = "Loading Python, which runs the program in your browser.";
 const HINTS = new Map([
   [
@@ -58,6 +60,8 @@ const terminal = await openTerminal(frame, xterm, $("nav a"));
 const buttons = openButtons(terminal, frame);
 shareScrolling(terminal, frame);
 const showReading = readingView($("#reading"), $("#announcer"));
+/** @type {Reading} */
+let reading = { title: "", paragraphs: [], news: [] };
 let view = ""; // the one that was opened
 let address = ""; // of what is shown now, if it has one
 let beforeFile = { view, address }; // of the console that goes on if a file cannot be opened
@@ -98,8 +102,9 @@ const python = new Python({
   guide: (line) => guide.show(line),
   output: (text) => terminal.write(text),
   address: showAddress,
+  log: (log) => updateReading({ log }),
   event(event) {
-    if (event.type === "reading") showReading(event);
+    if (event.type === "reading") updateReading(event);
     if (event.type === "buttons") buttons?.show(event);
     if (event.type === "opened") store.save("last lesson", event.lesson);
     if (event.type === "finished") progress.record(event.lesson, event.status);
@@ -134,6 +139,17 @@ const python = new Python({
       details,
     ),
 });
+
+/** @param {Partial<Reading>} change */
+function updateReading(change) {
+  if (change.title !== undefined && change.title !== reading.title) reading.log = [];
+  reading = { ...reading, ...change };
+  showReading(reading);
+}
+
+function requestLogText() {
+  if ($("#text").hasAttribute("open") && !document.hidden) python.sendIfRunning("log", null);
+}
 
 /** The visitor has pressed Start, or chosen a view. */
 function noteChoice() {
@@ -356,6 +372,8 @@ addEventListener("click", ({ target }) => {
   const link = target instanceof Element ? target.closest("a[href^='#']") : null;
   if (link?.getAttribute("href") === location.hash) route();
 });
+$("#text").addEventListener("toggle", requestLogText);
+setInterval(requestLogText, LOG_TEXT_MS);
 $("#story").onclick = openStory;
 $("#copy").onclick = copyLink;
 $("#choose").onclick = () => fileInput.click();

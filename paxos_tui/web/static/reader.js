@@ -2,7 +2,7 @@
 
 /** @import { Terminal } from "@xterm/xterm" */
 
-/** @typedef {{ title: string, paragraphs: string[], news: string[] }} Reading */
+/** @typedef {{ title: string, paragraphs: string[], news: string[], log?: string[] }} Reading */
 
 const MIRROR_MS = 300;
 
@@ -17,6 +17,7 @@ function element(tag, text) {
 /**
  * Returns a function that shows a `Reading` (see reading.py) in `panel`, and has `announcer`,
  * a live region, say the parts that are new. xterm.js's own mode would read out every repaint.
+ * The lines of `log` change all the time, so they are only shown.
  * @param {HTMLElement} panel
  * @param {HTMLElement} announcer
  * @returns {(reading: Reading) => void}
@@ -24,19 +25,28 @@ function element(tag, text) {
 export function readingView(panel, announcer) {
   /** @type {string[]} */
   let known = [];
-  return ({ title, paragraphs, news }) => {
+  panel.replaceChildren(element("h2", ""));
+  return ({ title, paragraphs, news, log = [] }) => {
     const parts = [title, ...paragraphs, ...news].filter(Boolean);
     const fresh = parts.filter((part) => !known.includes(part));
     known = parts;
     if (fresh.length) announcer.replaceChildren(...fresh.map((part) => element("p", part)));
-    const children = [
-      element("h2", title || "Lab"),
-      ...paragraphs.map((part) => element("p", part)),
-    ];
-    // Replacing the same text would drop the reader's selection.
-    if (children.map((child) => child.textContent).join("") !== panel.textContent)
-      panel.replaceChildren(...children);
+    showLines(panel, "p", [title || "Lab", ...paragraphs, ...log]);
   };
+}
+
+/**
+ * Gives each line a child. Those that stay are not touched, so the reader keeps place and selection.
+ * @param {HTMLElement} parent
+ * @param {keyof HTMLElementTagNameMap} tag for new children
+ * @param {string[]} lines
+ */
+function showLines(parent, tag, lines) {
+  lines.forEach((line, index) => {
+    const child = parent.children[index] ?? parent.appendChild(element(tag, ""));
+    if (child.textContent !== line) child.textContent = line;
+  });
+  while (parent.children.length > lines.length) parent.lastChild?.remove();
 }
 
 /**
@@ -50,11 +60,7 @@ export function mirrorScreen(terminal, mirror) {
   const update = () => {
     timer = null;
     const lines = Array.from({ length: terminal.rows }, (_, y) => wordsInRow(terminal, y));
-    lines.forEach((line, y) => {
-      const child = mirror.children[y] ?? mirror.appendChild(element("div", ""));
-      if (child.textContent !== line) child.textContent = line;
-    });
-    while (mirror.children.length > lines.length) mirror.lastChild?.remove();
+    showLines(mirror, "div", lines);
   };
   terminal.onWriteParsed(() => {
     timer ??= setTimeout(update, MIRROR_MS);
