@@ -86,9 +86,9 @@ class Guide:
             self._chosen_before_failure = None
         elif successor and chosen > self._chosen_before_failure:
             text = (
-                f"{successor} took over, and the list of chosen values went on with"
-                f" #{self._chosen_before_failure + 1}. None was lost or changed."
-                " The course shows why."
+                f"{successor} took over, and the values went on with"
+                f" #{self._chosen_before_failure + 1}. None was lost or changed:"
+                " the instance table shows them all, and who has them."
             )
             self._ending = GuideLine(3, text, "Start the course", is_last=True)
 

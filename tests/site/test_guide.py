@@ -60,6 +60,7 @@ def test_the_three_steps_wait_for_what_they_describe(visit):
     cluster.submit("b").result()
     ending = visit.see(f"{successor} took over")
     assert (f"#{last + 1}." in ending.text, ending.is_last) == (True, True)
+    assert "instance table" in ending.text
     cluster.fail(successor)
     until(lambda: not visit.view().primaries)
     assert visit.line() == ending
