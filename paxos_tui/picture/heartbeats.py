@@ -67,9 +67,13 @@ def _is_sending(leader: NodeView, since: float) -> bool:
 
 
 def heard_leaders(node: NodeView, clock: HeartbeatClock) -> list[str]:
-    """Return the leaders whose beats still reach a node, itself included if it sends."""
+    """Return the leaders whose beats still reach a node, itself included if it sends.
+
+    A leader that has just stopped counts until the node hears another.
+    """
     since = clock.now - HEARD_INTERVALS * clock.interval
-    return [name for name in clock.senders if node.heard_at.get(name, -math.inf) >= since]
+    candidates = sorted({*clock.senders, node.heartbeat_from})
+    return [name for name in candidates if node.heard_at.get(name, -math.inf) >= since]
 
 
 def heartbeat_step(view: ClusterView) -> object:
