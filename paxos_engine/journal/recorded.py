@@ -124,7 +124,8 @@ def load_past(
         entries = []
     if past is None:
         cause = (
-            "it was written by an earlier version, by the lab, or with a state machine of its own"
+            "it was written by an earlier version, by the lab, by attach,"
+            " or with a state machine of its own"
         )
         if recording.damage:
             cause = f"it is {recording.damage}"
