@@ -286,6 +286,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self._garbage.note_input(live=self.timeline.is_live)
         if isinstance(event, events.MouseDown):
             self._alt_keys.forget_key()
+            self.time.forget_waiting_key()
         if isinstance(event, events.Key | events.Paste) and not event.is_forwarded:
             await self.keyboard.enqueue(event)
         else:
@@ -310,6 +311,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Dispatch a key or paste event; reject a paste outside an input field."""
         if isinstance(event, events.Key):
             self._frame_rate.record_key()
+            self.time.forget_waiting_key()
             if self.keyboard.is_delivering:
                 self._scheduler.make_way_for_key()
             else:  # the last key of a burst stands for all
@@ -355,7 +357,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         elif name == "why.here" and self.time.open_fold():
             return
         elif reads_cursor(name) and not self.time.await_seek(partial(self.action_do, name, *args)):
-            self.dialogs.show_status("The cursor is still on its way. Your key waits for it.")
+            self.dialogs.show_status("The cursor is still on its way. Wait, or any key cancels.")
         else:
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()

@@ -14,7 +14,6 @@ from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.folding.fold import Fold
 from paxos_tui.text import visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
-from paxos_tui.timeline.timeline import Timeline
 
 MAX_WAIT_SECONDS: Final = 2.0
 """How long a key that needs the cursor's final position holds up later keys."""
@@ -53,7 +52,7 @@ class SeekHandler(Handler):
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
         self._rest_until = 0.0  # no seeking before this time
-        self._waiting_keys: list[tuple[Timeline, Callable[[], None]]] = []  # for its cursor
+        self._waiting_key: Callable[[], None] | None = None  # acts when the cursor arrives
 
     @property
     def sought_instance(self) -> int | None:
@@ -228,13 +227,19 @@ class SeekHandler(Handler):
     def await_seek(self, retry: Callable[[], None]) -> bool:
         """Finish a pending seek, if that takes only a moment; return whether none is pending.
 
-        Otherwise `retry` is called when the cursor arrives, unless the user moves it before.
+        Otherwise `retry` is called when the cursor arrives, unless other input comes first.
         """
-        if self.timeline.is_seeking and not self._waiting_keys:
+        if self.timeline.is_seeking:
             self._seek_and_paint(MAX_WAIT_SECONDS)
         if self.timeline.is_seeking:
-            self._waiting_keys.append((self.timeline, retry))
+            self._waiting_key = retry
         return not self.timeline.is_seeking
+
+    def forget_waiting_key(self) -> None:
+        """Cancel a key that waits for the cursor. It could take the focus from a later prompt."""
+        if self._waiting_key is not None:
+            self._waiting_key = None
+            self.dialogs.clear_status()
 
     def _warn_at_edge(self, direction: int) -> None:
         self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
@@ -245,7 +250,7 @@ class SeekHandler(Handler):
         self._violation_pending = False
         self._seeking = None
         self._sought = None
-        self._waiting_keys.clear()
+        self.forget_waiting_key()
         timeline = self.timeline
         was_seeking = timeline.is_seeking
         selected = timeline.selection
@@ -324,12 +329,9 @@ class SeekHandler(Handler):
             self._find_row(instance)
         elif self._violation_pending:
             self.show_violation()
-        if self._waiting_keys:
-            self.dialogs.clear_status()
-        for timeline, retry in self._waiting_keys:
-            if timeline is self.timeline:
-                self.main.app.call_later(retry)
-        self._waiting_keys.clear()
+        if self._waiting_key is not None:
+            self.main.app.call_later(self._waiting_key)
+            self.forget_waiting_key()
 
 
 def validate_target(text: str) -> str:

@@ -123,6 +123,19 @@ async def test_a_key_that_reads_the_cursor_waits_for_the_end_of_a_long_seek(
         assert done == [True]
 
 
+async def test_a_waiting_key_does_not_take_the_focus_from_a_later_filter(request, monkeypatch):
+    async with open_trace("gap") as console:
+        await console.press("home")
+        request.getfixturevalue("slow_seeks")
+        monkeypatch.setattr(seek, "MAX_WAIT_SECONDS", 0.0)
+        for key in ("end", "enter", "slash"):
+            await console.tap(key)
+        console.app.time._seek_and_paint(60)
+        await console.next_frame()
+        await console.press("p")
+        assert console.app.main.ladder.filter_text == "p"
+
+
 @pytest.mark.slow
 async def test_the_console_warns_of_a_long_diagram_and_saves_a_part(tmp_path, monkeypatch) -> None:
     part = call("replay", GAP, "--mermaid", "--instance", "1").stdout
