@@ -64,8 +64,9 @@ class TopLine(Line):
         summary = Part(_cluster_summary(timeline.header), "plain")
         hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
-        if timeline.selection and timeline.is_seeking:
-            signals.append(Part(" OTHER PANES ARE FOLLOWING ", "doubt"))
+        if timeline.is_seeking and (timeline.selection or timeline.is_folded):
+            signals.append(Part(" REPLAYING ", "doubt"))
+            hints.append(Part("the panes follow in a moment", "dim"))
         elif timeline.is_live and not timeline.is_now:
             signals.append(Part(f" {timeline.seconds_back:.1f} s AGO ", "doubt"))
             hints.append(Part("End returns to the present", "dim"))

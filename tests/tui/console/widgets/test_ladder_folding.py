@@ -155,11 +155,11 @@ async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(mo
         for _ in range(3):
             await console.tap("less_than_sign")
         assert "L2 fails" in console.cursor_row()
-        assert "OTHER PANES ARE FOLLOWING" in console.top()
+        assert "REPLAYING   the panes follow" in console.top()
         assert not replays
         assert "L2 failed" in await console.why("enter")
         assert len(replays) == 1
-        assert "FOLLOWING" not in console.top()
+        assert "REPLAYING" not in console.top()
 
 
 async def test_the_queued_steps_of_a_swipe_are_one_move():
