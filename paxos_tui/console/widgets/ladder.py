@@ -138,6 +138,7 @@ class LadderPane(Drawn, can_focus=True):
         painter.changed_after = timeline.changed_after
         painter.revealed_seq = timeline.revealed_seq
         if log := timeline.folded_log():
+            painter.opened = log.opened
             log.clear(self.cleared_seq, timeline.ladder())
             if not timeline.selection:  # else a neighbouring pane that grows would move the lines
                 log.height = self._height

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
@@ -28,6 +28,7 @@ class RowRenderer:
 
     changed_after = NOW  # rows that have changed after this `seq` are marked
     revealed_seq = NOW  # later rows are drawn as of this `seq`
+    opened: Sequence[Fold] = ()  # their rows get a bar in the margin
 
     def __init__(
         self,
@@ -66,7 +67,10 @@ class RowRenderer:
     def _draw(self, row: RowOrFold, at: int) -> list[Part]:
         if isinstance(row, Fold):
             return draw_fold(row, self.columns, self._glyphs)
-        return draw(row, self.columns, self._acceptors, at, self._glyphs)
+        first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs)
+        if any(fold.covers(row.seq) for fold in self.opened):
+            first = Part(self._glyphs.alive + first.text[1:], first.paint)
+        return [first, *parts]
 
     def _is_new(self, row: RowOrFold) -> bool:
         if isinstance(row, Fold) or self.changed_after >= self.seq:

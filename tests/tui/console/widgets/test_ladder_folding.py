@@ -54,6 +54,7 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
         fold = next(y for y, line in enumerate(console.ladder(), 1) if "commands wait" in line)
         await console.pilot.click("#ladder", offset=(20, fold))
         await console.until(lambda: "request work-" in console.cursor_row())
+        assert console.ladder()[fold].startswith("│"), "the rows of an opened fold are marked"
         assert "C1 " in await console.why("enter")
         await console.press("escape", "down", "escape")
         assert "commands wait" in console.cursor_row()
