@@ -15,6 +15,7 @@ from paxos_engine.trace.view.absences import NETWORK, Absence, AbsenceCause
 from paxos_engine.trace.view.coverage import NO_OP
 from paxos_engine.trace.view.stretch import count_missed, first_certain, first_seen
 
+RARE: Final = -3
 MAJOR: Final = 0
 MINOR: Final = 2
 SLIGHT: Final = 4
@@ -54,7 +55,8 @@ def divide(
     second_values = sum(map(len, view.matrix.conflicts.values()))  # each has a row too
     max_cuts = rows - second_values + 1
     undecided = list(_open_episodes(view))
-    overdue = [episode for episode in undecided if episode.start <= view.absences.overdue_up_to]
+    overdue_up_to = max([view.absences.overdue_up_to, *(gap.instance for gap in view.open_gaps)])
+    overdue = [episode for episode in undecided if episode.start <= overdue_up_to]
     story = _ranked(_story(view, typed, max_each=rows + SLIGHT))
     latest = [_Episode(instance, instance) for instance in range(newest, newest - rows, -1)]
     for episode in (*overdue, *story, *undecided, *latest):
@@ -78,7 +80,7 @@ def _story(view: ClusterView, typed: Iterable[int], max_each: int) -> Iterator[_
     for instance in typed:
         yield _Episode(instance, instance + 1)
     for first, last, origin in coverage.origins.spans[-max_each:]:
-        yield _Episode(first, last + 1, MAJOR if origin == NO_OP else MINOR)
+        yield _Episode(first, last + 1, RARE if origin == NO_OP else MINOR)
     for older, newer in pairwise(coverage.chosen.spans[-max_each:]):
         if older.label and newer.label and older.label < newer.label:
             is_new_primary = older.label.leader != newer.label.leader

@@ -8,6 +8,7 @@ from operator import methodcaller
 import pytest
 from textual import events
 
+from paxos_engine import ClusterConfig
 from paxos_tui.console.widgets.line_table import STOPPED
 from paxos_tui.timeline import index
 from tests.tui.driving import ConsoleDriver, lines_of, open_console, open_trace, painted
@@ -117,3 +118,18 @@ async def test_the_table_reaches_from_first_to_newest_at_any_size() -> None:
             await console.resize(*size)
             assert names(console)[0] == "#1…"
             assert names(console)[-1] == "#42"
+
+
+async def test_a_gap_and_its_no_op_get_a_row_before_typed_values_do() -> None:
+    async with open_console((80, 24), ClusterConfig(seed=3, past_bytes=1 << 24)) as console:
+        await console.press("w")
+        await asyncio.sleep(0.5)
+        await console.submit("set x 1")
+        await asyncio.sleep(0.5)
+        await console.press("G")
+        await console.wait_for_text(" is open: ")
+        (gap,) = console.view.open_gaps
+        assert f"#{gap.instance}" in names(console)
+        await console.press("end")
+        await asyncio.sleep(1)
+        assert f"#{gap.instance}" in names(console)
