@@ -62,6 +62,8 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
     for text, paint in parts:
         if x < columns.label_x and ".L" in text:  # a proposal number beside a cell
             yield (name, "number", text), paint
+        elif x < columns.label_x and "%" in text:
+            yield (name, "share", text), paint
         elif x < columns.label_x:
             signs += [(sign, paint) for sign in text if not sign.isspace()]
         elif text.strip():
