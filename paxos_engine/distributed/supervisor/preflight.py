@@ -155,9 +155,6 @@ def check_disks(
 ) -> None:
     """Make sure that nodes may start from their `stores`. Other disks may be `hanging`."""
     peers = check_peers(spec, key, [store.name for store in stores])
-    for peer in peers:
-        if new and peer.slow_disk:  # it may be the only one to know that a node has run
-            raise StorageError(f"{peer.name} cannot tell which disks it knows: {peer.reason}")
     seen = nodes_seen(spec, peers, hanging)
     prepare_disks(spec, stores, seen, new=new)
     repair_clients(spec, stores, seen)
