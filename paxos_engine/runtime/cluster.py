@@ -88,8 +88,8 @@ class Cluster:
 
         Unanswered commands end with `OutcomeUnknown`. Then this waits until every subscriber's
         callback has received the remaining commands; to drop them, close the subscription first.
-        A subscription without a callback can be read to its end afterwards. A disk that has not
-        answered for ten seconds is left to close in the background, and is named in `failures`.
+        A subscription without a callback can be read to its end afterwards. A disk silent for ten
+        seconds (sixty while saving memory) closes in the background, and is named in `failures`.
 
         In a callback this returns at once, and the cluster stops after the callback. Ctrl-C
         interrupts only the waiting: the cluster keeps stopping in the background, and the next

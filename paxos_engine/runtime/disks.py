@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
+from paxos_engine.runtime.disk_call import DiskCall, read_log_file
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.memory import MemoryDisk
 
@@ -35,14 +37,19 @@ class Disks:
         if config.data_dir is not None:
             from paxos_engine.storage.datadir import DataDir  # noqa: PLC0415 - slow to import
 
-            self._data = DataDir(
+            call = DiskCall(config.data_dir)
+            open_data = partial(
+                DataDir,
                 config.data_dir,
                 leaders,
                 acceptors,
                 allow_empty=config.allow_empty_disk,
                 accept_damaged_tail=config.accept_damaged_tail,
                 quorums=(protocol.quorums.phase1, protocol.quorums.phase2),
+                on_node=call.on_node,
+                read_file=read_log_file,
             )
+            self._data = call.run(open_data, discard=DataDir.close)
             self._disks.update(self._data.disks)
         for name in config.written_off:
             if not self._disks[name].refusal:

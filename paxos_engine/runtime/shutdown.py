@@ -25,7 +25,7 @@ def close_nodes(
     Returns:
         The nodes whose disks hang. They are closed, and `then` is called, once those answer.
     """
-    threads = {loop: _in_background(partial(attempt, loop.join)) for loop in loops}
+    threads = {loop: in_background(partial(attempt, loop.join)) for loop in loops}
     hanging = [name for loop, thread in threads.items() for name in _wait_for(loop, thread)]
 
     def finish() -> None:
@@ -34,7 +34,7 @@ def close_nodes(
         attempt(then)
 
     if hanging:
-        _in_background(finish)
+        in_background(finish)
     else:
         finish()
     return hanging
@@ -48,9 +48,9 @@ def _wait_for(loop: NodeLoop, closing: threading.Thread | None) -> list[str]:
     return []
 
 
-def _in_background(step: Step) -> threading.Thread | None:
+def in_background(step: Step, name: str = "paxos-close") -> threading.Thread | None:
     """Return a thread that runs `step`, or None after running it here."""
-    thread = threading.Thread(target=step, name="paxos-close", daemon=True)
+    thread = threading.Thread(target=step, name=name, daemon=True)
     try:
         thread.start()
     except RuntimeError:  # the interpreter is exiting, or out of threads

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -92,6 +92,8 @@ class DataDir:
         accept_damaged_tail: see `read_log`.
         quorums: the quorum sizes of phase 1 and phase 2; majorities by default.
         device: replaces the system calls, for fault injection.
+        on_node: told whose directory is used next while opening; "" for no particular node.
+        read_file: see `DurableDisk`.
 
     Raises:
         StorageError: the directory cannot be used.
@@ -107,6 +109,8 @@ class DataDir:
         accept_damaged_tail: bool = False,
         quorums: tuple[int, int] | None = None,
         device: Device | None = None,
+        on_node: Callable[[str], None] = lambda node: None,
+        read_file: Callable[[Path], bytes] = Path.read_bytes,
     ) -> None:
         self.path = path
         self.disks: dict[str, Disk] = {}
@@ -120,6 +124,8 @@ class DataDir:
         self._accept_damaged_tail = accept_damaged_tail
         self._device = device or SystemDevice()
         self._injected_device = device  # if None, each disk has its own and can fail alone
+        self._on_node = on_node
+        self._read_file = read_file
         self._lock = -1
         self._high_water: HighWaterMarks | None = None
         try:
@@ -182,6 +188,7 @@ class DataDir:
 
     def close(self) -> None:
         """Close every disk and unlock the directory; idempotent."""
+        self._on_node("")
         with contextlib.ExitStack() as steps:  # one failing close must not skip the others
             steps.callback(self._unlock)
             if self._high_water is not None:
@@ -207,6 +214,13 @@ class DataDir:
     def _nodes(self) -> list[str]:
         return [*self._leaders, *self._acceptors]
 
+    def _visit(self, nodes: Iterable[str]) -> Iterator[str]:
+        """Yield `nodes`, and tell `on_node` of each."""
+        for node in nodes:
+            self._on_node(node)
+            yield node
+        self._on_node("")
+
     # --- a new cluster -------------------------------------------------------------------
 
     def _create(self) -> None:
@@ -214,7 +228,7 @@ class DataDir:
         self._refuse_foreign()
         # No node answers before the state is "ready", so no vote is lost if this stops half-way.
         self._write_manifest("creating")
-        for node in self._nodes:
+        for node in self._visit(self._nodes):
             directory = self.path / node
             make_directory(directory, self._device)
             for leftover in [*log_files(directory), *temp_files(directory)]:
@@ -227,7 +241,7 @@ class DataDir:
         foreign = [
             path.name for path in without_system_files(self.path.iterdir()) if path.name not in own
         ]
-        for directory in (self.path / node for node in self._nodes):
+        for directory in (self.path / node for node in self._visit(self._nodes)):
             if directory.is_dir():
                 ours = {"lock", *(p.name for p in [*log_files(directory), *temp_files(directory)])}
                 names = {path.name for path in without_system_files(directory.iterdir())}
@@ -299,7 +313,7 @@ class DataDir:
 
     def _open(self, allow_empty: bool) -> None:
         problems = {}
-        for node in self._nodes:
+        for node in self._visit(self._nodes):
             try:
                 self.disks[node] = self._open_existing(node, allow_empty)
             except InUse:
@@ -309,7 +323,7 @@ class DataDir:
             except OSError as error:
                 problems[node] = f"{self.path / node} cannot be used: {error.strerror or error}"
         self._require_quorum(problems)
-        for node in self.disks:
+        for node in self._visit(self.disks):
             mark_outdated(self.path / node, self._device)
         for node, problem in problems.items():
             self.broken[node] = self._with_saved_memory(problem, [node])
@@ -332,7 +346,7 @@ class DataDir:
 
     def _with_saved_memory(self, problem: str, nodes: Iterable[str]) -> str:
         """Put the way that loses nothing before `problem`, if any of `nodes` has one."""
-        saved = {node: path for node in nodes if (path := self._saved_memory(node))}
+        saved = {node: path for node in self._visit(nodes) if (path := self._saved_memory(node))}
         if not saved:
             return problem
         command = renaming_command((path, next_log_file(path.parent)) for path in saved.values())
@@ -415,6 +429,7 @@ class DataDir:
             device=self._injected_device,
             on_synced=partial(self._update_high_water, node),
             on_copied=partial(self._high_water.update_copy, node),
+            read_file=self._read_file,
         )
 
 

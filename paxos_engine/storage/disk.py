@@ -64,7 +64,7 @@ class Disk(Protocol):
     `append` buffers records, `sync` makes them durable, and `records` reads the durable ones back
     for a restart. `mark` counts all durable records that the node has ever written. `wiped` is set
     if the contents were erased. `refusal` is the reason why writes are refused, or empty.
-    `busy_since` is the monotonic time at which the present write or check began, or infinite.
+    `busy_since` is the monotonic time from which a wait for the disk counts, or infinite.
     """
 
     kind: str
