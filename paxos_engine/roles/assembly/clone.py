@@ -30,7 +30,7 @@ T = TypeVar("T")
 
 SAMPLE_SIZE: Final = 16
 
-_SCALARS: Final = (int, float, str, bytes, NoneType, Enum)
+_SCALARS: Final = (int, float, str, bytes, range, NoneType, Enum)
 _CODE: Final = (type, FunctionType, BuiltinFunctionType)
 _IMMUTABLE_BASES: Final = (*_SCALARS, *_CODE, frozenset, ProposalNumber, Chosen, BaseException)
 
