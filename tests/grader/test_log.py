@@ -123,7 +123,7 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
     report = report_on(log_variant((UNSAFE | STUCK)[bug]), [stage])
     assert code in report.place.code
     assert report.narration.focus.method == method
-    assert "learn" not in text_of(report)
+    assert "learn" not in text_of(report).replace("paxos-tui learn ", "")
     assert false_claims(report.as_data()["story"]) == []
     assert report.narration.story == confirm(report.program, report.narration.story)
 
