@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
+from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.values import MAX_INSTANCE
@@ -92,7 +93,7 @@ class AbsenceLog:
         self,
         entry: ev.Entry,
         nodes: Mapping[str, NodeView],
-        plan: Mapping[str, Any],
+        faults: FaultRules,
         matrix: Matrix,
     ) -> None:
         """Begin and end absences, after one of `REVIEW_EVENTS` or when a sample is due."""
@@ -104,14 +105,14 @@ class AbsenceLog:
             self.sample_due = entry.t + SAMPLE_SECONDS
         if type(entry.event) is ev.Restarted and entry.event.note.startswith("UNSAFE"):
             self.has_unsafe_restart = True
-        cut_off = _cut_off(members, plan, matrix.quorum)
+        cut_off = _cut_off(members, faults, matrix.quorum)
         for node in members:
             cause = _fault_of(node, cut_off)
             if cause is None and self._is_silent(node, matrix):
                 cause = AbsenceCause.SILENT
             self._set_cause(node.name, cause, entry, matrix)
-        is_calm = (plan.get("profile") or "calm") == "calm"
-        self._set_cause(NETWORK, None if is_calm else AbsenceCause.UNRELIABLE, entry, matrix)
+        network_cause = AbsenceCause.UNRELIABLE if faults.has_adversary else None
+        self._set_cause(NETWORK, network_cause, entry, matrix)
 
     def _is_silent(self, node: NodeView, matrix: Matrix) -> bool:
         if not self._samples or self._samples[0].progress.get(node.name) != _progress(node):
@@ -169,13 +170,12 @@ def _fault_of(node: NodeView, cut_off: set[str]) -> AbsenceCause | None:
     return AbsenceCause.CUT_OFF if node.name in cut_off else None
 
 
-def _cut_off(members: list[NodeView], plan: Mapping[str, Any], quorum: int) -> set[str]:
+def _cut_off(members: list[NodeView], faults: FaultRules, quorum: int) -> set[str]:
     """Return the nodes on a side without a quorum, and the acceptors that no primary reaches."""
     acceptors = {node.name for node in members if node.role == "acceptor"}
-    sides = [set(group) for group in plan.get("groups") or ()]
-    sides.append({node.name for node in members}.difference(*sides))
+    sides = map(set, faults.sides([node.name for node in members]))
     found = {name for side in sides if len(side & acceptors) < quorum for name in side}
-    cuts = {tuple(link) for link in plan.get("cuts") or ()}
+    cuts = faults.cuts
     primaries = [node.name for node in members if node.leads]
     if cuts and primaries:
         found |= {name for name in acceptors if all((it, name) in cuts for it in primaries)}

@@ -133,7 +133,7 @@ class ClusterView(HistoryView):
         ):
             handler(self, entry, entry.event)
         if entry.t >= self.absences.sample_due or type(entry.event) in REVIEW_EVENTS:
-            self.absences.review(entry, self.nodes, self.faults, self.matrix)
+            self.absences.review(entry, self.nodes, self.fault_rules, self.matrix)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
