@@ -28,7 +28,7 @@ class ClientRows:
 
     def copy_from(self, source: ClientRows, messages: Mapping[int, RowMessage]) -> None:
         """Take over the state of `source`; `messages` has copies of its replies, by `seq`."""
-        self._pending = PendingCommands(source._pending)
+        self._pending = source._pending.copy()
         self._requested = source._requested.copy()
         self.replies = {name: messages[reply.seq] for name, reply in source.replies.items()}
 

@@ -32,6 +32,10 @@ class PendingCommands(dict[tuple[str, int], PendingCommand]):
         """When the oldest was submitted; None if no command waits."""
         return next(iter(self.values())).since if self else None
 
+    def copy(self) -> PendingCommands:
+        """Return a shallow copy."""
+        return PendingCommands(self)
+
     def on_submitted(self, entry: ev.Entry, event: ev.Submitted) -> None:
         """Add a command."""
         if event.command.opens_session:

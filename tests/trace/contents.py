@@ -18,5 +18,7 @@ def contents(thing: Any) -> Any:
     if not type(thing).__module__.startswith("paxos_engine.trace"):
         return thing
     names = getattr(type(thing), "__slots__", None) or vars(thing)
-    own = [name for name in names if name not in ("_handlers", "_load_older", "_shared_up_to")]
+    own = [
+        name for name in names if name not in ("_handlers", "_evicted_instances", "_shared_up_to")
+    ]
     return {name: contents(getattr(thing, name)) for name in own}

@@ -89,6 +89,7 @@ class ClusterView(HistoryView):
         past: str = "are dropped (an uncompressed --record keeps them)",
         kept: int | None = None,
     ) -> None:
+        # Python stores up to 29 attributes inline. With more, every event takes longer.
         super().__init__(older, past, kept)
         self.now = 0.0
         self.version = 0
@@ -146,7 +147,7 @@ class ClusterView(HistoryView):
 
     def copy(self) -> ClusterView:
         """Return an independent copy, for use as a checkpoint."""
-        clone = ClusterView(self._load_older)
+        clone = ClusterView(self._evicted_instances.load)
         copy_attributes(clone, self)
         clone.nodes = {name: node.copy() for name, node in self.nodes.items()}
         clone.matrix = self.matrix.copy()
@@ -155,7 +156,7 @@ class ClusterView(HistoryView):
         clone._holes = self._holes.copy()
         clone.takeovers = self.takeovers.copy()
         clone.absences = self.absences.copy()
-        clone.pending = PendingCommands(self.pending)
+        clone.pending = self.pending.copy()
         clone.latencies = self.latencies.copy()
         clone.answers = self.answers.copy()
         return clone

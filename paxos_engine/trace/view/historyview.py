@@ -3,10 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from typing import NamedTuple
 
 from paxos_engine.roles.values import Command, ProposalNumber, Value
 from paxos_engine.trace.view.matrix import EMPTY_CELL, Cell, CellState, Matrix, decided_cell
 from paxos_engine.trace.view.nodeview import NodeView
+
+
+class _EvictedInstances(NamedTuple):
+    """How to load the matrix around an evicted instance, and what to say if that fails."""
+
+    load: Callable[[int], Matrix | None]
+    text: str
 
 
 class HistoryView:
@@ -19,8 +27,7 @@ class HistoryView:
     """
 
     def __init__(self, older: Callable[[int], Matrix | None], past: str, kept: int | None) -> None:
-        self._load_older = older
-        self._evicted_text = past
+        self._evicted_instances = _EvictedInstances(older, past)
         self.nodes: dict[str, NodeView] = {}
         self.matrix = Matrix(kept)
         self.before_trace = 0  # instances that were applied before this trace began
@@ -134,7 +141,11 @@ class HistoryView:
         oldest = self.matrix.oldest
         if oldest <= self.before_trace + 1:
             return ""
-        return f"instances before {oldest:,} {self._evicted_text}"
+        return f"instances before {oldest:,} {self._evicted_instances.text}"
 
     def _matrix_of(self, instance: int) -> Matrix | None:
-        return self.matrix if instance >= self.matrix.oldest else self._load_older(instance)
+        return (
+            self.matrix
+            if instance >= self.matrix.oldest
+            else self._evicted_instances.load(instance)
+        )
