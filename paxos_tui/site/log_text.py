@@ -9,7 +9,6 @@ from paxos_engine.trace.wording import listed
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
 from paxos_tui.picture.folds import fold_text
-from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.rows import fit_label
 from paxos_tui.timeline.timeline import Timeline
 
@@ -37,6 +36,8 @@ def _describe(line: RowOrFold, timeline: Timeline) -> str:
         return fold_text(line)
     seq = timeline.log_seq
     label = row_label(line, len(timeline.view.acceptors), seq)
-    text = text_of(fit_label(label, MAX_LABEL_WIDTH, "plain"))
+    parts = fit_label(label, MAX_LABEL_WIDTH, "plain")
+    # Two spaces set phrases apart, but a screen reader pauses only at punctuation.
+    text = "".join(", " if part.text == "  " else part.text for part in parts)
     senders = sorted({message.sender for message in line.messages if message.seq <= seq})
     return f"{text} (from {listed(senders)})" if senders else text
