@@ -56,8 +56,11 @@ def _main_buttons(app: PaxosApp) -> list[Button]:
     usual = [_footer_button(entry) for entry in entries if not entry.is_pinned]
     usual = [button for button in usual if button.key not in taken]
     last = [_footer_button(entry) for entry in entries if entry.is_pinned]
-    if not (app.timeline.follows or app.timeline.is_recorded):  # a swipe leads into the past
-        last.insert(0, _button(find_action("now")))
+    is_in_past = not (app.timeline.follows or app.timeline.is_recorded)
+    if is_in_past or app.main.table() is not None:  # a swipe or a tap has selected a line
+        enter = [button for button in usual if button.key == "enter"]
+        usual = [button for button in usual if button.key != "enter"]
+        last = [*enter, _button(find_action("now")), *last]
     return [*[*first, *usual][: MAX_BUTTONS - len(last)], *last]
 
 

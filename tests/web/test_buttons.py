@@ -14,12 +14,12 @@ from paxos_tui.console.screens.chart import ChartScreen
 from paxos_tui.console.textual_private.key_parser import KeyParser
 from paxos_tui.console.textual_private.web_driver import PointerReport
 from paxos_tui.course.pages import pages_of
-from paxos_tui.web.buttons import MAX_BUTTONS
+from paxos_tui.web.buttons import MAX_BUTTONS, button_bar
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress
 from paxos_tui.web.protocol import ButtonBar, Start, TextField
 from paxos_tui.web.server import FILES
-from tests.tui.driving import ConsoleDriver
+from tests.tui.driving import ConsoleDriver, open_console
 from tests.tui.lessons import COURSE
 from tests.virtual_time import current_runner
 
@@ -95,6 +95,14 @@ async def test_dialogs_can_be_closed_and_only_a_prompt_asks_for_the_keyboard():
         assert console.bars[-1].field == TextField("X", is_prompt=True)
         assert "end" in await console.labels_after("enter", ".", "up", "up", "up")
         assert console.bars[-1].field is None
+
+
+@pytest.mark.parametrize("keys", [["up"], ["tab", "up"]], ids=["log", "table"])
+async def test_a_selected_line_has_buttons_to_open_it_and_to_follow_again(keys):
+    async with open_console() as console:
+        await console.submit("x")
+        await console.press(*keys)
+        assert {"enter", "end"} <= {button.key for button in button_bar(console.app).buttons}
 
 
 def test_the_page_can_press_every_key_that_has_a_name():
