@@ -262,6 +262,8 @@ class SeekHandler(Handler):
                 self._rest_until = self.clock() + REST_SECONDS
             self.viewer.repaint()
             self._schedule_slice(timeline.is_seeking)
+        elif timeline.selection and timeline.is_folded:  # a load slows the replay down
+            self._seek_and_paint(SLICE_SECONDS)
         else:
             self._seek_and_paint(WORK_SECONDS)
 
