@@ -103,7 +103,8 @@ async def test_an_old_instance_gets_the_same_explanation() -> None:
         await console.settle()
         await console.press("end", "tab")
         table = console.pane("instances")
-        table.cursor = table.row_count() - 2
+        table.cursor = table.row_count() - 1
+        await console.press("enter", "down", "down")  # into the first stretch
         explanation = await console.why("enter")
         assert explanation.startswith("#2 holds ")
         assert ", and heard A" in explanation
