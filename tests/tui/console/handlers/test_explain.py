@@ -103,7 +103,7 @@ async def test_an_old_instance_gets_the_same_explanation() -> None:
         await console.settle()
         await console.press("end", "tab")
         table = console.pane("instances")
-        table.cursor = table.row_count() - 1
+        await console.press(*["up"] * table.row_count())
         await console.press("enter", "down", "down")  # into the first stretch
         explanation = await console.why("enter")
         assert explanation.startswith("#2 holds ")
