@@ -60,8 +60,7 @@ class FoldedLog:
         """Lay the log out for entry `seq`; `near` has the rows around it."""
         if seq == self.anchor.seq:
             return
-        story = self._story.lines()
-        del story[row_at(story, seq) + 1 :]
+        story = self._story.lines_until(seq)
         end = row_at(near.rows, seq) + 1
         newest = [near.rows[at] for at in range(max(0, end - MAX_MOVING_ROWS), end)]
         self.anchor = Anchor(seq, story, newest, _row_after(near, seq))

@@ -15,8 +15,8 @@ from tests.tui.folding.runs import growing, indexed, loaded_run, page, random_ru
 
 SEEDS = [
     1,
-    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 8)),
-    *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(8, 40)),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in (*range(2, 8), 33)),
+    *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(8, 40) if seed != 33),
 ]
 
 
