@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from textual import events
 from textual.app import App
@@ -51,9 +51,17 @@ class Keyboard:
         return bool(self._queue) and not self._is_held
 
     @property
-    def _is_held(self) -> bool:
+    def _dialog(self) -> DialogScreen[Any] | None:
         screens = self._app.screen_stack
-        return bool(screens) and isinstance(screens[-1], DialogScreen) and screens[-1].holds_keys
+        return screens[-1] if screens and isinstance(screens[-1], DialogScreen) else None
+
+    @property
+    def _is_held(self) -> bool:
+        """Whether the next key has to wait for a dialog."""
+        dialog = self._dialog
+        if dialog is None:
+            return False
+        return dialog.holds_keys or not dialog.takes_key(_name_of(self._queue[0]))
 
     async def enqueue(self, event: KeyOrPaste) -> None:
         """Deliver `event` when its turn has come, which is usually at once."""
@@ -64,6 +72,7 @@ class Keyboard:
     async def _poll(self) -> None:
         if self._is_held:
             await self._deliver_urgent()
+            self._skip_to_escape()
         elif settle(self._app) or self._polls >= MAX_POLLS:
             await self._deliver_next()
         else:
@@ -74,9 +83,18 @@ class Keyboard:
 
     async def _deliver_urgent(self) -> None:
         for event in list(self._queue):
-            if isinstance(event, events.Key) and event.key in URGENT_KEYS:
+            if _name_of(event) in URGENT_KEYS:
                 self._queue.remove(event)
                 await self._dispatch(event)
+
+    def _skip_to_escape(self) -> None:
+        """Let escape cancel the dialog, and drop the keys that were waiting for its result."""
+        dialog = self._dialog
+        if dialog is None or dialog.holds_keys:
+            return
+        if "escape" in map(_name_of, self._queue):
+            while _name_of(self._queue[0]) != "escape":
+                self._queue.popleft()
 
     async def _deliver_next(self) -> None:
         """Deliver one key, or a run of text: a field takes that in order, and is painted once."""
@@ -90,3 +108,7 @@ class Keyboard:
     def _is_next_printable(self) -> bool:
         event = self._queue[0] if self._queue else None
         return isinstance(event, events.Key) and event.is_printable
+
+
+def _name_of(event: KeyOrPaste) -> str:
+    return event.key if isinstance(event, events.Key) else "paste"

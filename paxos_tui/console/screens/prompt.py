@@ -47,6 +47,10 @@ class DialogScreen(ClosesOnce, ModalScreen[Answer]):
         """Whether keys should wait, because they are meant for what comes after this dialog."""
         return False
 
+    def takes_key(self, key: str) -> bool:
+        """Return whether `key` is for this dialog. Any other waits until it has closed."""
+        return True
+
 
 class MenuScreen(DialogScreen[str | None]):
     """A list whose keys the screen handles. The result is an option's id, or None after escape."""

@@ -34,8 +34,9 @@ class Job(Generic[T]):
         text: what is being done; the function may update it.
         work: the function, which gets this job to report its progress to. It may be a
             generator, which lets a browser paint between its steps.
-        can_cancel: whether escape cancels it. Otherwise keys wait until it has finished.
-        hold_keys: seconds for which keys wait anyway, because users type ahead.
+        can_cancel: whether escape cancels it.
+        hold_keys: seconds for which even escape waits, because users type ahead.
+        ignores_keys: whether other keys do nothing. Otherwise they wait until it has finished.
     """
 
     def __init__(
@@ -45,8 +46,10 @@ class Job(Generic[T]):
         *,
         can_cancel: bool = True,
         hold_keys: float = 0.0,
+        ignores_keys: bool = False,
     ) -> None:
         self.text = text
+        self.ignores_keys = ignores_keys
         self.hold_keys = hold_keys if can_cancel else math.inf
         self.hint = "escape: cancel" if can_cancel else ""
         self.is_cancelled = False
@@ -95,8 +98,12 @@ class WorkScreen(DialogScreen[None]):
 
     @property
     def holds_keys(self) -> bool:
-        """Whether keys wait for the job's result."""
+        """Whether all keys wait for the job's result."""
         return self.job.future.done() or self.job.elapsed() < self.job.hold_keys
+
+    def takes_key(self, key: str) -> bool:
+        """Take only keys that stop the job. The rest of a half-lost value would run as keys."""
+        return self.job.ignores_keys or key in ("escape", "q")
 
     def compose(self) -> ComposeResult:
         """Show the text over the progress bar."""

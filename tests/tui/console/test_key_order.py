@@ -152,6 +152,23 @@ async def test_keys_wait_for_a_job_but_quitting_does_not():
         assert len(console.timeline.moves) == 2
 
 
+@pytest.mark.parametrize(("ignores_keys", "moves"), [(False, 1), (True, 0)])
+async def test_a_job_that_can_be_cancelled_keeps_other_keys_but_takes_q(ignores_keys, moves):
+    async with open_lab() as console:
+        app = console.app
+        job = Job("Working.", lambda _: None, ignores_keys=ignores_keys)
+        app.dialogs.open(WorkScreen(job))
+        console.press_at_once(".")
+        await asyncio.sleep(0.3)
+        job.future.set_result(None)
+        await asyncio.sleep(0.3)
+        assert len(console.timeline.moves) == moves
+
+        app.dialogs.open(WorkScreen(Job("Working.", lambda _: None)))
+        console.press_at_once("q")
+        await console.until(lambda: app.return_code == 0)
+
+
 async def test_a_stuck_widget_does_not_block_the_keys(monkeypatch):
     monkeypatch.setattr(keyboard, "MAX_POLLS", 20)
     async with open_lab() as console:

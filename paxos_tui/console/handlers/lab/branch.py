@@ -90,7 +90,8 @@ class BranchHandler(LabHandler):
                     break
             return progress
 
-        job = Job("Searching for a violation.", search)
+        # A stray key that waited would stop the playback of what is found.
+        job = Job("Searching for a violation.", search, ignores_keys=True)
         self.run(job, partial(self._show_result, job))
 
     def _show_result(self, job: Job[SearchProgress], result: SearchProgress) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -115,3 +116,27 @@ async def test_escape_closes_a_filter_that_was_opened_over_an_explanation() -> N
     async with open_lab() as console:
         await console.keys("enter slash escape")
         assert not console.app.main.query_one("#filter").display
+
+
+async def test_a_value_that_is_begun_during_a_long_rebuild_arrives_whole(virtual_time) -> None:
+    async with open_console((80, 24)) as live:
+        console = LabDriver(live.app, live.pilot)
+        virtual_time.call_seconds = entry.TYPE_AHEAD_SECONDS + 1
+        console.press_at_once("Osset q")
+        await console.wait_for_question("Rebuilding")
+        virtual_time.call_seconds = 0
+        await console.wait_for_work()
+        console.press_at_once("uorum 1\r")
+        await console.until(lambda: console.lab.moves)
+        (move,) = console.lab.moves
+        assert "set quorum 1" in move
+
+
+async def test_a_cancelled_rebuild_leaves_no_key_for_the_cluster(virtual_time) -> None:
+    async with open_console((80, 24)) as console:
+        virtual_time.call_seconds = entry.TYPE_AHEAD_SECONDS + 1
+        console.press_at_once("O1\x1b")
+        await console.wait_for_text("Cancelled.")
+        await asyncio.sleep(0.5)
+        assert console.app.timeline.is_live
+        assert console.app.timeline.latest.nodes["A1"].status == "up"
