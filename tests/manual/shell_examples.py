@@ -123,6 +123,9 @@ class Shell(ExitStack):
             actual = 0
             output = ""
         elif words[0] == "paxos-tui" and not re.search(r"[|&;<>*?$~{]", re.sub(_QUOTED, "", line)):
+            if words[1:2] == ["submit"] and "--timeout" not in words:
+                # On a busy machine, the `up` before it takes longer than the default to start.
+                words.insert(2, f"--timeout={TIMEOUT}")
             with patch("logging.basicConfig"):
                 actual, out, err = call(*words[1:])
             output = out + err

@@ -130,7 +130,7 @@ class Machines(ExitStack):
         Part(ways, [*commands, check]).run(self.folder)
 
     def operate(self, shell: Shell, line: str) -> str:
-        if line.startswith("paxos-tui status"):
+        if line.startswith(("paxos-tui status", "paxos-tui submit")):
             line += f" --timeout {TIMEOUT}"
         return in_bash(shell, self._on(self.operator, ".", f"{self.REMOTE_TOOLS}; {line}"))
 
