@@ -169,6 +169,7 @@ FLEXIBLE = product(
 )
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "compacted", "quorums"),
     [

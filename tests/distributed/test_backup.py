@@ -76,6 +76,7 @@ def test_a_backup_is_private_and_adds_nothing_to_the_history(
     assert json.loads(piped.stderr) == {"instance": last, "bytes": len(piped.stdout_bytes)}
 
 
+@pytest.mark.slow
 def test_a_newer_state_takes_the_backup_beyond_its_target(cluster: LocalCluster) -> None:
     stream = io.BytesIO()
     with patch(f"{download.__module__}.find_read_index", return_value=2):

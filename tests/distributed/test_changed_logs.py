@@ -134,6 +134,7 @@ def test_the_others_go_on_while_one_emptied_log_is_replaced(cluster) -> None:
         load.check()
 
 
+@pytest.mark.slow
 def test_the_same_processes_go_on_once_a_renamed_folder_is_linked_back(cluster) -> None:
     data = cluster.directory / "data"
     with loaded(cluster) as load:

@@ -149,6 +149,7 @@ def test_a_damaged_key(spec: ClusterSpec, text: str) -> None:
         connect(spec.directory)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("port", PORT_KINDS)
 def test_a_port_in_use(spec: ClusterSpec, port: str) -> None:
     address = spec.nodes["C2"].for_port(port)
@@ -188,6 +189,7 @@ def test_an_interrupted_creation_can_be_repeated(spec: ClusterSpec) -> None:
         assert (state.identity, state.incarnation, [*state.seen]) == (spec.identity, 0, ["A2"])
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("lost", ["data", "state", "data state"])
 def test_a_missing_disk_is_never_replaced(used: ClusterSpec, lost: str) -> None:
     for part in lost.split():

@@ -19,6 +19,7 @@ class Picky(KeyValueStore):
 """
 
 
+@pytest.mark.slow
 def test_escape_sequences_and_line_breaks_in_a_value_stay_text(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -251,6 +251,7 @@ def _worksheet_with_commas(people):
     return [header] + [[f"Participant {p.id}", f"{p.family}, {p.given}", "", "6"] for p in people]
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("download_of", [_moodle_download, _typed_download, _gradescope_download])
 @pytest.mark.parametrize(
     "rows_of",

@@ -22,6 +22,7 @@ nack.instance = 8
 """
 
 
+@pytest.mark.slow
 def test_the_type_checker_rejects_assignment_to_a_message(tmp_path: Path) -> None:
     source = tmp_path / "changes.py"
     source.write_text(MUTATING_PROGRAM)

@@ -32,6 +32,7 @@ def test_gc_thresholds_change_only_when_relax_collector_is_called() -> None:
     assert gc.get_threshold()[0] > DEFAULT_THRESHOLDS[0]
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_worker_processes_are_tuned_only_on_request() -> None:
     with local_players(1, relax_collector) as players:

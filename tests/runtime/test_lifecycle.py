@@ -47,6 +47,7 @@ def when_chosen(cluster: Cluster, call: Callable[[object], None]) -> None:
     cluster.submit("x")
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("threads", ["one", "each"])
 @pytest.mark.parametrize("calling", [when_answered, with_submit_then, when_chosen])
 def test_a_callback_may_stop_the_cluster(

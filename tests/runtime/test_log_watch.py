@@ -184,6 +184,7 @@ def follow_renaming(message: str) -> None:
         Path(saved).rename(target)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("has_links", [False, True])
 @pytest.mark.parametrize("tamper", [tampering.delete, tampering.replace_with_copies])
 def test_the_next_start_names_the_saved_memory_first(tmp_path: Path, tamper, has_links) -> None:

@@ -18,6 +18,7 @@ from paxos_engine.storage.saved_memory import saved_files
 from tests.runtime.driving import WAIT_TIMEOUT, submit_all, until
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.real_time
 @pytest.mark.parametrize("call", ["_append_and_sync", "_find_fault"])
 def test_a_hanging_disk_is_named_and_stays_locked_until_it_answers(
@@ -65,6 +66,7 @@ def hanging(directory: Path, owner: object, call: str) -> Iterator[None]:
     until(lambda: all(thread.name not in names for thread in threading.enumerate()))
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.real_time
 @pytest.mark.parametrize(("node", "is_new"), [("A1", False), ("A1", True), ("A3", True)])
 def test_a_start_is_refused_until_the_disk_answers(tmp_path: Path, node: str, is_new: bool) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import re
 
+import pytest
+
 from paxos_tui.site.log_text import EARLIER_LINES, log_text
 from tests.tui.driving import open_console, open_trace
 
@@ -22,6 +24,7 @@ async def test_a_takeover_under_load_is_told_but_not_before_it_has_happened():
         assert "L2 fails" in log_text(console.app.timeline)[-1]
 
 
+@pytest.mark.slow
 async def test_a_long_log_says_that_it_is_cut(monkeypatch):
     async with open_trace() as console:
         await console.press("end")

@@ -125,6 +125,7 @@ def test_the_story_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks
     assert "L2 fails" in labels(page(timeline, 11))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 def test_every_row_is_reached_by_opening_folds_and_stepping_down():
     ladder = Ladder(10_000)

@@ -126,6 +126,7 @@ def test_every_figure_of_a_fold_is_what_the_events_say(seed):
             assert fold.summary() == facts.summary(fold)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_watching_returning_and_opening_the_recording_give_the_same_story(seed):

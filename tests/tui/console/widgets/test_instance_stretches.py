@@ -120,6 +120,7 @@ async def test_the_table_reaches_from_first_to_newest_at_any_size() -> None:
             assert names(console)[-1] == "#42"
 
 
+@pytest.mark.slow
 async def test_a_gap_and_its_no_op_get_a_row_before_typed_values_do() -> None:
     async with open_console((80, 24), ClusterConfig(seed=3, past_bytes=1 << 24)) as console:
         await console.press("w")
