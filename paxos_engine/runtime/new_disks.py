@@ -183,7 +183,7 @@ class NewDisks:
             raise ValueError(f"a new disk cannot help any more: {fatal()}")
 
     def _why_no_snapshots(self, name: str) -> str:
-        """Return why an acceptor's admission will lack its snapshots, or "" (rule 6)."""
+        """Return why an acceptor's admission will lack its snapshots, or "" (new-disk rule 6)."""
         if not isinstance(self._nodes[name].role, PaxosAcceptor):
             return ""
         counted = self._write_offs.remaining_without(name)

@@ -1,7 +1,7 @@
 """Adds lost and replaced disks to a plan, with a random generator of its own.
 
-Random faults almost never leave a leader with the promise of a disk that is then replaced (rule 5
-in `docs/reference/rules.md`), so some runs aim at that.
+Random faults almost never leave a leader with the promise of a disk that is then replaced
+(new-disk rule 5), so some runs aim at that.
 """
 
 from __future__ import annotations

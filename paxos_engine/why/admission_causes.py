@@ -148,7 +148,7 @@ def _few_acceptors(view: ClusterView, node: NodeView, primary: NodeView | None) 
 def _missing_history(
     view: ClusterView, node: NodeView, phase: Takeover, floor: int
 ) -> Cause | None:
-    """Return a cause if a joining leader has not fetched the history up to the floor (rule 9)."""
+    """Return a cause if a joining leader lacks the history up to the floor (new-disk rule 9)."""
     if view.skipped or node.applied_up_to >= floor:
         return None
     reason = because("admit: history", [phase.prepared], node=node.name, last=floor)
@@ -158,7 +158,7 @@ def _missing_history(
 def _missing_snapshots(
     view: ClusterView, node: NodeView, phase: Takeover, floor: int
 ) -> Cause | None:
-    """Return a cause if too few leaders have a snapshot that covers the floor (rule 6)."""
+    """Return a cause if the snapshots of too few leaders cover the floor (new-disk rule 6)."""
     primary = view.nodes[phase.prepared.node]
     counted = [n for n in view.leaders if n is primary or n.name not in view.written_off]
     # A snapshot from before the phase 1 may be among missing events.

@@ -18,7 +18,7 @@ from paxos_engine.roles.phase_one import PhaseOne
 
 
 def first_record(node: str, disk: int) -> DisksRecord:
-    """Return the record that a new disk must hold from the moment it is created (rule 1).
+    """Return the record that a new disk must hold from its creation on (new-disk rule 1).
 
     Without it, a restart would take the disk for an ordinary empty one, and vote at once.
     """
@@ -75,7 +75,7 @@ class Admissions:
         self._known = merge_tables(self._known, phase.disks)
         for node, disk in phase.admits:
             # A promise may show an even newer disk, which would take this admission for its own
-            # (rule 7). But the other promises may be older than that disk.
+            # (new-disk rule 7). But the other promises may be older than that disk.
             if not self.is_replaced(node, disk):
                 self.add(node, Admit(phase.number, floor, phase.disks), effects)
 
@@ -88,7 +88,8 @@ class Admissions:
         """Send the admission of `node`, or ask for the snapshots that it waits for.
 
         An acceptor will call the instances up to the floor compacted, so a later primary must find
-        them in a snapshot (rule 6). A leader itself waits until it has them (rule 9).
+        them in a snapshot (new-disk rule 6).
+        A leader itself waits until it has them (new-disk rule 9).
         """
         admit = self._by_node[node]
         if node not in self._peers:
