@@ -87,8 +87,8 @@ class PaxosAcceptorProtocol:
         if isinstance(message, Accept):
             if not self.may_accept(number):
                 return False
-            # An accept is also a promise: without this a late accept below `number`, from a
-            # leader whose prepare never reached us, could overwrite a chosen value (scenario S13).
+            # An accept is also a promise. The prepare for `number` may never have reached us, and a
+            # late accept with a lower number could then overwrite a chosen value (scenario S13).
             self.promised = number
             self.accepted_number = number
             self.accepted_value = message.value

@@ -410,7 +410,10 @@ class PaxosLeader(Role):
         # An acceptor that has lost its disk since cannot keep its promise (scenario S25).
         if phase is None or phase.drop_replaced(acceptor, promise, effects):
             return
-        if phase.on_promise(acceptor, promise, envelope.id):
+        # Any page may report a chosen value. So a promise counts towards the quorum, which
+        # `PhaseOne.is_complete` tests, only when all its pages are here (P2c, paper 2.2).
+        is_next_page = phase.on_promise(acceptor, promise, envelope.id)
+        if is_next_page:
             phase.request_missing_page(acceptor, effects)
 
     def _begin_when_caught_up(self, phase: PhaseOne, now: float, effects: Effects) -> None:

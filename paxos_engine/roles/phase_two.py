@@ -48,6 +48,7 @@ class PhaseTwo:
 
         Any two quorums share an acceptor, so whatever may be chosen already is in these reports.
         Beyond the last instance that they name, the leader may propose new commands (paper 3).
+        `floor` is the last instance in which a replaced disk may have voted, or 0.
         """
         self.promises = promises
         self._round_mark = round_mark
@@ -135,6 +136,8 @@ class PhaseTwo:
     def _send_accept(self, proposal: PaxosLeaderProtocol, now: float, effects: Effects) -> None:
         """Phase 2a: fix the value of a prepared proposal, and ask the acceptors to accept it."""
         instance = proposal.instance
+        # An empty instance would hold up all later ones, so without a command of our own we offer
+        # a no-op (paper 3). A reported value takes the place of either.
         own = self._proposals.own.get(instance, NOOP)
         value = proposal.propose(own)
         if instance in self._filling:
