@@ -78,7 +78,7 @@ STEPS: Final = (
         ("time stands still", "what can happen next", "set x 1?"),
     ),
     Step("adopted", ("p", "T", ">", ">"), ("accept #2 set x 1  as reported",)),
-    Step("split", ("Escape", "End", "r", "w", "x"), ("≈", "cut off"), seconds=4.0),
+    Step("split", ("Escape", "End", "w", "x"), ("≈", "cut off"), seconds=4.0),
 )
 
 
