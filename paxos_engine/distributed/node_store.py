@@ -341,8 +341,9 @@ class NodeStore:
             if (self._state_dir / REACHED).stat().st_mtime_ns > path.stat().st_mtime_ns:
                 return None
             wal = self._read_file(path)
-        # Without a mark, nothing shows that the file has every vote.
-        if not 0 < self._high_water_mark() <= wal.mark or self.inspect().sound:
+        # Without a mark, nothing shows that the file has every vote. A follower's may well be 0.
+        expected = self._high_water_mark()
+        if expected is None or wal.mark < expected or self.inspect().sound:
             return None
         state = self.require_state()
         self.check_number(state, wal.record.disks)
@@ -364,7 +365,7 @@ class NodeStore:
         state = self._readable_state()
         wal = None
         # Before the log, which is written first: a later mark could be ahead of what was read.
-        expected = self._high_water_mark()
+        expected = self._high_water_mark() or 0
         with storage_errors(self._data_dir), _suppress_damage():
             wal = self._read_wal(accept_damaged_tail) if self.has_wal else None
         table = merge_tables(state.disks if state else (), wal.record.disks if wal else ())
@@ -387,7 +388,7 @@ class NodeStore:
         with storage_errors(self._data_dir), contextlib.ExitStack() as resources:
             lock = lock_directory(self._data_dir, self.name)  # a node may outlive its supervisor
             try:
-                mark = self._high_water_mark()
+                mark = self._high_water_mark() or 0
                 self._reserve_number(number)
                 set_logs_aside(self._data_dir, number, self._device)
             finally:
@@ -455,12 +456,13 @@ class NodeStore:
         mark = header.mark + len(records) - header.checkpoint
         return _Wal(disk_record(records), mark, extent_of(records))
 
-    def _high_water_mark(self) -> int:
+    def _high_water_mark(self) -> int | None:
+        """Return how many records the node has synced, or None if that is unknown."""
         with storage_errors(self._state_dir):
             if not (self._state_dir / REACHED).exists():
-                return 0
+                return None
             with contextlib.closing(HighWaterMarks(self._state_dir, [self.name])) as marks:
-                return marks.get(self.name) or 0
+                return marks.get(self.name)
 
     def _update_state(self, **changes: object) -> None:
         self._write_state(msgspec.structs.replace(self.require_state(), **changes))

@@ -60,6 +60,16 @@ def test_up_names_the_renaming_first(spec, monkeypatch) -> None:
             assert store.open_disk().records() == votes()
 
 
+def test_the_file_of_a_node_that_had_synced_nothing_is_named(spec) -> None:
+    with NodeStore(spec, "A1") as store:
+        disk = store.open_disk()
+        disk.append(votes())
+        tampering.empty(spec.data_dir("A1"))
+        disk.verify()
+        saved = disk.save_aside(votes())
+    assert str(saved) in advice(spec)
+
+
 def test_a_node_that_up_still_has_is_restarted(spec) -> None:
     lose_log(spec)
     assert "; then run paxos-tui restart" in advice(spec, NodeStatus("A1", "broken"))
