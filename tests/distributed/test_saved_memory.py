@@ -70,6 +70,22 @@ def test_the_file_of_a_node_that_had_synced_nothing_is_named(spec) -> None:
     assert str(saved) in advice(spec)
 
 
+def test_sealing_a_moved_log_does_not_make_the_saved_file_look_stale(spec, tmp_path) -> None:
+    with NodeStore(spec, "A1") as store:
+        disk = store.open_disk()
+        disk.append(votes())
+        disk.sync()
+        disk.append(votes())
+        (log,) = tampering.logs_in(spec.data_dir("A1"))
+        log.rename(tmp_path / "elsewhere")
+        disk.verify()
+        saved = disk.save_aside(votes())
+        # Otherwise the next write could fall into the same tick of the file system's clock.
+        os.utime(spec.state_dir("A1") / "reached", (1, 1))
+        os.utime(saved, (2, 2))
+    assert str(saved) in advice(spec)
+
+
 def test_a_node_that_up_still_has_is_restarted(spec) -> None:
     lose_log(spec)
     assert "; then run paxos-tui restart" in advice(spec, NodeStatus("A1", "broken"))
