@@ -17,6 +17,7 @@ from paxos_engine.distributed.control import Control
 from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import Options
+from paxos_engine.runtime.log_watch import CHECK_SECONDS
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import stored
@@ -24,6 +25,8 @@ from tests.distributed.load import Load
 from tests.storage import tampering
 
 OPTIONS = Options(heartbeat_every=0.05, election_timeout=0.3)
+# The nodes notice a loss at different moments. An election in between would write to the logs.
+IDLE_OPTIONS = Options(heartbeat_every=0.05, election_timeout=4 * CHECK_SECONDS)
 SERVERS = ("L1", "L2", "A1", "A2", "A3")
 
 
@@ -32,10 +35,15 @@ def slow(*values: object):
 
 
 @pytest.fixture
-def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[LocalCluster]:
+def options() -> Options:
+    return OPTIONS
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, options) -> Iterator[LocalCluster]:
     monkeypatch.chdir(tmp_path)  # for FILE and NEW
     monkeypatch.setattr(predecessor, "PROBE_SECONDS", 0.0)
-    with LocalCluster(tmp_path / "c", on_thread=True, options=OPTIONS, clients=1) as running:
+    with LocalCluster(tmp_path / "c", on_thread=True, options=options, clients=1) as running:
         yield running
 
 
@@ -95,10 +103,13 @@ def test_the_advice_saves_every_answered_command(cluster, tamper, caplog) -> Non
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("options", [IDLE_OPTIONS], ids=["idle"])
 def test_a_restart_of_up_is_enough_after_an_idle_cluster_was_moved(cluster) -> None:
     assert run("submit", cluster.directory, "incr n").output == "1\n"
     for name in cluster.spec.leaders:
         wait_for(lambda name=name: cluster.status(name).extent.chosen >= 2)
+    for log in tampering.logs_in(cluster.directory / "data"):  # the slowest acceptor votes too
+        wait_for(lambda log=log: b"incr n" in log.read_bytes())
     tampering.move_to_another_volume(cluster.directory / "data")
     wait_for(lambda: all(cluster.status(name).log_state == "lost" for name in SERVERS))
     advice = json.loads(run("status", cluster.directory, "--json").stdout)["advice"]
