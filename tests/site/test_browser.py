@@ -288,6 +288,11 @@ async def test_a_link_brings_a_branch_and_a_bad_one_a_sentence(site, tmp_path):
         await see(page, "The link is damaged")
         await page.evaluate("location.hash = 'lesson=<b>x</b>'")
         await see(page, "There is no lesson '<b>x</b>'")
+        # The console may report its own address between a click and the hashchange.
+        report = f"history.replaceState(null, '', {start!r})"
+        await page.evaluate(f"location.hash = 'grade=log'; {report}")
+        await see(page, "My Paxos, for a log")
+        assert await page.evaluate("location.hash") == "#grade=log"
 
 
 @pytest.mark.soak

@@ -307,6 +307,15 @@ function route() {
   open(name.toLowerCase(), argument);
 }
 
+/**
+ * The event comes later than the click, so `showAddress` may have overwritten the new address.
+ * @param {HashChangeEvent} event
+ */
+function onHashChange({ newURL }) {
+  if (location.href !== newURL) history.replaceState(null, "", newURL);
+  route();
+}
+
 async function copyLink() {
   if (!address) return showHint(NO_LINK);
   const link = new URL(`#${address}`, location.href).href;
@@ -362,7 +371,7 @@ terminal.onData((keys) => python.sendIfRunning("keys", keys));
 terminal.onResize(({ cols, rows }) => python.sendIfRunning("resize", [cols, rows]));
 mirrorScreen(terminal, $("#mirror"));
 document.addEventListener("visibilitychange", reportVisibility);
-addEventListener("hashchange", route);
+addEventListener("hashchange", onHashChange);
 addEventListener(
   "popstate",
   () => view === "story" && location.hash.startsWith("#grade") && route(),
