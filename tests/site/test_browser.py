@@ -113,9 +113,14 @@ async def opened(page, address):
     return found
 
 
-async def reload(page):
-    await page.evaluate("document.body.remove()")  # so that nothing old is taken for new
+async def reload(page, address=""):
+    """Load the page again, at `address` if one is given, and wait until the old one is gone."""
+    if address:
+        keep = "history.replaceState = () => {}"  # or the console could put its own back
+        await page.evaluate(f"history.replaceState(null, '', {address!r}); {keep}")
+    await page.evaluate("window.isOld = true")
     await page.call("Page.reload")
+    await holds(page, "!window.isOld")
 
 
 async def solve(page, name):
@@ -148,8 +153,7 @@ async def test_every_lesson_is_solved_and_progress_survives_a_reload(site, tmp_p
         for number, name in enumerate(SOLUTIONS):
             await solve(page, name)
             if number == 0:
-                await page.evaluate("history.replaceState(null, '', '#course')")
-                await reload(page)
+                await reload(page, "#course")
             else:
                 await press(page, "J")
             if number + 1 == len(COURSE.required):
@@ -395,8 +399,7 @@ async def test_the_introduction_waits_for_its_reader_only_at_the_first_visit(sit
         await press(page, "enter")
         await opened(page, "#live")
         await see_hint(page, "is CHOSEN", "#guide")
-        await page.evaluate("history.replaceState(null, '', location.pathname)")
-        await reload(page)
+        await reload(page, site)
         await opened(page, "#live")
 
 
@@ -585,8 +588,7 @@ async def test_the_guide_leads_to_the_course_and_then_stays_away(site, tmp_path)
             await see_hint(page, text, "#guide")
             await click(page, "#proceed")
         await opened(page, "#lesson=")
-        await page.evaluate("history.replaceState(null, '', '#live')")
-        await reload(page)
+        await reload(page, "#live")
         await opened(page, "#live")
         await see_hint(page, "Press p")
         assert await page.evaluate("document.querySelector('#guide').hidden")
