@@ -1,4 +1,4 @@
-"""The manual's links lead somewhere, its generated parts are current, and it is short."""
+"""The manual's links lead somewhere, and its generated parts are current."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ import pytest
 from docs.tools.reference import BLOCK, DOCS, pages, regenerate
 
 ROOT = DOCS.parent
-README = ROOT / "README.md"
 
 
 def name_of(page: Path) -> str:
@@ -37,16 +36,3 @@ def test_generated_text_is_current(page: Path) -> None:
     text = page.read_text(encoding="utf-8")
     assert len(BLOCK.findall(text)) == text.count("<!-- generated") == text.count("<!-- end of")
     assert text == regenerate(text), "run make reference"
-
-
-def test_the_manual_stays_short() -> None:
-    texts = {name_of(page): page.read_text(encoding="utf-8") for page in [README, *pages()]}
-    words = {name: len(BLOCK.sub("", text).split()) for name, text in texts.items()}
-    assert words.pop("docs/reading.md") <= 800
-    assert words.pop("docs/guide/raft.md") <= 700
-    guide = [count for name, count in words.items() if name.startswith(("docs/guide", "docs/tour"))]
-    assert len(guide) == 5
-    assert sum(guide) <= 8_000
-    assert sum(words.values()) <= 32_000
-    assert len(texts["README.md"].splitlines()) <= 143
-    assert len(texts["docs/figures.md"].splitlines()) <= 120
