@@ -1,1 +1,1 @@
-"""Folds the rows of a load in the message log, so that the story of a run stays on the screen."""
+"""Folds the rows of a load in the message log, so that the whole run fits on the screen."""

@@ -22,7 +22,7 @@ class Summary(NamedTuple):
         waiting_seconds: how long the oldest unanswered command had waited at the end.
         elections: how often a leader tried to lead.
         gaps: how often a leader noticed missing instances.
-        failures: how often a node went down. Only a story that is full folds such rows.
+        failures: how often a node went down. Only an outline that is full folds such rows.
     """
 
     seconds: float

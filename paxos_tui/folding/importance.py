@@ -1,4 +1,4 @@
-"""How much each row of the ladder matters to the story of a run."""
+"""How much each row of the ladder matters to the outline of a run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Decides which rows of a story are folded too, so that a cause and its effects fit the screen."""
+"""Decides which rows of an outline are folded too, so that it fits the screen."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def fit(lines: Sequence[Line], room: int, *, last_page_only: bool = False) -> li
     """Fold the least important lines, until each cause and what follows it take `room` lines.
 
     Args:
-        lines: a story, whose routine rows are folded already.
+        lines: an outline, whose routine rows are folded already.
         room: the lines of a page.
         last_page_only: whether earlier lines may be left out.
     """

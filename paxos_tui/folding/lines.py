@@ -1,4 +1,4 @@
-"""The lines of a story: single rows, and the first row of each fold between them."""
+"""The lines of an outline: single rows, and the first row of each fold between them."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _SEQ: Final = attrgetter("seq")
 
 
 class Line(NamedTuple):
-    """A row of the story. A routine one also stands for all rows up to the next line.
+    """A row of the outline. A routine one also stands for all rows up to the next line.
 
     Args:
         row: the row, or for a routine line perhaps only a ladder's `end_marker`.

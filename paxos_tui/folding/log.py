@@ -1,4 +1,4 @@
-"""The message log of a run with a load: its story as of one moment, with some folds opened."""
+"""The message log of a run with a load: its outline as of one moment, with some folds opened."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.importance import Importance
 from paxos_tui.folding.layout import fit
 from paxos_tui.folding.lines import Line, extend, merge, row_at, shown
-from paxos_tui.folding.story import RunStory
+from paxos_tui.folding.outline import RunOutline
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows are never folded. They get about a quarter of the pane, up to this many."""
@@ -25,27 +25,27 @@ class Anchor:
 
     Args:
         seq: its entry.
-        story: the lines that have begun by then.
+        outline: the lines that have begun by then.
         newest: the last rows that have begun by then.
         following: the row after those, or an end marker.
     """
 
     seq: int
-    story: list[Line]
+    outline: list[Line]
     newest: list[Row]
     following: Row
 
 
 class FoldedLog:
-    """Lays out a story as somebody saw it at the anchor, followed by the rest of it.
+    """Lays out an outline as somebody saw it at the anchor, followed by the rest of it.
 
     Args:
-        story: the story of the run.
+        outline: the outline of the run.
         latest: the ladder with the run's newest rows.
     """
 
-    def __init__(self, story: RunStory, latest: Ladder) -> None:
-        self._story = story
+    def __init__(self, outline: RunOutline, latest: Ladder) -> None:
+        self._outline = outline
         self._latest = latest
         self.anchor = Anchor(-1, [], [], latest.end_marker())
         self.height = 20  # of the pane
@@ -60,10 +60,10 @@ class FoldedLog:
         """Lay the log out for entry `seq`; `near` has the rows around it."""
         if seq == self.anchor.seq:
             return
-        story = self._story.lines_until(seq)
+        outline = self._outline.lines_until(seq)
         end = row_at(near.rows, seq) + 1
         newest = [near.rows[at] for at in range(max(0, end - MAX_MOVING_ROWS), end)]
-        self.anchor = Anchor(seq, story, newest, _row_after(near, seq))
+        self.anchor = Anchor(seq, outline, newest, _row_after(near, seq))
 
     def reveal(self, seq: int, near: Ladder) -> None:
         """Move the anchor to the row at entry `seq`, if a fold hides that row."""
@@ -88,7 +88,7 @@ class FoldedLog:
 
     def is_notable(self, line: RowOrFold) -> bool:
         """Return whether `<` and `>` stop at a line."""
-        return isinstance(line, Row) and self._story.line_of(line).importance >= Importance.EVENT
+        return isinstance(line, Row) and self._outline.line_of(line).importance >= Importance.EVENT
 
     def last_page(self, near: Ladder) -> list[RowOrFold]:
         """Return enough of the lines up to the anchor to fill the pane."""
@@ -102,7 +102,7 @@ class FoldedLog:
             self._fitted = layout, self._up_to_anchor()
         key = (layout, self._latest.version, near, near.version, self.opened.copy())
         if key != self._lines[0]:
-            later = _starting_at(self.anchor.following, self._story.lines())
+            later = _starting_at(self.anchor.following, self._outline.lines())
             fitted = fit(self._uncleared(later), self._room)
             lines = self._with_opened([*self._fitted[1], *fitted], near)
             self._lines = key, shown(lines, self._latest.end_marker())
@@ -120,21 +120,21 @@ class FoldedLog:
 
         A row that a typed command shares with the load is whole, unless `narrows` wants that part.
         """
-        story = self._story.lines()
-        lines = [*self._evicted(story, near), *self._latest.rows]
-        for line in story:
+        outline = self._outline.lines()
+        lines = [*self._evicted(outline, near), *self._latest.rows]
+        for line in outline:
             if line.narrowed and narrows(line.narrowed):
                 lines[row_at(lines, line.seq)] = line.narrowed
         return lines
 
-    def _evicted(self, story: list[Line], near: Ladder) -> list[RowOrFold]:
-        """Return what the story and `near` have of the time before the latest ladder's rows."""
+    def _evicted(self, outline: list[Line], near: Ladder) -> list[RowOrFold]:
+        """Return what the outline and `near` have of the time before the latest ladder's rows."""
         if not self._latest.dropped:
             return []
         end = self._latest.rows[0]
         key = (end.seq, near, near.version)
         if key != self._older[0]:
-            older = story[: row_at(story, end.seq - 1) + 1]
+            older = outline[: row_at(outline, end.seq - 1) + 1]
             lines = [line._replace(narrowed=None) if line.narrowed else line for line in older]
             if near is not self._latest:
                 lines = merge([*lines, *_lines_between(near, 0, end.seq)])
@@ -156,8 +156,8 @@ class FoldedLog:
             moving = [row for row in moving if row.seq >= self._first.seq]
         if not moving:
             return []
-        story = self._uncleared(anchor.story[: row_at(anchor.story, moving[0].seq - 1) + 1])
-        fitted = fit(story, self._room, last_page_only=last_page_only)
+        outline = self._uncleared(anchor.outline[: row_at(anchor.outline, moving[0].seq - 1) + 1])
+        fitted = fit(outline, self._room, last_page_only=last_page_only)
         return [*fitted, *map(Line.unfolded, moving)]
 
     def _uncleared(self, lines: list[Line]) -> list[Line]:

@@ -22,11 +22,11 @@ def log_text(timeline: Timeline) -> list[str]:
     """Return a cluster's or a recording's log up to the cursor. Other views have their own text."""
     if timeline.story is not None or timeline.takes_moves:
         return []
-    lines = timeline.lines()
-    end = row_at(lines, timeline.log_seq) + 1
+    lines = timeline.log.shown_lines()
+    end = row_at(lines, timeline.log.seq) + 1
     start = max(0, end - MAX_LINES)
     texts = [f"{line.t:.3f} s: {_describe(line, timeline)}" for line in lines[start:end]]
-    is_cut = start > 0 or (not timeline.is_folded and timeline.ladder().dropped > 0)
+    is_cut = start > 0 or (not timeline.log.is_folded and timeline.log.ladder().dropped > 0)
     return [EARLIER_LINES, *texts] if is_cut else texts
 
 
@@ -34,7 +34,7 @@ def _describe(line: RowOrFold, timeline: Timeline) -> str:
     """Return a line's label, and the senders, which the screen shows only by arrows."""
     if isinstance(line, Fold):
         return fold_text(line)
-    seq = timeline.log_seq
+    seq = timeline.log.seq
     label = row_label(line, len(timeline.view.acceptors), seq)
     parts = fit_label(label, MAX_LABEL_WIDTH, "plain")
     # Two spaces set phrases apart, but a screen reader pauses only at punctuation.

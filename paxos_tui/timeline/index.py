@@ -27,7 +27,7 @@ from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.trace.store.packed import Packable
 from paxos_tui.activity.series import ActivitySeries
-from paxos_tui.folding.story import RunStory
+from paxos_tui.folding.outline import RunOutline
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.milestones import MilestoneFinder
@@ -94,7 +94,7 @@ class ViewCheckpoint(Packable[ViewState]):
 
 
 class TraceIndex:
-    """The checkpoints, story, milestones and violations of a run, as far as it has been read.
+    """The checkpoints, outline, milestones and violations of a run, as far as it has been read.
 
     Args:
         start: the position of the header.
@@ -116,7 +116,7 @@ class TraceIndex:
         )
         self.recent_views: deque[tuple[Place, ClusterView]] = deque(maxlen=RECENT_VIEWS)
         self.milestones = MilestoneFinder(is_scripted=start.entry.event.is_scripted)
-        self.story = RunStory(self.ladder, self.milestones.commands)  # in no checkpoint either
+        self.outline = RunOutline(self.ladder, self.milestones.commands)  # in no checkpoint either
         self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
         self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
@@ -178,7 +178,7 @@ class TraceIndex:
             self.ladder.apply(indexed)
             self.activity.apply(indexed)
         self.milestones.apply(line, entry, chooses=self.view.chosen_count > chosen)
-        self.story.update()
+        self.outline.update()
         instance = instance_of(entry)
         if instance is not None:
             self.first_line_of.add(instance, line)

@@ -13,7 +13,6 @@ from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet
 from paxos_engine.trace.wording import counted
-from paxos_tui.folding.fold import RowOrFold
 from paxos_tui.timeline.choice_list import ChoiceList
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.lab_index import IndexSnapshot, LabIndex, LabSource
@@ -101,7 +100,7 @@ class LabTimeline(Timeline):
                 progress(self._index.place.line, self._source.lines)
         self.cursor = Cursor(self._source, self._index, follows=True)
         self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
-        self._selection = None
+        self.log.deselect()
         self.moves = lab.moves
         self.branch = lab.branch
         self.focus = lab.focus
@@ -167,7 +166,7 @@ class LabTimeline(Timeline):
     @property
     def move_number(self) -> int:
         """The number of moves up to the cursor, including the one that began its row."""
-        return len(self.moves) if self.follows else self._move_of(self.selected_seq)
+        return len(self.moves) if self.follows else self._move_of(self.log.selected_seq)
 
     @property
     def mentions_branches(self) -> bool:
@@ -224,8 +223,8 @@ class LabTimeline(Timeline):
 
     def _pointed_instance(self) -> int:
         if not self.follows:
-            rows = list(self.ladder().rows)
-            earlier = reversed(rows[: self.selected_row(rows) + 1])
+            rows = list(self.log.ladder().rows)
+            earlier = reversed(rows[: self.log.selected_row(rows) + 1])
             return next((row.instances[0][0] for row in earlier if row.instances), self.focus)
         message = self.choices.message
         spans = instances_of(message.envelope.message) if message else ()
@@ -272,7 +271,7 @@ class LabTimeline(Timeline):
         Events do not show all of it: a wrong rule may forget a vote without saying so.
         """
         end = self._move_ends[self.move_number]
-        if not self.follows and any(self.seq < row.seq <= end for row in self.ladder().rows):
+        if not self.follows and any(self.seq < row.seq <= end for row in self.log.ladder().rows):
             return self._acceptors_within_move(instance)
         lab = self._lab_at_cursor()
         return lab.acceptors(instance) if lab is not None else None
@@ -342,9 +341,9 @@ class LabTimeline(Timeline):
         """Go to the violation that the top line names."""
         self.cursor.go_to_violation(self.violation.rule if self.violation else "")
 
-    def _moment_of(self, rows: Sequence[RowOrFold], at: int) -> int:
-        """Return the row's cursor `seq`, within its first move, while its messages are held."""
-        return min(super()._moment_of(rows, at), self._move_ends[self._move_of(rows[at].seq)])
+    def end_of_move(self, seq: int) -> int:
+        """Return the last event of the move that made event `seq`."""
+        return self._move_ends[self._move_of(seq)]
 
 
 def as_lab(timeline: Timeline) -> LabTimeline | None:

@@ -5,8 +5,7 @@ A timeline is read-only: it never acts on a cluster.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from itertools import islice
+from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -26,16 +25,13 @@ from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, R
 from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
-from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.folding.lines import row_at
-from paxos_tui.folding.log import FoldedLog
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import visible
-from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor, gather_evidence
+from paxos_tui.timeline.cursor import Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
+from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.player import Narration, TimelinePlayer
-from paxos_tui.timeline.selection import Selection, moment_of, stops
 from paxos_tui.timeline.sources import Source
 from paxos_tui.timeline.verdict import SafetyVerdict
 
@@ -87,8 +83,7 @@ class Timeline:
         self.cursor = Cursor(source, index, follows=follows)
         self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
         self.is_opening = not follows  # until the initial seek starts, or the user moves
-        self._selection: Selection | None = None
-        self._log = FoldedLog(index.story, index.ladder)
+        self.log = TimelineLog(self)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -154,16 +149,6 @@ class Timeline:
         return self.follows or self.player.playing
 
     @property
-    def is_folded(self) -> bool:
-        """Whether the message log folds a load. A lab and a scenario never do."""
-        return self.notable_commands.has_load and not (self.takes_moves or self.header.is_scripted)
-
-    @property
-    def open_folds(self) -> int:
-        """The number of folds that the user has opened."""
-        return len(self._log.opened)
-
-    @property
     def notable_commands(self) -> NotableCommands:
         """The commands that are no part of a load."""
         return self.cursor.index.milestones.commands
@@ -217,22 +202,6 @@ class Timeline:
     def seq(self) -> int:
         """The sequence number of the event at the cursor."""
         return self.cursor.place.entry.seq
-
-    @property
-    def selection(self) -> Selection | None:
-        """The line of the message log that has sent the cursor where it is, if any."""
-        selection = self._selection
-        return selection if selection and selection.cursor_moves == self.cursor.moves else None
-
-    @property
-    def selected_seq(self) -> int:
-        """A `seq` that identifies the selected line; two rows may share a cursor position."""
-        return self.selection.seq if self.selection else self.seq
-
-    @property
-    def log_seq(self) -> int:
-        """The event that the message log shows. The cursor may still be on its way there."""
-        return self.selection.moment if self.selection else self.seq
 
     @property
     def is_now(self) -> bool:
@@ -320,12 +289,9 @@ class Timeline:
         """The time after which the activity strip shows nothing, if it holds anything back."""
         return None
 
-    @property
-    def has_all_rows(self) -> bool:
-        """Whether `ladder` returns the rows of the whole run."""
-        ladder = self.ladder()
-        is_whole = ladder is self.cursor.index.ladder and not ladder.dropped
-        return is_whole and (self.is_live or self.is_indexed)
+    def end_of_move(self, seq: int) -> int:
+        """Return the last event of the move that made event `seq`; only the lab has moves."""
+        return NOW
 
     def describe_missing(self) -> str:
         """Return a sentence on the events that are missing at the cursor; "" if there are none."""
@@ -345,30 +311,6 @@ class Timeline:
 
     def _why_missing(self) -> str:
         return ""
-
-    def ladder(self) -> Ladder:
-        """Return a ladder with the rows before and after the cursor."""
-        if self.selection and self.is_seeking:
-            return self.selection.ladder
-        return self.cursor.rows()
-
-    def folded_log(self) -> FoldedLog | None:
-        """Return the log of a run with a load. Its anchor follows the cursor, but no selection."""
-        if not self.is_folded:
-            return None
-        if self._log.anchor.seq < 0 or not (self.selection or self.is_seeking):
-            self._log.move_anchor(self.log_seq, self.ladder())
-        return self._log
-
-    def lines(self) -> Sequence[RowOrFold]:
-        """Return the lines of the message log, before and after the cursor."""
-        log = self.folded_log()
-        ladder = self.ladder()
-        if log is None:
-            return list(ladder.rows)
-        if self.selection and not (self.selection.is_fold or self.is_seeking):
-            log.reveal(self.selection.seq, ladder)
-        return log.lines(ladder)
 
     def evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
         """Return the evidence at the cursor and its entries, reaching back to `instance`."""
@@ -408,14 +350,6 @@ class Timeline:
         """Complete the pending seek at once."""
         self.cursor.finish_seek()
 
-    def step(self, step: int) -> bool:
-        """Go one event forward, or back if `step` is negative; return whether there was one."""
-        log = self.folded_log()
-        moved = self.cursor.step() if step > 0 else self.cursor.back()
-        if log and not self.follows:  # the lines stay where they are
-            self._selection = Selection(self.seq, self.seq, self.ladder(), self.cursor.moves)
-        return moved
-
     def pop_missed_target(self) -> str:
         """Return and forget the label of a seek target that does not exist; else ""."""
         missed = self.cursor.missed
@@ -424,7 +358,7 @@ class Timeline:
 
     def go_to_now(self) -> None:
         """Go to the present, or to the end of what is recorded, and close all folds."""
-        self._log.opened.clear()
+        self.log.close_all_folds()
         if self.cursor.source.is_growing:
             self.cursor.follow()
         else:
@@ -432,114 +366,14 @@ class Timeline:
 
     def go_to_event_of_interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
-        log = self.folded_log()
-        if log is None:
-            self.cursor.go_to_milestone(step)
-            return
-        lines = self.lines()
-        here = len(lines) if self.follows else self.selected_row(lines)
-        at = next(stops(lines, here, step, log.is_notable), None)
-        if at is not None:
-            self._select(lines, at)
-        elif step < 0:
-            self.go_to_start()
-        elif self.is_live or self.is_indexed:
-            self.go_to_now()
-        else:  # the story has not been read that far
+        if self.log.is_folded or self.log.filter_text:
+            self.log.go_to_notable(step)
+        else:
             self.cursor.go_to_milestone(step)
 
     def go_to_violation(self) -> None:
         """Go to the first violation."""
         self.cursor.go_to_violation()
-
-    def move(
-        self,
-        rows: int,
-        shown: Callable[[RowOrFold], bool] = lambda line: True,
-        lines: Sequence[RowOrFold] | None = None,
-    ) -> bool:
-        """Move the selection by lines of the message log; return False at either end.
-
-        Args:
-            rows: the number of lines; negative moves up.
-            shown: a predicate that selects the lines to count.
-            lines: the lines to move over, if not the usual ones.
-        """
-        lines = self.lines() if lines is None else lines
-        here = self.selected_row(lines)
-        if leaves_present := self.follows and rows < 0:
-            self.stop_following()
-            here += 1  # the first step is onto the last row
-        passed = list(islice(stops(lines, here, rows, shown), abs(rows)))
-        for count, at in enumerate(passed):
-            if self._log.is_unread(lines[at]) and (count or self.is_seeking):
-                if count:  # the cursor reads on from here
-                    self._select(lines, passed[count - 1])
-                return True
-        if len(passed) < rows:  # past the last row
-            self.go_to_now()
-            return bool(passed) or not self.is_at_end
-        if passed:
-            self._select(lines, passed[-1])
-        return bool(passed) or leaves_present
-
-    def go_to_row(self, seq: int, lines: Sequence[RowOrFold] | None = None) -> None:
-        """Select the line that begins with event `seq`, among `lines` or the usual ones."""
-        shown = self.lines() if lines is None else lines
-        for rows in (shown, self.ladder().rows):  # it may have been folded since it was painted
-            at = row_at(rows, seq)
-            if at >= 0 and rows[at].seq == seq:
-                self._select(rows, at)
-                return
-        self.go_to_event(seq)
-
-    def open_fold(self, fold: Fold) -> None:
-        """Show the rows of a fold. Those that have left the memory come with the cursor."""
-        if not self._log.is_unread(fold):
-            self._log.opened.append(fold)
-        self.go_to_row(fold.seq)
-
-    def close_fold(self) -> bool:
-        """Close the fold with the selected row, or else the last one opened; False if none is."""
-        log = self._log
-        if not log.opened:
-            return False
-        fold = log.open_fold_at(self.selected_seq)
-        log.opened.remove(fold or log.opened[-1])
-        if fold and self.selection:
-            self._select([fold], 0)
-        return True
-
-    def go_to_row_of_instance(self, instance: int) -> None:
-        """Move from the first event of an instance to the row that proposes it, or names it."""
-        self.cursor.index.advance(LOOKAHEAD_ENTRIES)
-        rows = list(self.cursor.rows().rows)
-        found = [
-            at
-            for at, row in enumerate(rows)
-            if any(low <= instance <= high for low, high in row.instances) and row.end >= self.seq
-        ]
-        if found:
-            at = next((at for at in found if rows[at].what == "accept"), found[0])
-            self._select(rows, at, earliest=self.seq)
-            if self.is_folded:  # this is a jump, although it selects a row
-                self._log.move_anchor(rows[at].seq, self.ladder())
-
-    def selected_row(self, rows: Sequence[RowOrFold]) -> int:
-        """Return the index of the selected line, or -1 before the first."""
-        return row_at(rows, self.selected_seq)
-
-    def _select(self, lines: Sequence[RowOrFold], at: int, earliest: int = 0) -> None:
-        line = lines[at]
-        moment = max(self._moment_of(lines, at), earliest)
-        ladder = self.ladder()
-        self.stop_following()
-        self.cursor.go_to_event(moment, f"{line.t:.3f} s")
-        is_fold = isinstance(line, Fold)
-        self._selection = Selection(line.seq, moment, ladder, self.cursor.moves, is_fold)
-
-    def _moment_of(self, rows: Sequence[RowOrFold], at: int) -> int:
-        return moment_of(rows, at)
 
     # --- time ----------------------------------------------------------------------------
 

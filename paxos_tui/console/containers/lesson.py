@@ -46,7 +46,7 @@ class LessonPanes:
         if lesson is not None:
             self.cast.show(lesson.header, spec, columns)
             if spec.has_page and is_ladder_active:
-                log_rows = len(self._ladder.rows(lesson)) if has_log else 0
+                log_rows = len(lesson.log.shown_lines()) if has_log else 0
                 has_log = self.text.show_page(lesson.session, self._page_room(), log_rows)
             else:
                 self.text.show_task(lesson.session)

@@ -111,8 +111,8 @@ class Picture(Vertical):
             columns = lay_out_overview(nodes, width)
         if not columns.hidden:
             return columns
-        rows = list(timeline.ladder().rows)
-        here = timeline.selected_row(rows)
+        rows = list(timeline.log.ladder().rows)
+        here = timeline.log.selected_row(rows)
         leading = [node.name for node in timeline.view.leaders if node.leads]
         around = rows[max(0, here - CONTEXT_ROWS) : here + CONTEXT_ROWS]
         busy = [selected_node, *leading, *active_nodes(around, nodes)]
@@ -125,8 +125,10 @@ class Picture(Vertical):
     def set_lesson(self, lesson: LessonTimeline | None) -> None:
         """Take the legend of `lesson`, and the end of its cluster's startup."""
         self._ladder.legend = lesson.log_legend if lesson is not None else None
-        startup = lesson.startup if lesson is not None else (0, 0)
-        self._ladder.startup_seq, self.instances.startup_instance = startup
+        if lesson is None:
+            self.instances.startup_instance = 0
+        else:
+            lesson.log.startup_seq, self.instances.startup_instance = lesson.startup
 
     def show(
         self, timeline: Timeline, spec: ViewSpec, columns: Columns, selected_node: str

@@ -50,9 +50,9 @@ class DisplayHandler(Handler):
     def messages(self) -> None:
         """Expand the row at the cursor into its messages, or collapse it."""
         main = self.main
-        row = main.ladder.selected(self.timeline)
+        row = self.timeline.log.selected_line()
         if isinstance(row, Row) and row.is_round:
-            main.ladder.toggle(row.seq)
+            self.timeline.log.toggle_messages(row.seq)
             main.redraw()
         else:
             self.dialogs.warn("This row has no messages to expand.")
@@ -63,7 +63,7 @@ class DisplayHandler(Handler):
 
     def clear(self) -> None:
         """Hide all rows up to the cursor."""
-        self.main.ladder.cleared_seq = self.timeline.seq
+        self.timeline.log.clear()
         self.main.redraw()
 
     def zoom(self) -> None:
@@ -139,7 +139,7 @@ class DisplayHandler(Handler):
         if (table := self.main.table()) is not None:
             parts = table.row(table.cursor, EXPORT_WIDTH) if table.row_count() else []
             return text_of(parts).rstrip()
-        row = self.main.ladder.selected(self.timeline)
+        row = self.timeline.log.selected_line()
         if row is None:
             return ""
         if isinstance(row, Fold):
@@ -169,8 +169,8 @@ class DisplayHandler(Handler):
     def export_rows(self) -> None:
         """Save the rows that are shown as text and as a diagram, and offer the text to copy."""
         timeline = self.timeline
-        shown = filter(self.main.ladder.shows, _rows_of(self._unfolded()))
-        rows = [row for row in shown if row.seq <= timeline.log_seq]
+        shown = filter(self.timeline.log.shows, _rows_of(self.timeline.log.unfolded()))
+        rows = [row for row in shown if row.seq <= timeline.log.seq]
         if not rows:
             self.dialogs.warn("There are no rows to save.")
             return
@@ -178,14 +178,14 @@ class DisplayHandler(Handler):
 
     def save_range(self) -> None:
         """Ask for instances or events, and save their rows."""
-        rows = _rows_of(self._unfolded())
+        rows = _rows_of(self.timeline.log.unfolded())
         if not rows:
             self.dialogs.warn("There are no rows to save.")
             return
         question = "Save which instances (4, 4-9) or events (events 100-400)?"
-        if self.timeline.is_folded and (covered := coverage(self.timeline)):
+        if self.timeline.log.is_folded and (covered := coverage(self.timeline)):
             question += f"\nFrom here you can save {covered}."
-        elif not self.timeline.has_all_rows:
+        elif not self.timeline.log.has_all_rows:
             question += f"\nOnly events {rows[0].seq} to {rows[-1].end} can be saved from here."
 
         def refuse(text: str) -> str:
@@ -199,20 +199,13 @@ class DisplayHandler(Handler):
             question, lambda text: self._save_rows(*_select(rows, text)), validate=refuse
         )
 
-    def _unfolded(self) -> Sequence[RowOrFold]:
-        """Return the rows that are in memory, and under load folds for all others."""
-        pane = self.main.ladder
-        if not pane.filter_text and (log := self.timeline.folded_log()):
-            return log.unfolded(self.timeline.ladder())
-        return pane.candidates(self.timeline)
-
     def _export_notes(self, last_seq: int) -> Notes:
         """Return the narration, and what an export up to the row `last_seq` leaves out."""
-        unfolded = self._unfolded()
+        unfolded = self.timeline.log.unfolded()
         notes = list(self.timeline.transcript)
         if covered := coverage(self.timeline):
             notes.insert(0, (OPENING, f"Taken from {covered}."))
-        for line in filter(self.main.ladder.shows, unfolded):
+        for line in filter(self.timeline.log.shows, unfolded):
             if isinstance(line, Fold) and line.seq < last_seq:
                 notes.append((line.seq, f"Folded from {line.t:.3f} s: {fold_text(line)}."))
         return attach_notes(_rows_of(unfolded), notes)
@@ -224,7 +217,7 @@ class DisplayHandler(Handler):
         notes = self._export_notes(rows[-1].seq)
         width = max(EXPORT_WIDTH, self.main.app.size.width)
         glyphs = self.main.glyphs
-        opened = self.main.ladder.expanded_rows
+        opened = self.timeline.log.expanded_rows
         text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
         drawn = "\n".join(diagram(header, rows, notes)) + "\n"
         self._write_rows(f"paxos-tui-ladder-{name}", text, drawn)

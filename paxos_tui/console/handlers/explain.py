@@ -105,7 +105,7 @@ class ExplainHandler(Handler):
     def _row(self) -> None:
         """Explain the row at the cursor."""
         timeline = self.timeline
-        row = self.main.ladder.selected(timeline)
+        row = timeline.log.selected_line()
         if instance := self._seek.sought_instance:  # a row may cover many instances
             self._instance(instance)
         elif row is None and (lab := as_lab(timeline)) and not lab.moves:

@@ -11,7 +11,6 @@ from typing import Final
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import InstanceTable
-from paxos_tui.folding.fold import Fold
 from paxos_tui.text import visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
@@ -64,21 +63,20 @@ class SeekHandler(Handler):
 
     def rows(self, rows: int) -> None:
         """Move forward by `rows` lines of the message log, or back if negative."""
-        pane = self.main.ladder
         with self._moving_cursor():
-            if not self.timeline.move(rows, pane.shows, pane.candidates(self.timeline)):
+            if not self.timeline.log.move(rows):
                 self._warn_at_edge(rows)
 
     def row(self, seq: int) -> None:
         """Go to the line that begins with an event, and open it if it is a fold."""
         with self._moving_cursor():
-            self.timeline.go_to_row(seq, self.main.ladder.candidates(self.timeline))
-            if fold := self._selected_fold():
-                self.timeline.open_fold(fold)
+            self.timeline.log.go_to_row(seq)
+            if fold := self.timeline.log.selected_fold():
+                self.timeline.log.open_fold(fold)
 
     def open_fold(self) -> bool:
         """Open the selected line of the message log; return False if that is no fold."""
-        fold = self._selected_fold() if self.main.is_ladder_active else None
+        fold = self.timeline.log.selected_fold() if self.main.is_ladder_active else None
         if fold is not None:
             self.row(fold.seq)
         return fold is not None
@@ -86,11 +84,7 @@ class SeekHandler(Handler):
     def close_fold(self) -> None:
         """Close an opened fold."""
         with self._moving_cursor():
-            self.timeline.close_fold()
-
-    def _selected_fold(self) -> Fold | None:
-        line = self.main.ladder.selected(self.timeline) if self.timeline.selection else None
-        return line if isinstance(line, Fold) else None
+            self.timeline.log.close_fold()
 
     def event(self, seq: int) -> None:
         """Go to an event."""
@@ -105,7 +99,7 @@ class SeekHandler(Handler):
     def step(self, step: int) -> None:
         """Go one event forward or back."""
         with self._moving_cursor():
-            if not self.timeline.step(step):
+            if not self.timeline.log.step(step):
                 self._warn_at_edge(step)
 
     def interest(self, step: int) -> None:
@@ -134,7 +128,7 @@ class SeekHandler(Handler):
             timeline.stop_following()
         elif timeline.is_now and not timeline.is_growing:
             self.dialogs.warn("This is the end. Press home to go back to the start.")
-        elif timeline.selection and not self.await_seek(self.play):
+        elif timeline.log.selection and not self.await_seek(self.play):
             return  # playback begins at the selected line
         else:
             self._violation_shown = timeline.verdict.violation is not None
@@ -183,7 +177,7 @@ class SeekHandler(Handler):
                 self.timeline.go_to_time(float(found["time"]))
 
     def _find_row(self, instance: int) -> None:
-        self.timeline.go_to_row_of_instance(instance)
+        self.timeline.log.go_to_row_of_instance(instance)
         self.timeline.finish_seek()  # quick, because the row is near
         self._sought = self.timeline.entry, instance
         for table in self.main.query(InstanceTable):
@@ -253,16 +247,16 @@ class SeekHandler(Handler):
         self.forget_waiting_key()
         timeline = self.timeline
         was_seeking = timeline.is_seeking
-        selected = timeline.selection
+        selected = timeline.log.selection
         timeline.halt()
         yield
-        is_far = was_seeking or abs(timeline.log_seq - timeline.seq) > NEAR_ENTRIES
-        if timeline.selection and is_far:  # of many steps, only the last is worth a replay
-            if timeline.selection is not selected:
+        is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES
+        if timeline.log.selection and is_far:  # of many steps, only the last is worth a replay
+            if timeline.log.selection is not selected:
                 self._rest_until = self.clock() + REST_SECONDS
             self.viewer.repaint()
             self._schedule_slice(timeline.is_seeking)
-        elif timeline.selection and timeline.is_folded:  # a load slows the replay down
+        elif timeline.log.selection and timeline.log.is_folded:  # a load slows the replay down
             self._seek_and_paint(SLICE_SECONDS)
         else:
             self._seek_and_paint(WORK_SECONDS)

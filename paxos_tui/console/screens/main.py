@@ -148,11 +148,14 @@ class MainScreen(UsesLatestSize, Screen[None]):
             timeline: the run to display.
             notes: status line notes on background activity.
         """
+        if timeline is not self._timeline:  # the field of the filter keeps its text
+            timeline.log.filter_text = self.side.messages.filter
         self._timeline = timeline
         self._notes = notes
         lab = as_lab(timeline)
         lesson = as_lesson(timeline)
         spec = view_spec(timeline)
+        timeline.log.shows_elections = spec.has_elections
         self._follow_spec(spec, lab)
         self._update_selection(timeline.view, lesson)
         columns = self.picture.lay_out_columns(timeline, spec, self.selected_node)
@@ -376,8 +379,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     @on(Input.Changed, "#filter")
     def _filter_changed(self, event: Input.Changed) -> None:
-        self.ladder.filter_text = event.value
-        self.side.messages.filter = self.ladder.filter_text
+        self.side.messages.filter = event.value
+        if self._timeline is not None:
+            self._timeline.log.filter_text = event.value
         self.redraw()
 
     @on(Input.Submitted, "#filter")
@@ -387,15 +391,16 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def action_back(self) -> None:
         """Leave the first that applies: explanation, filter, fold, zoom, other pane, scenario."""
         field = self.query_one("#filter", Input)
+        log = self._timeline.log if self._timeline else None
         if self.is_explaining:
             self.close_explanation()
         elif self.picture.instances.has_focus and self.picture.instances.has_open_stretch:
             self.picture.instances.close_stretch()
-        elif field.display or self.ladder.filter_text or self.ladder.cleared_seq:
+        elif log and (field.display or log.filter_text or log.cleared_seq):
             field.value = ""
-            self.ladder.cleared_seq = 0
+            log.show_all()
             self._close_filter()
-        elif self.active == "ladder" and self._timeline and self._timeline.open_folds:
+        elif self.active == "ladder" and log and log.opened:
             self.post_message(Do("time.close_fold"))
         elif self.zoomed:
             self.zoom()

@@ -2,27 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import ClassVar, Final
 
 from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
-from paxos_engine.roles.events import BecamePrimary
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.console.widgets.ladder_lines import LadderLine, RowRenderer
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
-from paxos_tui.folding.log import FoldedLog
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.coverage import coverage
 from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
-from paxos_tui.picture.row_search import RowSearch
 from paxos_tui.text import visible
+from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.timeline import Timeline
 
 MAX_EXPANDED_MESSAGES: Final = 12
@@ -47,64 +45,31 @@ class LadderPane(Drawn, can_focus=True):
     spec = ViewSpec()
     is_low = False  # whether the terminal has few rows
     is_zoomed = False
-    startup_seq = 0  # a lesson leaves out the rows up to this event
     legend: str | None = None  # replaces the usual signs and keys in the heading
-    filter_text = ""
-    cleared_seq = 0  # rows up to this event are hidden
     glyphs: Glyphs = GLYPHS
 
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
-        self.expanded_rows: set[int] = set()  # the `seq` of each row that lists its messages
         self._shown: list[LadderLine] = []
         self._top = 0  # `seq` of the top row while the cursor is in the past
         self._painted: tuple[Timeline, Columns] | None = None
         self._painted_key: tuple[object, ...] = ()
         self._newest: dict[int, tuple[object, list[LadderLine]]] = {}  # by row: state and lines
         self._newest_key: tuple[object, ...] = ()
-        self._search = RowSearch()
-        self._top_key: tuple[object, ...] = ()  # the layout of the folded log that `_top` is for
         self._frame: tuple[object, ...] = ()  # the terminal's size, and whether the pane fills it
         self._wheel_rows = 0  # scrolled, but not moved yet
-
-    # --- which rows ----------------------------------------------------------------------
-
-    def shows(self, row: RowOrFold) -> bool:
-        """Return whether a line matches the filter and has not been cleared."""
-        if row.seq <= self.cleared_seq or row.seq <= self.startup_seq:
-            return False
-        if isinstance(row, Fold):
-            return not self.filter_text
-        if row.event is BecamePrimary and not self.spec.has_elections:
-            return False
-        return not self.filter_text or self._search.matches(row, self.filter_text)
-
-    def candidates(self, timeline: Timeline) -> Sequence[RowOrFold]:
-        """Return the lines from which `shows` chooses. A filter also looks into the folds."""
-        if self.filter_text and (log := timeline.folded_log()):
-            return log.unfolded(timeline.ladder(), self.shows)
-        return timeline.lines()
-
-    def rows(self, timeline: Timeline) -> list[RowOrFold]:
-        """Return the lines that are shown."""
-        return list(filter(self.shows, self.candidates(timeline)))
-
-    def selected(self, timeline: Timeline) -> RowOrFold | None:
-        """Return the line at the cursor, if there is one."""
-        lines = self.candidates(timeline)
-        earlier = reversed(lines[: timeline.selected_row(lines) + 1])
-        return next(filter(self.shows, earlier), None)
 
     # --- painting ------------------------------------------------------------------------
 
     def show(self, timeline: Timeline, columns: Columns) -> None:
         """Paint the rows around the cursor."""
+        log = timeline.log
         if self._painted is None or self._painted[0] is not timeline:
-            self._search = RowSearch()
-        elif timeline.is_folded and timeline.is_seeking and not timeline.selection:
-            return  # the story stays until a jump has arrived
+            log.resize(self._height)
+        elif log.is_folded and timeline.is_seeking and not log.selection:
+            return  # the page stays until a jump has arrived
         self._painted = timeline, columns
-        ladder = timeline.ladder()
+        ladder = log.ladder()
         display_key = self._display_key(timeline, columns)
         key = (ladder, ladder.version, timeline.latest_ladder.version, display_key)
         if key == self._painted_key:
@@ -113,12 +78,12 @@ class LadderPane(Drawn, can_focus=True):
         if display_key != self._newest_key:
             self._newest = {}
             self._newest_key = display_key
-        covered = coverage(timeline) if self.filter_text else ""
+        covered = coverage(timeline) if log.filter_text else ""
         notes = [_note(f"Searched {covered}.")] if covered else []
         lines = self._body(timeline, columns, max(1, self._height - len(notes)))
-        if not lines and self.filter_text:
+        if not lines and log.filter_text:
             so_far = " so far" if self.spec.has_narration else " there" if covered else ""
-            text = f"No row has {visible(self.filter_text, 40)}{so_far}. Press escape to show all."
+            text = f"No row has {visible(log.filter_text, 40)}{so_far}. Press escape to show all."
             notes.append(_note(text))
         self._shown = [LadderLine(0, tuple(_heading(self, timeline, columns))), *notes, *lines]
         self.refresh_changed()
@@ -130,41 +95,38 @@ class LadderPane(Drawn, can_focus=True):
 
     def _body(self, timeline: Timeline, columns: Columns, height: int) -> list[LadderLine]:
         """Return up to `height` lines: the newest, or those around the cursor."""
+        log = timeline.log
         acceptors = len(timeline.header.acceptors)
         max_messages = max(1, min(MAX_EXPANDED_MESSAGES, height - 3))
         painter = RowRenderer(
-            columns, acceptors, timeline.log_seq, self.glyphs, self.expanded_rows, max_messages
+            columns, acceptors, log.seq, self.glyphs, log.expanded_rows, max_messages
         )
         painter.changed_after = timeline.changed_after
         painter.revealed_seq = timeline.revealed_seq
-        if log := timeline.folded_log():
-            painter.opened = log.opened
-            log.clear(self.cleared_seq, timeline.ladder())
-            if not timeline.selection:  # else a neighbouring pane that grows would move the lines
-                log.height = self._height
-            if not self.filter_text and timeline.is_flowing:
-                return self._last(painter, reversed(log.last_page(timeline.ladder())), height)
-            if not self.filter_text:
-                return self._story(painter, timeline, log, height)
+        painter.opened = log.opened
+        if log.is_folded and not log.filter_text:
+            if timeline.is_flowing:
+                return self._last(painter, reversed(log.last_page()), height)
+            return _paused_page(painter, log, height)
         if timeline.follows:
-            newest_first = filter(self.shows, reversed(self.candidates(timeline)))
-            return self._last(painter, newest_first, height)
-        rows = self.rows(timeline)
+            return self._last(painter, filter(log.shows, reversed(log.lines())), height)
+        rows = log.shown_lines()
         del rows[row_at(rows, timeline.revealed_seq) + 1 :]
-        return self._around(painter, rows, timeline.selected_row(rows), height)
+        return self._around(painter, rows, log.selected_row(rows), height)
 
     def _display_key(self, timeline: Timeline, columns: Columns) -> tuple[object, ...]:
         """Return a cache key of all settings that affect how rows are displayed."""
-        at = None if timeline.follows else (timeline.log_seq, timeline.selection)
-        wanted = (self.filter_text, self.cleared_seq, frozenset(self.expanded_rows), self.glyphs)
+        log = timeline.log
+        at = None if timeline.follows else (log.seq, log.selection)
+        wanted = (log.filter_text, log.cleared_seq, frozenset(log.expanded_rows), self.glyphs)
         return (
             timeline,
             timeline.changed_after,
             timeline.revealed_seq,
             at,
             timeline.is_flowing,
-            timeline.open_folds,
-            timeline.has_all_rows,
+            len(log.opened),
+            log.has_all_rows,
             timeline.view.tells_messages,
             columns,
             self.size,
@@ -180,32 +142,9 @@ class LadderPane(Drawn, can_focus=True):
         if self._painted is None:
             return
         timeline, columns = self._painted
-        if is_new_frame and (log := timeline.folded_log()):
-            log.height = self._height
-            self._painted_key = ()
+        timeline.log.resize(self._height, keeps_lines=not is_new_frame)
+        self._painted_key = ()
         self.show(timeline, columns)
-
-    def _story(
-        self, painter: RowRenderer, timeline: Timeline, log: FoldedLog, height: int
-    ) -> list[LadderLine]:
-        """Return the page that ends at the anchor, scrolled only as far as the selection needs."""
-        rows = timeline.lines()
-        at = timeline.selected_row(rows)
-        top_key = (log.anchor, log.height)
-        if top_key == self._top_key and timeline.selection:
-            top = row_at(rows, self._top)
-        else:
-            top = log.page_top(rows)
-        self._top_key = top_key
-        if at >= top + height + WHEEL:  # what follows from a line matters more than what is above
-            top = at
-        top = max(0, at - height + 1, min(top, at, len(rows) - height))
-        self._top = rows[top].seq if rows else 0
-        lines = [line for row in rows[top : max(0, at)] for line in painter.row(row)]
-        if at >= 0:
-            lines += painter.row(rows[at], under_cursor=True)
-        later = [line for row in rows[at + 1 : top + height] for line in painter.later(row)]
-        return [*lines[-height:], *later][:height]
 
     def _last(
         self, painter: RowRenderer, newest_first: Iterable[RowOrFold], height: int
@@ -271,10 +210,6 @@ class LadderPane(Drawn, can_focus=True):
         else:
             self._do("time.rows", pages * max(1, self.size.height - 3))
 
-    def toggle(self, seq: int) -> None:
-        """Expand the row `seq` into its messages, or collapse it."""
-        self.expanded_rows ^= {seq}
-
     def on_click(self, event: events.Click) -> None:
         """Go to the row under the mouse, or open a fold; a second click explains the row."""
         self.focus()
@@ -307,6 +242,17 @@ class LadderPane(Drawn, can_focus=True):
         self.post_message(Do(name, *args))
 
 
+def _paused_page(painter: RowRenderer, log: TimelineLog, height: int) -> list[LadderLine]:
+    """Return the page of a folded log, with the lines after the selection dimmed."""
+    rows = log.page()
+    at = log.selected_row(rows)
+    lines = [line for row in rows[: max(0, at)] for line in painter.row(row)]
+    if at >= 0:
+        lines += painter.row(rows[at], under_cursor=True)
+    later = [line for row in rows[at + 1 :] for line in painter.later(row)]
+    return [*lines[-height:], *later][:height]
+
+
 def _note(text: str) -> LadderLine:
     return LadderLine(0, (Part(f" {text}", "dim"),))
 
@@ -314,7 +260,7 @@ def _note(text: str) -> LadderLine:
 def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
     """Return the keys of a folded log, in ever shorter words."""
     arrows = "↑↓" if glyphs is GLYPHS else "up, down"
-    if timeline.open_folds:
+    if timeline.log.opened:
         return [f"{arrows} select  enter explains  escape closes", "enter explains  escape closes"]
     opens = f"enter opens {glyphs.folded}"
     return [
@@ -326,14 +272,15 @@ def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
 
 def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Part]:
     title = "message log" if timeline.view.tells_messages else NO_MESSAGES
+    log = timeline.log
     glyphs = pane.glyphs
     legend = f"{glyphs.sender} sends  {glyphs.right} receives  {glyphs.flying_right} in flight"
     legend += f"  {glyphs.lost} lost  {glyphs.down} down"
     hint = "↑ goes back  enter explains" if glyphs is GLYPHS else "<up> goes back  <enter> explains"
-    if pane.filter_text:
-        legend = f"only rows with: {visible(pane.filter_text, 30)}"
+    if log.filter_text:
+        legend = f"only rows with: {visible(log.filter_text, 30)}"
         hint = "escape shows all"
-    elif pane.cleared_seq:
+    elif log.cleared_seq:
         legend = "cleared"
         hint = "escape shows all"
     elif pane.legend is not None:
@@ -352,7 +299,7 @@ def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Par
             (hint,),
             ("enter explains",),
         ]
-        if timeline.is_folded:
+        if log.is_folded:
             hints = _fold_keys(timeline, glyphs)
             ways = [*((legend, keys) for keys in hints), *((keys,) for keys in hints)]
         for parts in (*ways, ()):

@@ -64,7 +64,7 @@ class TopLine(Line):
         summary = Part(_cluster_summary(timeline.header), "plain")
         hints = [Part(f"{names(hidden)} not shown", "dim")] if hidden else []
         signals = [Part(f" {text} ", "doubt") for text in active_faults(timeline.view)]
-        if timeline.is_seeking and (timeline.selection or timeline.is_folded):
+        if timeline.is_seeking and (timeline.log.selection or timeline.log.is_folded):
             signals.append(Part(" REPLAYING ", "doubt"))
             hints.append(Part("the panes follow in a moment", "dim"))
         elif timeline.is_live and not timeline.is_now:

@@ -94,6 +94,5 @@ def indexed(entries: Sequence[Entry]) -> Timeline:
 
 def page(timeline: Timeline, height: int) -> list:
     """Return the rows and folds that a pane of this height shows up to the cursor."""
-    log = timeline.folded_log()
-    log.height = height
-    return log.last_page(timeline.ladder())[-height:]
+    timeline.log.resize(height)
+    return timeline.log.last_page()

@@ -10,7 +10,7 @@ from paxos_engine import Ladder
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import Row
 from paxos_tui.folding.fold import Fold
-from paxos_tui.folding.story import RunStory
+from paxos_tui.folding.outline import RunOutline
 from tests.tui.folding.runs import fail_primary, growing, indexed, loaded_run, page, turn_hostile
 
 HIGH = 1_000
@@ -30,7 +30,7 @@ def calm_takeover():
 def follow(entries, height):
     """Yield the lines of the log, frame by frame, once the load has begun."""
     for timeline in growing(entries):
-        if timeline.is_folded:
+        if timeline.log.is_folded:
             yield page(timeline, height)
 
 
@@ -49,7 +49,7 @@ def summaries(lines):
 
 def test_rows_and_folds_add_up_to_the_whole_run():
     lines = last_lines(hostile_takeover(), HIGH)
-    rows = indexed(hostile_takeover()).ladder().rows
+    rows = indexed(hostile_takeover()).log.ladder().rows
     assert len(lines) < len(rows) / 2
     assert len(labels(lines)) + sum(fold.rows for fold in summaries(lines)) == len(rows)
 
@@ -79,8 +79,8 @@ def test_a_takeover_is_whole_where_there_is_room():
 
 
 def test_late_answers_and_repeats_are_folded_before_the_steps_of_a_takeover():
-    story = labels(last_lines(calm_takeover(), 11))[:-3]
-    assert [label.split()[0] for label in story] == ["L2", "L1", "prepare", "promise", "L1"]
+    outline = labels(last_lines(calm_takeover(), 11))[:-3]
+    assert [label.split()[0] for label in outline] == ["L2", "L1", "prepare", "promise", "L1"]
 
 
 @pytest.mark.parametrize("rate", [1, 2])
@@ -90,7 +90,7 @@ def test_a_gentle_load_is_folded_too(rate):
 
 def test_a_run_without_a_load_is_never_folded():
     timeline = indexed(loaded_run(5, 2, {1: turn_hostile, 2: fail_primary}, "set x {}".format))
-    assert timeline.lines() == list(timeline.ladder().rows)
+    assert timeline.log.lines() == list(timeline.log.ladder().rows)
 
 
 def test_classic_mode_folds_the_phase_one_of_each_command():
@@ -118,10 +118,10 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
 
 
 @pytest.mark.usefixtures("few_rows")
-def test_the_story_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks():
+def test_the_outline_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks():
     timeline = indexed(calm_takeover())
     timeline.cursor.follow()
-    assert "L2 fails" not in labels(timeline.ladder().rows)
+    assert "L2 fails" not in labels(timeline.log.ladder().rows)
     assert "L2 fails" in labels(page(timeline, 11))
 
 
@@ -132,29 +132,29 @@ def test_every_row_is_reached_by_opening_folds_and_stepping_down():
     ladder.apply_all(calm_takeover())
     timeline = indexed(calm_takeover())
     reached = []
-    while timeline.move(1) and timeline.selection:
-        lines = timeline.lines()
-        if isinstance(line := lines[timeline.selected_row(lines)], Fold):
-            timeline.open_fold(line)
+    while timeline.log.move(1) and timeline.log.selection:
+        lines = timeline.log.lines()
+        if isinstance(line := lines[timeline.log.selected_row(lines)], Fold):
+            timeline.log.open_fold(line)
         timeline.finish_seek()
-        reached.append(timeline.selected_seq)
+        reached.append(timeline.log.selected_seq)
     assert reached == [row.seq for row in ladder.rows]
 
 
 @pytest.mark.usefixtures("few_rows")
 def test_a_swipe_in_an_opened_fold_stops_at_the_rows_that_are_not_read_yet():
     timeline = indexed(calm_takeover())
-    fold = timeline.lines()[-1]
-    timeline.open_fold(fold)
+    fold = timeline.log.lines()[-1]
+    timeline.log.open_fold(fold)
     timeline.finish_seek()
-    timeline.move(10_000)
-    assert fold.seq < timeline.selected_seq < timeline.cursor.index.ladder.rows[0].seq
+    timeline.log.move(10_000)
+    assert fold.seq < timeline.log.selected_seq < timeline.cursor.index.ladder.rows[0].seq
 
 
 def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     work = []
-    line_of = RunStory.line_of
-    monkeypatch.setattr(RunStory, "line_of", lambda *args: work.append(1) or line_of(*args))
+    line_of = RunOutline.line_of
+    monkeypatch.setattr(RunOutline, "line_of", lambda *args: work.append(1) or line_of(*args))
     costs = []
     for _ in follow(calm_takeover(), 11):
         costs.append(len(work))
@@ -163,8 +163,8 @@ def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     assert max(costs[-10:]) <= max(costs[half : half + 10]) + 5
 
 
-def test_a_long_story_is_bounded_and_keeps_its_causes(monkeypatch):
-    monkeypatch.setattr("paxos_tui.folding.story.MAX_LINES", 12)
+def test_a_long_outline_is_bounded_and_keeps_its_causes(monkeypatch):
+    monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", 12)
     for timeline in growing(hostile_takeover()):
-        assert len(timeline.cursor.index.story._settled) <= 12
+        assert len(timeline.cursor.index.outline._settled) <= 12
     assert {"network is hostile", "L2 fails", "L1 leads"} <= set(labels(page(timeline, HIGH)))

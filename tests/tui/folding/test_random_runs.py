@@ -120,16 +120,16 @@ def test_every_figure_of_a_fold_is_what_the_events_say(seed):
     moments = sorted(random.Random(seed).sample(range(len(entries)), 3))
     for seq, height in zip(moments, (7, 11, 40), strict=True):
         jump(timeline, seq)
-        timeline.folded_log().height = height
-        assert folds(timeline.lines())
-        for fold in folds(timeline.lines()):
+        timeline.log.resize(height)
+        assert folds(timeline.log.lines())
+        for fold in folds(timeline.log.lines()):
             assert fold.summary() == facts.summary(fold)
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 @pytest.mark.parametrize("seed", SEEDS)
-def test_watching_returning_and_opening_the_recording_give_the_same_story(seed):
+def test_watching_returning_and_opening_the_recording_give_the_same_outline(seed):
     entries = random_run(seed)
     step = len(entries) // 6
     watched = {timeline.seq: told(page(timeline, 11)) for timeline in growing(entries, step)}
@@ -139,15 +139,15 @@ def test_watching_returning_and_opening_the_recording_give_the_same_story(seed):
         returning.cursor.index.advance(seq - returning.indexed_count)
         returning.cursor.follow()
         assert told(page(returning, 11)) == watched[seq]
-        returning.move(-8)
+        returning.log.move(-8)
         returning.finish_seek()
 
     recording = indexed(entries)
     for seq in reversed(watched):
         jump(recording, seq)
         assert told(page(recording, 11)) == watched[seq]
-        lines = recording.lines()
-        assert told(lines[: recording.selected_row(lines) + 1][-11:]) == watched[seq]
+        lines = recording.log.lines()
+        assert told(lines[: recording.log.selected_row(lines) + 1][-11:]) == watched[seq]
 
 
 def test_a_second_reply_to_an_answered_command_has_no_wait():
@@ -156,7 +156,7 @@ def test_a_second_reply_to_an_answered_command_has_no_wait():
         1: lambda cluster: cluster.pause("L2"),
         4: lambda cluster: cluster.recover("L2"),
     }
-    rows = indexed(loaded_run(5, actions=actions)).ladder().rows
+    rows = indexed(loaded_run(5, actions=actions)).log.ladder().rows
     late = [row for row in rows if (row.what, row.node) == ("reply", "L2") and row.t > 4]
     assert late
     assert max(row.seconds for row in rows) < 2

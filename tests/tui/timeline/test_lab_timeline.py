@@ -19,7 +19,7 @@ def picture(timeline: LabTimeline) -> object:
     """Return the ladder, the votes and the verdict."""
     view = timeline.view
     cells = [view.cell(node.name, timeline.focus) for node in view.acceptors]
-    rows = [*lines(timeline.header, [*timeline.ladder().rows], 120, GLYPHS)]
+    rows = [*lines(timeline.header, [*timeline.log.ladder().rows], 120, GLYPHS)]
     return rows, cells, timeline.verdict
 
 

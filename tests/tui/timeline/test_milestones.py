@@ -19,8 +19,8 @@ def stops(entries):
     while not timeline.is_at_end:
         timeline.go_to_event_of_interest(1)
         timeline.finish_seek()
-        lines = timeline.lines()
-        names.append(lines[timeline.selected_row(lines)].what)
+        lines = timeline.log.lines()
+        names.append(lines[timeline.log.selected_row(lines)].what)
     return names[:-1]
 
 

@@ -73,14 +73,16 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: 
     timeline = RecordedTimeline(sources.MemorySource(played("S02", False).entries), "S02")
     timeline.go_to_now()
     timeline.finish_seek()
-    rows = [*timeline.ladder().rows]
+    rows = [*timeline.log.ladder().rows]
     for _ in range(4):
-        assert timeline.move(-1)
+        assert timeline.log.move(-1)
         timeline.cursor.work(entries_replayed)
         assert timeline.is_seeking
-        assert timeline.selected_seq <= timeline.log_seq, "a row cannot be drawn before it begins"
+        assert timeline.log.selected_seq <= timeline.log.seq, (
+            "a row cannot be drawn before it begins"
+        )
     timeline.finish_seek()
-    assert timeline.selected_seq == rows[-5].seq
+    assert timeline.log.selected_seq == rows[-5].seq
 
 
 @pytest.mark.slow
@@ -91,7 +93,7 @@ async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
         choices = [row for row, after in pairwise(rows) if row.chosen]
         assert any(row.chosen > after.seq for row, after in pairwise(rows)), "a late vote"
         for row in choices:
-            timeline.go_to_row(row.seq)
+            timeline.log.go_to_row(row.seq)
             await console.settle()
             assert f" {row.t:.3f} " in under_cursor(console)
             assert "[CHOSEN]" in under_cursor(console)

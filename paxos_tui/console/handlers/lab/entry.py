@@ -69,13 +69,13 @@ class EntryHandler(JobHandler):
         if timeline.is_now:
             return None
         is_broadcast = row is not None and len({message.sender for message in row.messages}) == 1
-        return timeline.selected_seq if is_broadcast else timeline.seq
+        return timeline.log.selected_seq if is_broadcast else timeline.seq
 
     def _row(self) -> Row | None:
         """Stop the cursor, and return its row."""
         self.timeline.halt()
         self.timeline.finish_seek()
-        line = self.main.ladder.selected(self.timeline)
+        line = self.timeline.log.selected_line()
         return line if isinstance(line, Row) else None
 
     @property
@@ -93,7 +93,7 @@ class EntryHandler(JobHandler):
             at = line.seq
         elif lab and lab.follows and lab.choices.message:
             ids = [lab.choices.message.envelope.id]
-            sent = (message for row in timeline.ladder().rows for message in row.messages)
+            sent = (message for row in timeline.log.ladder().rows for message in row.messages)
             at = next((message.seq for message in sent if message.ident in ids), 0)
         elif row is not None and row.is_round:
             ids = [message.ident for message in row.messages]

@@ -134,7 +134,7 @@ async def test_a_waiting_key_does_not_take_the_focus_from_a_later_filter(request
         console.app.time._seek_and_paint(60)
         await console.next_frame()
         await console.press("p")
-        assert console.app.main.ladder.filter_text == "p"
+        assert console.app.timeline.log.filter_text == "p"
 
 
 @pytest.mark.slow

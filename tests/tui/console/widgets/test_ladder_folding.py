@@ -42,9 +42,9 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
 
         assert "↑↓ select  enter opens ≈ or explains  escape closes" in console.screen()
 
-        story = times(console)[:-3]
+        outline = times(console)[:-3]
         await console.press("space")
-        assert times(console)[:-3] == story
+        assert times(console)[:-3] == outline
         paused = times(console)
         for position in reversed(range(len(paused) - 1)):
             await console.press("up")
@@ -63,7 +63,7 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
         assert "request work-" in console.cursor_row()
 
         await console.press("end")
-        assert times(console)[:-3] == story
+        assert times(console)[:-3] == outline
         await console.press("less_than_sign")
         assert "L1 leads" in console.cursor_row()
 
@@ -110,9 +110,9 @@ async def test_a_recording_is_folded_while_it_plays():
         assert re.search(r"(?s)L2 fails.*L1 leads.*chosen", log(console))
         newest = max(map(int, re.findall(r"#(\d+)", log(console))))
         assert newest <= console.view.highest_instance, "it shows nothing of the future"
-        story = console.ladder()[:-4]
+        outline = console.ladder()[:-4]
         await console.press("space")
-        assert console.ladder()[:-4] == story
+        assert console.ladder()[:-4] == outline
 
 
 @pytest.mark.usefixtures("few_rows")
@@ -124,11 +124,11 @@ async def test_a_fault_that_is_older_than_the_rows_in_memory_is_found_explained_
         await console.press("end", "y")
         (export,) = tmp_path.glob("*.txt")
         exported = export.read_text(encoding="utf-8")
-        assert re.match(r"> Taken from the story, and folded rows from 3\.\d s on", exported)
+        assert re.match(r"> Taken from the outline, and folded rows from 3\.\d s on", exported)
         assert re.search(r"(?s)L2 fails.*L1 leads.*> Folded from .* chosen.*work-180", exported)
 
         await console.send("/fails\r")
-        assert re.match(r" Searched the story, and folded rows from 3\.\d s on", log(console))
+        assert re.match(r" Searched the outline, and folded rows from 3\.\d s on", log(console))
         assert "L2 fails" in console.cursor_row()
         assert "L2 failed" in await console.why("enter")
 
@@ -144,6 +144,17 @@ async def test_a_row_that_the_filter_found_in_a_fold_stays_selected():
         await console.send("/work-17\r")
         await console.press("up", "escape")
         assert "work-17" in console.cursor_row()
+
+
+async def test_under_a_filter_the_marker_moves_with_the_time():
+    async with open_run(loaded_run(3, actions={1: fail_primary}), SMALL) as console:
+        await console.press("end")
+        await console.send("/leads\r")
+        assert "L1 leads" in console.cursor_row()
+        await console.press("less_than_sign")
+        assert "L2 leads" in console.cursor_row()
+        await console.press("greater_than_sign")
+        assert "L1 leads" in console.cursor_row()
 
 
 async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(monkeypatch):

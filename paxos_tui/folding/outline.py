@@ -1,4 +1,4 @@
-"""The story of a run: its rows without those of the load, from the start and in bounded memory."""
+"""The outline of a run: all its rows but those of the load, in bounded memory."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from paxos_tui.folding.narrowing import narrow
 from paxos_tui.timeline.notable_commands import NotableCommands
 
 MAX_LINES: Final = 2_000
-"""The lines that a story keeps. With more, it folds the least important quarter for good."""
+"""The lines that an outline keeps. With more, it folds the least important quarter for good."""
 
 
-class RunStory:
+class RunOutline:
     """Takes each row from a ladder when it can no longer change, and so outlives the ladder's rows.
 
     Args:
@@ -41,12 +41,12 @@ class RunStory:
                 self._settled = thin(self._settled, 3 * MAX_LINES // 4)
 
     def lines(self) -> list[Line]:
-        """Return the whole story, oldest line first."""
+        """Return the whole outline, oldest line first."""
         newest = list(islice(reversed(self._ladder.rows), self._open_rows()))
         return extend(self._settled.copy(), map(self.line_of, reversed(newest)))
 
     def lines_until(self, seq: int) -> list[Line]:
-        """Return the story as it was at entry `seq`. A typed command may join a row later."""
+        """Return the outline as it was at entry `seq`. A typed command may join a row later."""
         lines = self.lines()
         del lines[row_at(lines, seq) + 1 :]
         open_then = [
@@ -56,7 +56,7 @@ class RunStory:
         return extend(lines[:-MAX_OPEN_ROWS], open_then)
 
     def line_of(self, row: Row, at: int = NOW) -> Line:
-        """Return the line that any row of the run has in the story, as of entry `at`."""
+        """Return the line that any row of the run has in the outline, as of entry `at`."""
         importance = importance_of(row)
         if row.seq < self._commands.load_seq:
             importance = max(importance, Importance.REPEAT)
