@@ -27,7 +27,7 @@ from paxos_engine import (
 from paxos_engine.checks.offline import Proof, judge_trace
 from paxos_engine.distributed.init.create import free_ports
 from paxos_engine.roles.events import Admitted, Sent
-from paxos_engine.roles.messages import SnapshotChunk
+from paxos_engine.roles.messages import Accept, Accepts, Request, Requests, SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from paxos_engine.storage.saved_memory import saved_files
 from paxos_tui.console.keymap import named_actions
@@ -185,7 +185,7 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 
 
 # These have the format of 4062804.
-@each_release_with("nodes.tar.xz", slow=("547f02c", "03556d9"), soak=("b7d54aa",))
+@each_release_with("nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4"), soak=("b7d54aa",))
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
@@ -252,13 +252,27 @@ def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
     assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
 
 
-@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9"))  # as in 4062804
+@each_release_with("resent.jsonl.gz")
+def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release: Path) -> None:
+    path = release / "resent.jsonl.gz"
+    events = [entry.event for entry in read_trace(path)]
+    repeats = [event.body for event in events if type(event) is Sent and event.cause == "timer"]
+    kinds = {type(body) for body in repeats if PADDING in repr(body)}
+    assert kinds & {Accept, Accepts}
+    assert kinds & {Request, Requests}
+    past = read_past(path)
+    assert past.roles(past.newest).keys() >= {"L1", "L2"}  # compares each replayed event
+    assert judge_trace(path).verdict == "safe"
+
+
+# These are the file of 4062804.
+@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4"))
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9"))
+@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4"))
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],

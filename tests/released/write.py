@@ -26,6 +26,7 @@ from benchmarks.grading.log_variants import UNSAFE, log_variant
 from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from paxos_engine import Cluster, ClusterConfig, Connection, Lab, StateReached, connect, scenarios
 from paxos_engine.distributed.spec import Options
+from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.lessons.catalog import BUILT_IN, read_course
 from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import record_run
@@ -48,6 +49,7 @@ NEW_DISKS_SEED = 6  # a leader and an acceptor are admitted
 WRONG_RULE = "own-value"
 RENEWED = ("A1", "L1")
 PADDING = "x" * 30_000  # a few of these make a snapshot of several chunks
+BURST = 12
 LAST_COMMANDS = (
     "set city Zürich 東京",
     "set motto two  spaces",
@@ -112,6 +114,7 @@ def main(folder: Path) -> None:
         _write_backup(folder, Path(scratch) / "saved")
         _write_class(folder, Path(scratch) / "class")
         write_site(folder, Path(scratch) / "host")
+    _write_resent_values(folder)
     _write_branches(folder)
     _write_settings(folder)
     _write_logs(folder)
@@ -150,6 +153,15 @@ def _write_new_disks(folder: Path, directory: Path) -> None:
         wait_for(lambda: cluster.applied("L1")[0] >= last)
     with tarfile.open(folder / "renewed.tar.xz", "w:xz") as archive:
         archive.add(directory, "renewed", filter=_without_owner)
+
+
+def _write_resent_values(folder: Path) -> None:
+    """Record a burst of large values, which the client and the primary have to send again."""
+    with Cluster(ClusterConfig(**SHAPE, record=folder / "resent.jsonl.gz")) as cluster:
+        cluster.submit("set x 1").result(60)
+        cluster.faults.set_everywhere(LinkFaults(delay=0.1, loss=0.2))
+        for answer in [cluster.submit(f"set large{n} {PADDING}") for n in range(BURST)]:
+            answer.result(60)
 
 
 def _write_saved_memory(folder: Path, directory: Path) -> None:
