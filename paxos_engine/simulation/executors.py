@@ -147,6 +147,8 @@ def local_players(jobs: int, first: Callable[[], None] | None = None) -> Iterato
 def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[Players]:
     """Provide an executor on a running Dask cluster, which outlives the `with` block.
 
+    Classes from the user's own modules, such as a variant of the roles, travel with each task.
+
     Args:
         scheduler: the scheduler's address, such as `tcp://host:8786`.
         patience: seconds to wait for the scheduler, and for its first worker.
@@ -156,6 +158,8 @@ def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[
     """
     try:
         from distributed import Client  # noqa: PLC0415 - optional dependency
+
+        from paxos_engine.simulation.user_modules import UserModuleExecutor  # noqa: PLC0415
     except ImportError:
         raise SchedulerError(
             f"a scheduler needs Dask. Install it with: {install_command('dask')}"
@@ -171,7 +175,7 @@ def dask_players(scheduler: str, patience: float = CONNECT_TIMEOUT) -> Iterator[
     try:
         threads = _worker_threads(client, scheduler, patience)
         yield Players(
-            client.get_executor(pure=False),
+            UserModuleExecutor(client.get_executor(pure=False)),
             sum(threads.values()),
             f"{counted(len(threads), 'Dask worker')} of {scheduler}",
         )

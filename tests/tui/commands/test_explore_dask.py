@@ -1,8 +1,9 @@
-"""Campaigns on a real Dask scheduler and workers; `make soak` runs them as subprocesses."""
+"""Campaigns on a real Dask scheduler and workers."""
 
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 import time
@@ -137,6 +138,44 @@ def test_workers_play_the_same_campaign_and_make_the_same_failure_small(
     workers: str, tmp_path: Path
 ) -> None:
     same_campaign(workers, ("--runs", "12", "--seed", "4", "--rule", "own-value"), tmp_path)
+
+
+def write_example(folder: Path) -> str:
+    """Save the manual's variant and its script, and return what that should print."""
+    page = (ROOT / "docs/reference/explore.md").read_text(encoding="utf-8")
+    _, _, section = page.partition("## Hunt a variant of your own")
+    variant, script, output = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)
+    (folder / "variant.py").write_text(variant, encoding="utf-8")
+    (folder / "hunt.py").write_text(script, encoding="utf-8")
+    return output
+
+
+def hunt(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-B", "hunt.py", *arguments]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+
+
+def test_the_manuals_variant_is_hunted_on_this_machine(tmp_path: Path) -> None:
+    expected = write_example(tmp_path)
+    done = hunt(tmp_path)
+    assert (done.stdout, done.stderr) == (expected, "")
+    (recording,) = tmp_path.glob("seed*")
+    assert call("check", str(recording)).returncode == 1
+
+
+def test_a_variant_and_its_edits_reach_workers_that_lack_it(workers: str, tmp_path: Path) -> None:
+    expected = write_example(tmp_path)
+    done = hunt(tmp_path, workers)
+    assert (done.stdout, done.stderr) == (expected, "")
+
+    variant = tmp_path / "variant.py"
+    mended = "import helper\n" + variant.read_text().replace("len(votes) == 1", "helper.no(votes)")
+    variant.write_text(mended)
+    (tmp_path / "helper.py").write_text("def no(votes): return not votes")
+    assert hunt(tmp_path, workers).stdout == "0 of 30 runs failed\n"
+
+    (tmp_path / "helper.py").write_text("import threading; lock = threading.Lock()")
+    assert "a worker cannot import variant: install it there" in hunt(tmp_path, workers).stderr
 
 
 def same_campaign(scheduler: str, asked: tuple[str, ...], directory: Path) -> None:
