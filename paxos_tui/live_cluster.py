@@ -48,10 +48,6 @@ class ObservedCluster(Protocol):
         """The rules that are checked."""
 
     @property
-    def checked_events(self) -> int:
-        """How many entries have been checked."""
-
-    @property
     def violation(self) -> Violation | None:
         """The first violation."""
 

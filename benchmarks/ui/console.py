@@ -15,7 +15,7 @@ from benchmarks.measuring import versions
 from benchmarks.measuring.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.measuring.scale import Scale
 from benchmarks.ui import bare_app, frames, jumps, keys, terminal
-from benchmarks.ui.command_counter import CommandCounter
+from benchmarks.ui.command_counter import CommandCounter, newest_command
 from paxos_tui.console.handlers.submit import DEFAULT_RATE, MAX_RATE, RATE_PROMPT
 
 CONSOLE: Final = (sys.executable, "-m", "paxos_tui")
@@ -25,8 +25,8 @@ LOAD: Final = 10_000
 LONG_LOADS: Final = (1_000, LOAD)
 """Target loads in events per second. A slower cluster runs at its maximum."""
 
-EVENTS: Final = re.compile(r"([\d,]+) events so far")
-"""Matches the event count that the console shows while its workload runs."""
+EVENTS: Final = re.compile(r"invariants over ([\d,]+) events")
+"""Matches the event count in the dialog of the key `i`."""
 
 EVENTS_PER_COMMAND: Final = 13
 """An initial estimate; the real number depends on how many commands share a message."""
@@ -182,7 +182,9 @@ def cpu_use(seconds: float, pressed: str, checkout: Path | None = None) -> Sampl
         screen.wait_for(READY)
         screen.press(pressed)
         screen.drain(seconds)
-        share = screen.watch(seconds, EVENTS if pressed else None).share
+        if pressed:
+            screen.wait_until(newest_command, "the load does not run")
+        share = screen.cpu_share(seconds)
         return {PERCENT: 100 * share, "MiB": screen.memory() / MIB}
 
 
@@ -270,19 +272,18 @@ def _measure_keys(
     is_loaded: bool,
 ) -> dict[str, Sample]:
     left_alone = _rate_left_alone(screen) if is_loaded else 0.0
-    events = screen.read_number(EVENTS) if is_loaded else 0
+    events_before = count_events(screen) if is_loaded else None
     counter = CommandCounter(screen) if is_loaded else None
     start = time.perf_counter()
     cpu = screen.cpu_seconds()
     latencies = keys.summarize(keys.time_keys(screen, tours, steps))
     rates = {REACHED: counter.rate() if counter else 0.0, LEFT_ALONE: left_alone}
-    events = screen.read_number(EVENTS) - events if is_loaded else 0
     seconds = time.perf_counter() - start
     figures: dict[str, Sample] = {key: {**sample, **rates} for key, sample in latencies.items()}
     figures[PROCESS] = {
-        "events/s": events / seconds,
         PERCENT: 100 * (screen.cpu_seconds() - cpu) / seconds,
         "MiB": screen.memory() / MIB,
+        "events/s": _event_rate(screen, events_before) if events_before else 0.0,
     }
     return figures
 
@@ -322,4 +323,19 @@ def set_workload(screen: terminal.Terminal, commands: int) -> float:
     screen.press(f"{commands}\r")
     screen.wait_for(f"load {commands}/s")
     screen.drain(SETTLE)
-    return screen.watch(COUNT_SECONDS, EVENTS).rate
+    before = count_events(screen)
+    screen.drain(COUNT_SECONDS)
+    return _event_rate(screen, before)
+
+
+def count_events(screen: terminal.Terminal) -> tuple[float, int]:
+    """Return the time, and the number of events by then."""
+    screen.press("i")
+    events = screen.read_number(EVENTS)
+    now = time.perf_counter()
+    screen.time_key("i", keys.shows("invariants over"))
+    return now, events
+
+
+def _event_rate(screen: terminal.Terminal, before: tuple[float, int]) -> float:
+    return terminal.rate_of_change([before, count_events(screen)])

@@ -15,7 +15,6 @@ import termios
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
@@ -35,19 +34,6 @@ SIZE: Final = (40, 120)
 """Rows and columns."""
 
 ESCAPES: Final = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-_])")
-
-
-@dataclass(frozen=True, slots=True)
-class Activity:
-    """A program's activity while no key was pressed.
-
-    Args:
-        share: its CPU use, as a fraction of one core.
-        rate: the increase per second of the watched counter, or 0 without one.
-    """
-
-    share: float
-    rate: float = 0.0
 
 
 class Terminal:
@@ -140,30 +126,12 @@ class Terminal:
                 raise RuntimeError("the program did not exit")
             self.drain(0.05)
 
-    def watch(self, seconds: float, number: re.Pattern[str] | None = None) -> Activity:
-        """Measure the program's CPU share, and optionally the rate of a counter on its screen.
-
-        Args:
-            seconds: the duration, which is extended until the counter has been painted twice.
-            number: a pattern whose only group matches the counter.
-
-        Raises:
-            RuntimeError: the counter was not painted twice in time.
-        """
+    def cpu_share(self, seconds: float) -> float:
+        """Return the fraction of one core that the program uses in the next `seconds`."""
         before = self.cpu_seconds()
         start = time.perf_counter()
-        seen = ""
-        readings: list[tuple[float, int]] = []
-        while (now := time.perf_counter()) - start < seconds or (number and len(readings) < 2):
-            if now - start > TIMEOUT:
-                text = ESCAPES.sub("", seen)[-200:].strip()
-                raise RuntimeError(f"no number was painted twice; last output: {text!r}")
-            seen = seen[-4_096:] + self._read(0.05)
-            if number and (found := number.findall(ESCAPES.sub("", seen))):
-                readings.append((time.perf_counter(), int(found[-1].replace(",", ""))))
-                seen = ""
-        share = (self.cpu_seconds() - before) / (time.perf_counter() - start)
-        return Activity(share, rate_of_change(readings) if number else 0.0)
+        self.drain(seconds)
+        return (self.cpu_seconds() - before) / (time.perf_counter() - start)
 
     def memory(self) -> int:
         """Return the program's resident set size in bytes."""

@@ -28,10 +28,9 @@ class Routine(Part):
 
 
 class LoadNote(str):
-    """The note on the steady load; `short` lacks the count of events."""
+    """The note on the steady load, which gives way to a fault: the footer shows the load too."""
 
-    __slots__ = ("short",)
-    short: str
+    __slots__ = ()
 
 
 def status_sentences(view: ClusterView, *, is_over: bool = False) -> Iterator[Part]:
@@ -76,33 +75,23 @@ def is_routine(part: Part) -> bool:
 
 
 def load_note(
-    rate: float, events: int, *, is_held_back: bool, running: float | None = None, limit: str = ""
+    rate: float, *, is_held_back: bool, running: float | None = None, limit: str = ""
 ) -> str:
     """Return the note on the steady load.
 
     Args:
         rate: the commands per second that were asked for.
-        events: the events so far.
         is_held_back: whether nothing is submitted for now.
         running: the rate that runs, if it may be lower.
         limit: what keeps it lower, such as "this machine".
     """
-    short = f"load {rate:g}/s"
+    note = f"load {rate:g}/s"
     if is_held_back:
-        short += ", held back"
+        note += ", held back"
     elif running is not None and (rounded := float(f"{running:.2g}")) < rate and running < rate:
         slowed = f"slowed to {rounded:g}/s: {limit} is the limit"
-        short += f", {slowed}" if limit else f", {rounded:g}/s for now"
-    note = LoadNote(f"{short}, {events:,} events so far")
-    note.short = short
-    return note
-
-
-def shorter_notes(notes: Sequence[str]) -> Iterator[list[str]]:
-    """Yield the notes, then without the event count, then without the load: the footer has it."""
-    yield list(notes)
-    yield [note.short if isinstance(note, LoadNote) else note for note in notes]
-    yield [note for note in notes if not isinstance(note, LoadNote)]
+        note += f", {slowed}" if limit else f", {rounded:g}/s for now"
+    return LoadNote(note)
 
 
 def recovery_hint(view: ClusterView) -> list[Part]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -13,9 +12,9 @@ from benchmarks import aims, headline
 from benchmarks.measuring.scale import USUAL
 from benchmarks.ui import console, jumps, keys, terminal
 from benchmarks.ui.screen_text import ScreenText
-from paxos_engine import ClusterConfig
-from paxos_tui.console.handlers.base import Ui
-from paxos_tui.console.handlers.submit import SubmitHandler
+from paxos_tui.console.screens.about import _describe_run
+from tests.tui.driving import recorded
+from tests.tui.folding.runs import indexed
 
 
 class Cluster:
@@ -73,13 +72,10 @@ def test_no_workload_is_beyond_what_the_console_takes() -> None:
     assert max(cluster.set_to) == console.MAX_RATE
 
 
-@pytest.mark.parametrize("events", [0, 17, 1_234_567])
-def test_events_are_read_off_what_the_console_says_of_its_workload(events: int) -> None:
-    cluster = SimpleNamespace(checked_events=events, config=ClusterConfig())
-    submitting = SubmitHandler(Ui(Mock(), Mock(), None), cluster)
-    submitting.workload()
-    (text,) = submitting.notes()
-    assert console.EVENTS.findall(text) == [f"{events:,}"]
+def test_events_are_read_off_what_the_console_says_about_the_run() -> None:
+    timeline = indexed(recorded("adversarial"))
+    _, (text, _) = dict(_describe_run(timeline))["checked"]
+    assert console.EVENTS.findall(text) == [f"{timeline.count:,}"]
 
 
 class LoadedTerminal:
@@ -107,6 +103,7 @@ class LoadedTerminal:
 def test_the_counted_rate_stands_beside_every_figure_for_keys(monkeypatch) -> None:
     screen = Mock(wraps=(loaded := LoadedTerminal(300)), text=loaded.text)
     screen.configure_mock(read_number=lambda _: 0, cpu_seconds=lambda: 0, memory=lambda: 0)
+    screen.configure_mock(press=lambda _: None, time_key=lambda *_: 0)
 
     def time_keys(*_):
         loaded.rate = 120

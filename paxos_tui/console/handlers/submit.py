@@ -88,7 +88,6 @@ class SubmitHandler(ClusterHandler):
             limit = "the cluster"  # its nodes may be elsewhere
         return load_note(
             pacer.wanted,
-            self.cluster.checked_events,
             is_held_back=self._held_back_for > 0,
             running=pacer.rate,
             limit=limit,

@@ -14,12 +14,12 @@ from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
+    LoadNote,
     active_faults,
     cluster_summaries,
     is_routine,
     names,
     recovery_hint,
-    shorter_notes,
     status_sentences,
 )
 from paxos_tui.prose import readable
@@ -234,23 +234,23 @@ def fit_status(
         others: the remaining sentences about the cluster.
         width: the available cells.
         advice: sentences that follow the notes, and are always kept.
-        hint: shown last, if it displaces only routine sentences and the event count.
+        hint: shown last, if it displaces only routine sentences.
     """
-    full, short, shortest = (
-        [*(Part(f"{note}.", "fault") for note in way), *advice] for way in shorter_notes(notes)
-    )
+    first = [*map(_note, notes), *advice]
     news = [other for other in others if not is_routine(other)]
-    if _width([*short, *redundant, *news, *hint]) > width:
+    if _width([*first, *redundant, *news, *hint]) > width:
         hint = ()
-    needed = [*redundant, *news, *hint] if hint else [it for it in news if it.paint != "dim"]
-    first = full if _width([*full, *needed]) <= width else short
     if _width([*first, *(new for new in news if new.paint == "fault")]) > width:
-        first = shortest
+        first = [*(_note(note) for note in notes if not isinstance(note, LoadNote)), *advice]
     kept = [*others, *hint]
     for sentence in filter(is_routine, others):
         if _width([*first, *redundant, *kept]) > width:
             kept.remove(sentence)
     return fit_sentences(first, redundant, kept, width)
+
+
+def _note(note: str) -> Part:
+    return Part(f"{note}.", "plain" if isinstance(note, LoadNote) else "fault")
 
 
 def fit_sentences(

@@ -106,12 +106,10 @@ def test_the_status_line_has_whole_sentences_and_first_leaves_out_what_stands_ab
     assert fit_sentences([], [primary], others, 10) == [waits], "which is then cut"
 
 
-@pytest.mark.parametrize(
-    ("width", "note"), [(110, "load 20/s, 5,643 events so far. "), (78, "load 20/s. "), (70, "")]
-)
+@pytest.mark.parametrize(("width", "note"), [(78, "load 20/s. "), (70, "")])
 def test_the_reason_for_a_wait_outlives_the_note_on_the_load(width: int, note: str) -> None:
     waits = Part("32 commands have waited up to 2.1 s: the network loses messages.", "fault")
-    notes = [load_note(20, 5_643, is_held_back=False)]
+    notes = [load_note(20, is_held_back=False)]
     shown = fit_status(notes, [Part("L2 is primary.")], [waits], width)
     assert " ".join(part.text for part in shown) == note + waits.text
 
@@ -119,7 +117,7 @@ def test_the_reason_for_a_wait_outlives_the_note_on_the_load(width: int, note: s
 def test_the_key_that_recovers_nodes_is_named_where_there_is_room() -> None:
     assert not recovery_hint(view_of((0.0, "cluster", HEADER)))
     view = view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed()))
-    notes = [load_note(20, 5_643, is_held_back=False)]
+    notes = [load_note(20, is_held_back=False)]
     (leading, *others) = status_sentences(view)
     for width, hint in ((78, " Press r to recover."), (50, "")):
         shown = fit_status(notes, [leading], others, width, hint=recovery_hint(view))
