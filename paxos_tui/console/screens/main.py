@@ -352,6 +352,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
         area = "heads" if headings == "heads" else "ladder" if self.table() is None else "instances"
         glyphs = [*glyphs_in(drawn, self.glyphs, area), *HEADINGS.get(headings, {}).items()]
+        has_load = self._timeline is not None and self._timeline.log.is_folded
+        self.set_class(has_load and self.active == "instances", "-why-table")
         self._set_explaining(is_open=True)
         self.call_later(self.why.show_explanation, explanation, more, glyphs, remedy)
         self.why.focus()

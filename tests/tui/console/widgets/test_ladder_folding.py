@@ -10,7 +10,7 @@ import pytest
 from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers import seek
 from paxos_tui.timeline.cursor import Cursor
-from tests.tui.driving import open_console, open_run
+from tests.tui.driving import open_console, open_run, painted
 from tests.tui.folding.runs import fail_primary, loaded_run
 
 SMALL = (80, 24)
@@ -190,3 +190,13 @@ async def test_the_load_after_clearing_the_log_is_one_fold():
         await console.settle()
         await console.press("c", "end")
         assert re.search(r"≈ +#[34]\d to #\d+ chosen", console.ladder()[0])
+
+
+async def test_the_explanation_of_a_stretch_takes_the_place_of_the_log():
+    async with open_run(loaded_run(2), SMALL) as console:
+        await console.press("end", "tab", "pageup", "enter")
+        assert "chosen" in await console.why("enter")
+        assert "instance table" in painted(console)
+        assert "message log" not in painted(console)
+        await console.press("escape")
+        assert "message log" in painted(console)
