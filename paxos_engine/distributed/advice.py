@@ -9,11 +9,14 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.extent import Extent, dropped_up_to, witnesses_needed
+from paxos_engine.distributed.reachability import heard_by_others
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.roles.quorum import majority
 
 Nodes: TypeAlias = Sequence[NodeStatus]
-Kind: TypeAlias = Literal["none", "wait", "replace", "start", "successor", "accept loss", "backup"]
+Kind: TypeAlias = Literal[
+    "none", "wait", "replace", "start", "reach", "successor", "accept loss", "backup"
+]
 Rescue: TypeAlias = Literal["with quorum", "without quorum"]
 
 
@@ -42,7 +45,7 @@ class Advice:
 
     Args:
         kind: the step to take. The last three mean that the cluster cannot be repaired.
-        nodes: those to wait for, to replace or to start, or whose disks a successor needs.
+        nodes: those to wait for, to replace, start or reach, or whose disks a successor needs.
         lost: the nodes without a usable disk.
         obstacle: why no new disk can be admitted now, if so.
         is_final: whether only the lost disks could remove the obstacle. "start" then serves to
@@ -78,7 +81,10 @@ def advise(spec: ClusterSpec, nodes: Nodes, remains: Mapping[str, bool] | None =
     if advice.kind == "none":
         broken = [node for node in nodes if node.status == "broken"]
         return Advice("start", broken) if broken else advice
-    if advice.kind == "start":
+    if advice.kind == "start" and heard_by_others(spec, nodes):
+        silent = [node for node in nodes if node.status == "unreachable"]
+        advice = Advice("reach", silent, advice.lost, advice.obstacle)
+    elif advice.kind == "start":
         clients = [n for n in nodes if n.name in spec.clients and n.status == "unreachable"]
         advice = replace(advice, clients=clients)
     relies_on_memory = advice.kind == "wait" and any(node.is_running for node in advice.lost)

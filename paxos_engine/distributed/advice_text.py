@@ -113,6 +113,9 @@ def _repair(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> list[Step]:
             first = Step(f"wait until status shows {_names(advice.nodes)} as up and caught up")
             first = first.after(f"keep {_names(running)} running, and") if running else first
             return [first, *_then(_replace(spec, advice.lost))]
+        case "reach":
+            text = f"mend the link to {_names(advice.nodes)}, or go to another machine, and run"
+            return [Step(text, f"paxos-tui status {_directory(spec)}")]
         case "start":
             return list(_start(spec, advice, put_back=put_back))
     first, *rest = _way_out(spec, advice, advice.rescue)

@@ -86,6 +86,8 @@ class NodeStatus(Struct, frozen=True):
         hanging_disk: its directory that does not answer, if any. Versions up to 0.6.0 do not say.
         slow_disk: whether its files were not read in time, so that `seen` and `disks` may be old.
         uptime: for how many seconds its process has run. Versions up to 0.6.0 do not say.
+        beacon_at: when a client node last had a beacon of each primary, on its own `clock`.
+            Versions up to 0.7.0 do not say.
     """
 
     name: str
@@ -129,6 +131,7 @@ class NodeStatus(Struct, frozen=True):
     hanging_disk: str = ""
     slow_disk: bool = False
     uptime: float | None = None
+    beacon_at: dict[str, float] = {}
 
     @property
     def takes_part(self) -> bool:

@@ -11,6 +11,11 @@ from paxos_engine.distributed.advice import Nodes, compaction_point
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_use import room_to_go_on
 from paxos_engine.distributed.disk_worker import hanging_text
+from paxos_engine.distributed.reachability import (
+    control_ports_text,
+    heard_by_others,
+    unreachable_names,
+)
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
@@ -28,6 +33,7 @@ Kind: TypeAlias = Literal[
     "log_filling",
     "no_takeover",
     "no_spare",
+    "unreachable",
 ]
 
 _ALIVE: Final = ("up", "starting", "unresponsive")
@@ -58,6 +64,14 @@ def find_risks(
             yield Risk("state_too_large", text, (node.name,))
     if primary is not None:
         yield from _filling_log(spec, nodes, primary, first.get(primary.name, primary))
+    if running := heard_by_others(spec, nodes):
+        silent = unreachable_names(nodes)
+        text = (
+            f"this machine cannot reach {' '.join(silent)}, although other nodes hear from"
+            f" {' '.join(running)}: check the link to {control_ports_text(spec, silent)}"
+        )
+        yield Risk("unreachable", text, tuple(silent), may_pass=True)
+    elif primary is not None:
         yield from _lack_of_spares(spec, nodes, primary)
 
 
@@ -68,6 +82,10 @@ def find_unchecked(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None) 
     if names := _names([node for node in leaders if any(node in pair for pair in pairs)]):
         text = f"the results of {' '.join(names)}, which report no common instance"
         yield Risk("diverged", text, names)
+    if heard_by_others(spec, nodes):
+        names = tuple(unreachable_names(nodes))
+        text = f"the disks and logs of {' '.join(names)}, and what one more failure would do"
+        yield Risk("no_spare", text, names)
     if primary is not None and primary.kept is None:
         text = f"the length of the log of {primary.name}, whose version does not report it"
         yield Risk("log_filling", text, (primary.name,))
@@ -160,9 +178,9 @@ def _filling_log(
         return
     counted = set(spec.leaders) - set(options.written_off) | {primary.name}
     leaders = [node for node in nodes if node.name in counted]
-    unable = [
-        n for n in leaders if n.status != "up" or n.size_error or not are_connected(n, primary)
-    ]
+    running_elsewhere = heard_by_others(spec, nodes)
+    known = [node for node in leaders if node.name not in running_elsewhere]
+    unable = [n for n in known if n.status != "up" or n.size_error or not are_connected(n, primary)]
     text = (
         f"the log of {primary.name} has {primary.kept:,} instances, and commands wait beyond"
         f" {options.retain:,} (retain)"

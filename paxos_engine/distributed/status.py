@@ -1,7 +1,8 @@
 """Asks every node for its status, and decides whether the cluster can choose a value.
 
 No test command is submitted: it would end up in the user's history and state machine. Instead,
-the primary must be in contact with a quorum and a client node after it was first asked.
+the primary must be in contact with a quorum and a client node after it was first asked. If
+this machine cannot reach the primary, a client node must get its beacon after that.
 """
 
 from __future__ import annotations
@@ -22,6 +23,13 @@ from paxos_engine.distributed.dead_ends import stuck_phase_one
 from paxos_engine.distributed.disk_worker import HANG_SECONDS
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import LocalDisks
+from paxos_engine.distributed.reachability import (
+    control_ports_text,
+    find_unreachable_primary,
+    has_heard,
+    heard_by_others,
+    unreachable_names,
+)
 from paxos_engine.distributed.redundancy import are_connected, takes_commands
 from paxos_engine.distributed.risks import (
     Risk,
@@ -66,6 +74,7 @@ class ClusterStatus:
         warnings: what endangers it.
         unchecked: the warnings that can be neither given nor ruled out.
         advice: what helps.
+        is_unknown: whether `reason` only says why this machine cannot tell.
     """
 
     nodes: Sequence[NodeStatus]
@@ -74,6 +83,7 @@ class ClusterStatus:
     warnings: Sequence[Risk] = ()
     unchecked: Sequence[Risk] = ()
     advice: Advice = field(default_factory=lambda: Advice("none"))
+    is_unknown: bool = False
 
     @property
     def can_choose(self) -> bool:
@@ -187,8 +197,7 @@ def _wait_for_contact(
         now = time.monotonic()
         out_of_time = now + RETRY_SECONDS + (now - began) > started + timeout  # for a poll
         if status.can_choose and status.primary:
-            since = first[status.primary].clock
-            reason = _missing_contact(spec, status.nodes, status.primary, since)
+            reason = _missing_contact(spec, status.nodes, status.primary, first)
             status = replace(status, reason=reason)
             out_of_time = out_of_time and began > confirm_by
         if status.can_choose or out_of_time or all(n.status == "refused" for n in status.nodes):
@@ -219,9 +228,14 @@ def _with_unresolved_names(spec: ClusterSpec, status: ClusterStatus) -> ClusterS
 
 
 def _missing_contact(
-    spec: ClusterSpec, nodes: Sequence[NodeStatus], primary: str, since: float
+    spec: ClusterSpec, nodes: Sequence[NodeStatus], primary: str, first: Mapping[str, NodeStatus]
 ) -> str:
-    """Say which contact the primary has lacked after the time `since`; empty if it lacks none."""
+    """Say which contact the primary has lacked since the `first` reports; empty if none."""
+    unheard = f"no client node hears from the primary, {primary}"
+    if unreachable := find_unreachable_primary(spec, nodes):
+        witness = unreachable.witness
+        return "" if witness.beacon_at[primary] > first[witness.name].clock else unheard
+    since = first[primary].clock
     up = {node.name: node for node in nodes if node.status == "up"}
     leader = up[primary]
     needed = spec.protocol.quorums.phase2
@@ -231,7 +245,7 @@ def _missing_contact(
         return f"{primary} needs answers from {needed} of the acceptors, and gets {heard}"
     clients = [up[n] for n in spec.clients if n in up and takes_commands(up[n], leader)]
     if not any(client.heard_at.get(primary, since) > since for client in clients):
-        return f"no client node hears from the primary, {primary}"
+        return unheard
     return ""
 
 
@@ -264,6 +278,8 @@ def is_fetching(status: ClusterStatus, node: NodeStatus) -> bool:
 
 def _awaited(spec: ClusterSpec, status: ClusterStatus, node: NodeStatus) -> str:
     primary = next((node for node in status.nodes if node.name == status.primary), None)
+    if heard_by_others(spec, status.nodes):
+        return "its admission"  # the reports that would say more are missing
     up = [node for node in status.nodes if node.status == "up"]
     reached = [peer for peer in up if primary is None or are_connected(peer, primary)]
     voters = [peer for peer in reached if peer.takes_part and peer.name in spec.acceptors]
@@ -299,6 +315,36 @@ def _why_no_primary(spec: ClusterSpec, nodes: Sequence[NodeStatus]) -> str:
     return "no leader is answered by a quorum of acceptors"
 
 
+def _missing_acceptors(
+    spec: ClusterSpec, nodes: Sequence[NodeStatus], primary: NodeStatus | None
+) -> str:
+    """Say that too few acceptors answer this machine or the primary; empty if enough do."""
+    quorums = spec.protocol.quorums
+    needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
+    counted = {node.name for node in nodes if node.takes_part}
+    if primary:
+        counted |= {name for name in unreachable_names(nodes) if has_heard(spec, primary, name)}
+    found = len(counted.intersection(spec.acceptors))
+    if found >= needed:
+        return ""
+    return f"it needs {needed} of {len(spec.acceptors)} acceptors, and has {found}"
+
+
+def _may_choose_out_of_reach(
+    spec: ClusterSpec, nodes: Sequence[NodeStatus], primary: NodeStatus | None
+) -> bool:
+    """Return whether the nodes that seem to be missing may only be out of reach."""
+    running = set(heard_by_others(spec, nodes))
+    silent = set(unreachable_names(nodes))
+    if primary:
+        has_client = any(takes_commands(n, primary) for n in nodes if n.name in spec.clients)
+        connected = silent.intersection(spec.clients).difference(primary.unreachable)
+        return bool(running and connected) and not has_client
+    possible = silent | {node.name for node in nodes if node.takes_part}
+    has_quorum = len(possible.intersection(spec.acceptors)) >= spec.protocol.quorums.phase2
+    return has_quorum and not running.isdisjoint(spec.leaders)
+
+
 def assess(
     spec: ClusterSpec,
     nodes: Sequence[NodeStatus],
@@ -312,22 +358,26 @@ def assess(
     up = {node.name: node for node in nodes if node.status == "up"}
     primary = next((node for node in up.values() if node.leading), None)
     answered = [node for node in nodes if node.status != "unreachable"]
-    quorums = spec.protocol.quorums
-    needed = quorums.phase2 if primary else max(quorums.phase1, quorums.phase2)
-    admitted = {node.name for node in nodes if node.takes_part}
-    acceptors = len(admitted & set(spec.acceptors))
+    primary_name = primary.name if primary else None
+    is_unknown = False
     clients = [up[name] for name in spec.clients if name in up and not up[name].stopping]
     conflict = version_conflict(spec, nodes)
     reason = ""
     if not answered:
-        reason = "no node answers; is paxos-tui up running, with the same key?"
+        ports = control_ports_text(spec, spec.nodes)
+        reason = f"no node answers at {ports}; is paxos-tui up running, with the same key?"
     elif all(node.status == "refused" for node in answered):
         reason = answered[0].reason
         difference = ""
     elif stuck := stuck_phase_one(spec, nodes):
         reason = stuck
-    elif acceptors < needed:
-        reason = f"it needs {needed} of {len(spec.acceptors)} acceptors, and has {acceptors}"
+    elif unreachable := find_unreachable_primary(spec, nodes):
+        primary_name = unreachable.name
+    elif _may_choose_out_of_reach(spec, nodes, primary):
+        reason = f"this machine cannot reach {' '.join(unreachable_names(nodes))}"
+        is_unknown = True
+    elif too_few := _missing_acceptors(spec, nodes, primary):
+        reason = too_few
     elif primary is None:
         reason = _why_no_primary(spec, nodes)
     elif primary.log_full:
@@ -343,4 +393,4 @@ def assess(
     warnings = [risk for risk in setup if risk.text]
     warnings += find_risks(spec, nodes, primary, first or {})
     unchecked = list(find_unchecked(spec, nodes, primary))
-    return ClusterStatus(nodes, primary.name if primary else None, reason, warnings, unchecked)
+    return ClusterStatus(nodes, primary_name, reason, warnings, unchecked, is_unknown=is_unknown)

@@ -40,7 +40,8 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     """Show every node of a running cluster.
 
     The exit code is 0 if the cluster can choose: a quorum of acceptors answers a primary, and a
-    client node is connected to it. It is 1 if it cannot, and 2 if a file in DIR has a mistake.
+    client node is connected to it. It is 1 if it cannot or this machine cannot tell, and 2 if a
+    file in DIR has a mistake.
 
     It warns of lost, hanging or nearly full disks, leaders whose states differ, a log that nears
     retain, and a cluster that one more failure would stop.
@@ -75,10 +76,14 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
         click.echo(json.dumps({**summary, "advice": advice, **risks, "nodes": nodes}))
     else:
         click.echo("\n".join(table_lines(nodes, output_width())))
+        if note := _reach_note(spec, found):
+            click.echo(f"\n{textwrap.fill(note, output_width(), break_on_hyphens=False)}")
         if steps:
             click.echo(steps_text("What helps:", steps))
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
+        elif found.is_unknown:
+            click.echo(f"\nIt is not known whether the cluster can choose: {printable(reason)}")
         else:
             click.echo(f"\nThe cluster cannot choose: {printable(reason)}")
         for risk in found.unchecked if strict else ():
@@ -86,6 +91,19 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
         for risk in found.warnings:
             click.echo(f"paxos-tui: warning: {printable(risk.text)}", err=True)
     sys.exit(0 if found.can_choose and not (strict and found.warnings) else 1)
+
+
+def _reach_note(spec: ClusterSpec, cluster: ClusterStatus) -> str:
+    """Warn that the verdict and the advice take unreachable nodes for stopped, if they do."""
+    from paxos_engine.distributed.reachability import control_ports_text, unreachable_names
+
+    silent = unreachable_names(cluster.nodes)
+    if cluster.can_choose or cluster.is_unknown or len(silent) in (0, len(cluster.nodes)):
+        return ""
+    return (
+        f"This machine cannot reach {' '.join(silent)} at {control_ports_text(spec, silent)}."
+        " What follows assumes that nothing runs there. Otherwise check the network and the key."
+    )
 
 
 def _risk_fields(risks: Iterable[Risk]) -> list[dict[str, Any]]:
@@ -100,7 +118,7 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
     shown = "stopping" if node.stopping else "joining" if node.joining else "up"
     return {
         "name": node.name,
-        "role": "primary" if node.leading else ROLES[node.name[0]],
+        "role": "primary" if node.leading or node.name == cluster.primary else ROLES[node.name[0]],
         "address": str(spec.nodes[node.name]),
         "status": shown if node.status == "up" else node.status,
         "pid": node.pid,

@@ -33,7 +33,7 @@ def plan(directory: Path = Path("c"), options: Options = OPTIONS, **sizes) -> Cl
 
 def reports(spec: ClusterSpec, clock: float = 1, **changes: dict) -> list[NodeStatus]:
     """Return the reports of a healthy cluster that L1 leads, with `changes`."""
-    heard_at = dict.fromkeys(spec.nodes, clock)
+    heard_at = {name: clock for name in spec.nodes if changes.get(name) != DOWN}
     nodes = {
         name: NodeStatus(name, "up", pid=7, clock=clock, heard_at=heard_at, log_state="in place")
         for name in spec.nodes

@@ -338,6 +338,7 @@ class NodeProcess:
             fetching=role.learner.fetching if isinstance(role, PaxosLeader) else None,
             blocked=self._pump.blocked,
             heard_at=contacts.heard_at,
+            beacon_at=self._pump.beacon_at,
             joining=self._running.node.is_joining,
             extent=self._extent(),
             position=self._position(),

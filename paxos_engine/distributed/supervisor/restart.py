@@ -16,6 +16,7 @@ from paxos_engine.distributed.advice_text import Step, restart_command, undo_ste
 from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.disk_worker import hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.reachability import find_unreachable_primary, has_heard
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
@@ -158,7 +159,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
             else:
                 lack = f"it is {'still stopping' if node.stopping else node.status}"
             if not lack:
-                return assess(self._spec, nodes).reason
+                status = assess(self._spec, nodes)
+                return "" if status.is_unknown else status.reason
             if time.monotonic() >= deadline:
                 raise NotBack(f"{name} does not count again after {self._timeout:g} s: {lack}")
             time.sleep(RETRY_SECONDS)
@@ -233,8 +235,9 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
     def _why_silent(self, node: NodeStatus) -> str:
         if node.status == "unreachable":
+            address = self._spec.nodes[node.name].for_port("control")
             return (
-                f"the paxos-tui up of {node.name} does not answer at {self._spec.nodes[node.name]}:"
+                f"the paxos-tui up of {node.name} does not answer at {address}:"
                 " start it there, or check the network and the key"
             )
         if node.hanging_disk and not self._force:
@@ -290,6 +293,11 @@ def _outage_without(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
     name = node.name
     if not counts(node):
         return ""
+    if unreachable := find_unreachable_primary(spec, nodes):
+        return (
+            f"this machine cannot reach the primary, {unreachable.name}, to see whether it can"
+            f" spare {name}: run this on another machine"
+        )
     others = [other for other in nodes if other is not node and counts(other)]
     primary = next((other for other in others if other.leading), None)
     if name not in spec.clients:
@@ -313,6 +321,11 @@ def what_it_lacks(
     running = [node for node in nodes if counts(node)]
     primary = next((report for report in running if report.leading), None)
     compacted = compaction_point(nodes)
+    if unreachable := find_unreachable_primary(spec, nodes):
+        is_linked = has_heard(spec, node, unreachable.name) and not node.joining
+        if not is_linked:
+            return f"this machine cannot reach the primary, {unreachable.name}"
+        return "it still fetches the history" if lacks_history(node, compacted) else ""
     if primary is None:
         # Nodes that are down may be the next to be restarted. Links come back by themselves.
         linked = [replace(report, unreachable=()) for report in running]
