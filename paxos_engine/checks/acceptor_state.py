@@ -94,6 +94,10 @@ class TrackedAcceptor:
             found.append(RecordedPromise(vote.mark, vote.seq))
         return min((record for record in found if record is not None), default=None)
 
+    def has_promised(self, number: ProposalNumber) -> bool:
+        """Return whether a promise of `number` is tracked. A vote does not count here."""
+        return any(promised == number for promised, _, _ in self._promises)
+
     @property
     def may_have_promised(self) -> bool:
         """Whether the acceptor may have made promises that are not tracked here."""

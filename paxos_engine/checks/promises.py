@@ -46,13 +46,18 @@ class _Promise(Struct, frozen=True, gc=False):
     first: int
     last: int | None
     seq: int
+    is_vote: bool = False
 
 
 class _HighestPromise(Struct, frozen=True, gc=False):
-    """The highest promised number, and the `seq` of the entries that prove it."""
+    """The highest promised number, and the `seq` of the entries that prove it.
+
+    `is_vote` means that a vote has set the number, and no prepare.
+    """
 
     number: ProposalNumber
     evidence: tuple[int, ...]
+    is_vote: bool = False
 
 
 class _PromiseTable:
@@ -68,6 +73,7 @@ class _PromiseTable:
         self._open_ended: list[_Promise] = []
         self._numbers: list[ProposalNumber] = []  # of the single promises, ascending
         self._singles: dict[ProposalNumber, IntSet] = {}
+        self._prepared: dict[ProposalNumber, IntSet] = {}  # the singles that are no votes
 
     def add(self, promise: _Promise) -> None:
         """Add a promise, unless an equal or higher one covers it."""
@@ -82,6 +88,8 @@ class _PromiseTable:
                     insort(self._numbers, promise.number)
                     self._singles[promise.number] = IntSet()
                 self._singles[promise.number].add(instance)
+                if not promise.is_vote:
+                    self._prepared.setdefault(promise.number, IntSet()).add(instance)
 
     def highest(self, first: int, last: int | None, compacted: int = 0) -> _HighestPromise:
         """Return the highest promise for `first` if `last == first`, else from `first` on.
@@ -96,13 +104,10 @@ class _PromiseTable:
         for number in reversed(self._numbers):
             if number <= best.number:
                 break
-            instances = self._singles[number]
-            if (
-                first in instances
-                if last == first
-                else instances.has_at_least(max(first, compacted + 1))
-            ):
-                return _HighestPromise(number, ())
+            if _overlaps(self._singles[number], first, last, compacted):
+                prepared = self._prepared.get(number)
+                is_vote = prepared is None or not _overlaps(prepared, first, last, compacted)
+                return _HighestPromise(number, (), is_vote)
         return best
 
     def is_latest_promise(self, number: ProposalNumber, instance: int) -> bool:
@@ -122,6 +127,13 @@ class _PromiseTable:
         del self._starts[keep:], self._open_ended[keep:]
         self._starts.append(promise.first)
         self._open_ended.append(promise)
+
+
+def _overlaps(instances: IntSet, first: int, last: int | None, compacted: int) -> bool:
+    """Return whether `instances` has one of those that `_PromiseTable.highest` is asked about."""
+    if last == first:
+        return first in instances
+    return instances.has_at_least(max(first, compacted + 1))
 
 
 class PromiseCheck(InvariantCheck):
@@ -165,11 +177,11 @@ class PromiseCheck(InvariantCheck):
             if current is not None and current.is_latest_promise(number, instance):
                 return None
             # Accepting raises the promise of that instance to the number.
-            promise = _Promise(number, instance, instance, entry.seq)
-            return self._check_and_add(entry, promise, event.mark, NOT_BELOW, "accepted lower")
+            promise = _Promise(number, instance, instance, entry.seq, is_vote=True)
+            return self._check_and_add(entry, promise, event.mark, NOT_BELOW)
         if type(event) is Promised:
             promise = _Promise(event.number, event.from_instance, event.to_instance, entry.seq)
-            return self._check_and_add(entry, promise, event.mark, NEVER_LESS, "promised lower")
+            return self._check_and_add(entry, promise, event.mark, NEVER_LESS)
         if type(event) is Dropped:
             self._compacted[entry.node] = event.up_to
             return None
@@ -183,7 +195,7 @@ class PromiseCheck(InvariantCheck):
         return None
 
     def _check_and_add(
-        self, entry: Entry, promise: _Promise, mark: int, rule: str, kind: str
+        self, entry: Entry, promise: _Promise, mark: int, rule: str
     ) -> Violation | None:
         node = entry.node
         current = self._current[entry.node]
@@ -195,4 +207,8 @@ class PromiseCheck(InvariantCheck):
             return None
         instances = format_instance_range(promise.first, promise.last)
         fields = {"instances": instances, "highest": before.number}
+        if before.is_vote:
+            kind = "accepted below vote" if promise.is_vote else "promised below vote"
+        else:
+            kind = "accepted lower" if promise.is_vote else "promised lower"
         return violated(entry, rule, kind, *before.evidence, **fields)

@@ -134,6 +134,8 @@ def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> V
     binding = state.binding_up_to(event.mark)
     if promised < binding:
         kind = "promise lost" if promised == ZERO else "promise lowered"
+        if not state.has_promised(binding):
+            kind = "restarts below vote"
         return violated(entry, SURVIVES, kind, found=promised, had=binding)
     if promised > state.highest_up_to(event.mark):
         return violated(entry, NOT_INVENTED, "promise gained", found=promised)

@@ -150,7 +150,7 @@ def _details(held: Sequence[Pending], *, single: bool) -> str:
         case msg.Promise():
             return f"{body.number}: {_reports(held, single=single)}"
         case msg.Nack():
-            return f"{body.number}: has promised {body.promised}"
+            return f"{body.number}: below {body.promised}"
         case msg.Request():
             return short_value(body.command)
         case msg.Requests():

@@ -37,12 +37,14 @@ from paxos_engine.roles.messages import (
     Heartbeat,
     HeartbeatReply,
     Message,
+    Nack,
     Prepare,
     Promise,
     Redirect,
     Replies,
     Reply,
 )
+from paxos_engine.trace.nack_causes import NackCauses, common_verb
 
 HEARTBEAT_TYPES: Final = (Heartbeat, HeartbeatReply)
 """The periodic messages, which get rows only on request."""
@@ -80,6 +82,7 @@ class MessageRows:
         self._clients = clients
         self._show_heartbeats = show_heartbeats
         self._merger = RowMerger(table)
+        self.nack_causes = NackCauses()
         self.senders: dict[str, None] = {}  # an ordered set of the nodes that have sent
         self._rounds: BoundedDict[Hashable, Round] = BoundedDict(MAX_TOPICS)  # the latest per topic
         # By message id: the message, and the first entry of the last row that shows it.
@@ -89,6 +92,7 @@ class MessageRows:
     def copy_from(self, source: MessageRows, messages: Mapping[int, RowMessage]) -> None:
         """Take over the state of `source`; `messages` has copies of those in flight, by `seq`."""
         self._merger.copy_from(source._merger)
+        self.nack_causes.copy_from(source.nack_causes)
         self.senders.update(source.senders)
         self._rounds = source._rounds.copy()
         self._finished = source._finished.copy()
@@ -136,7 +140,13 @@ class MessageRows:
             self._reasons.record_promise(message, body)
         elif type(body) is Accepted:
             self._votes.attach_tallies(row, body)
+        elif type(body) is Nack:
+            self._explain_nacks(row, body)
         self._table.version += 1
+
+    def _explain_nacks(self, row: Row, nack: Nack) -> None:
+        verbs = (self.nack_causes.verb(message.sender, nack.promised) for message in row.messages)
+        row.why = f"has {common_verb(verbs)} {nack.promised}"
 
     def _may_send(self, row: Row, message: RowMessage, cause: str) -> bool:
         """Return whether a message that leaves now can be drawn in an earlier row."""
@@ -254,6 +264,8 @@ class MessageRows:
             row = self._merger.merge(new_row, row if fits else None)
             round_ = Round(row.seq)
         self._rounds.put(topic, round_.add(row, message))
+        if type(message.body) is Nack:
+            self._explain_nacks(row, message.body)
         self._receive(row, message)
         return row.seq
 

@@ -159,8 +159,6 @@ def start_row(message: RowMessage, fault_state: FaultState) -> Row:
             row.subject = words(value)
         case msg.Reply(result=result):
             row.subject = result
-        case msg.Nack(promised=promised):
-            row.why = f"has promised {promised}"
         case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
             row.count = sum(high - low + 1 for low, high in intervals)
         case msg.Accepts(values=items) | msg.CatchUpReply(entries=items):

@@ -12,6 +12,7 @@ from paxos_engine.roles import events
 from paxos_engine.roles.messages import Admit
 from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.trace.event_text import decision_text
+from paxos_engine.trace.nack_causes import NackCauses
 from paxos_engine.trace.value_text import value_text
 
 
@@ -56,8 +57,8 @@ def compare_with_right_rules(lesson: Lesson, wrong: Lab) -> Comparison:
         start = len(right.entries)
         is_impossible = bool(right.replay([move]))
         if not is_decisive:
-            before = wrong.entries[wrong.offsets[number - 1] : wrong.offsets[number]]
-            if found := _first_difference(before, right.entries[start:]):
+            before = _decisions(wrong, wrong.offsets[number - 1], wrong.offsets[number])
+            if found := _first_difference(before, _decisions(right, start, len(right.entries))):
                 instead = "the move is impossible" if is_impossible else found[1]
                 is_decisive = not _can_still_succeed(lesson, right, wrong.moves[number:])
                 if is_decisive or divergence is None:
@@ -91,23 +92,23 @@ def _chosen_text(lab: Lab) -> str:
 
 
 def _first_difference(
-    wrong: Iterable[events.Entry], right: Iterable[events.Entry]
+    wrong: dict[str, list[str]], right: dict[str, list[str]]
 ) -> tuple[str, str] | None:
     """Describe the first differing protocol step, under the wrong and the right rules."""
-    ours = _decisions(wrong)
-    theirs = _decisions(right)
-    for node in ours | theirs:
-        pairs = zip_longest(ours.get(node, []), theirs.get(node, []), fillvalue="keeps waiting")
+    for node in wrong | right:
+        pairs = zip_longest(wrong.get(node, []), right.get(node, []), fillvalue="keeps waiting")
         for one, other in pairs:
             if one != other:
                 return f"{node} {one}", f"{node} {other}"
     return None
 
 
-def _decisions(entries: Iterable[events.Entry]) -> dict[str, list[str]]:
+def _decisions(lab: Lab, start: int, end: int) -> dict[str, list[str]]:
+    """Describe what each node decides in `lab.entries[start:end]`."""
+    nack_causes = NackCauses([*lab.history(), *lab.entries[:end]])
     by_node: dict[str, list[str]] = {}
-    for entry in entries:
-        if text := decision_text(entry.event) or _leader_text(entry.event):
+    for entry in lab.entries[start:end]:
+        if text := decision_text(entry, nack_causes) or _leader_text(entry.event):
             by_node.setdefault(entry.node, []).append(text)
     return by_node
 

@@ -12,6 +12,7 @@ from msgspec.structs import asdict
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO, Value
+from paxos_engine.trace.nack_causes import NackCauses
 from paxos_engine.trace.value_text import brief_clauses, value_text
 from paxos_engine.trace.wording import counted, cut_clauses, list_clauses, listed
 
@@ -64,7 +65,7 @@ SENTENCES: Final = {
     "accepted": "accepts " + _PROPOSAL,
     "rejected": (
         "answers {number}| for instance {instance}| with a nack|, because it has promised"
-        " {promised}"
+        " or voted under {promised}"
     ),
     "primary": "leads| under {number}| ({reason})",
     "yielded": "gives way to {number}| ({reason})",
@@ -162,8 +163,9 @@ def event_clauses(
     return [" ".join(clause.splitlines()) for clause in clauses]
 
 
-def decision_text(event: ev.Event) -> str:
+def decision_text(entry: ev.Entry, nack_causes: NackCauses) -> str:
     """Describe a protocol decision briefly; return "" for any other event."""
+    event = entry.event
     text = ""
     match event:
         case ev.Promised():
@@ -174,7 +176,8 @@ def decision_text(event: ev.Event) -> str:
         case ev.AcceptedValue():
             text = f"accepts {value_text(event.value)} under {event.number}"
         case ev.Rejected():
-            text = f"answers {event.number} with a nack, because it has promised {event.promised}"
+            verb = nack_causes.verb(entry.node, event.promised)
+            text = f"answers {event.number} with a nack, because it has {verb} {event.promised}"
         case ev.Learned():
             text = f"concludes that {value_text(event.value)} is chosen in #{event.instance}"
         case ev.Applied(duplicate_of=None):
@@ -248,7 +251,7 @@ def _message_template(body: msg.Message, fields: Mapping[str, Any]) -> str:
         case msg.Accepts() | msg.Accepted() | msg.Decision():
             return "{for_instances}| under {number}"
         case msg.Nack():
-            return " of {number}|, because it has promised {promised}"
+            return " of {number}|, which is below {promised}"
         case msg.Request():
             return "|: {command}"
         case msg.Reply():

@@ -68,6 +68,8 @@ SENTENCES: Final = {
     # --- promises and their reports ------------------------------------------------------
     "promised lower": "{node} promised" + _BELOW + "promised {highest}",
     "accepted lower": "{node} accepted" + _BELOW + "promised {highest}",
+    "promised below vote": "{node} promised" + _BELOW + "voted under {highest}",
+    "accepted below vote": "{node} accepted" + _BELOW + "voted under {highest}",
     "vote hidden": "{node} reports nothing" + _HIDES,
     "older vote reported": "{node} reports {other_number} {other}" + _HIDES,
     "vote altered": _REPORTS + ", but under that number it accepted another value",
@@ -103,6 +105,7 @@ SENTENCES: Final = {
     "votes gained": _RESTARTS + "votes in {found:instance}, but had voted in {had} only",
     "promise lost": _RESTARTS + "no promise, but had promised {had}",
     "promise lowered": _RESTARTS + "promise {found}, but had promised {had}",
+    "restarts below vote": _RESTARTS + "no promise of {had}, but had voted under it",
     "promise gained": _RESTARTS + "the promise of {found}, which it never gave",
     "history lost": _HISTORY + "{had} was durable",
     "history gained": _HISTORY + "had <applied|learned> {had}",

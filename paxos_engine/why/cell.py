@@ -111,7 +111,9 @@ def _why_no_vote(evidence: Evidence, node: NodeView, instance: int) -> Iterator[
     elif refused:
         entry, event = refused[-1]
         if event.number < event.promised:
-            yield because("has refused", [entry], refused=event.number, promised=event.promised)
+            bound = evidence.how_bound(node.name, event.promised, entry)
+            numbers = {"refused": event.number, "promised": event.promised}
+            yield because("has refused", [entry], bound=bound, **numbers)
         else:
             yield refused_wrongly(entry, instance, event.number, event.promised)
     elif evidence.is_whole:

@@ -12,6 +12,7 @@ from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.decisions import PROCESS_CRASH
+from paxos_engine.trace.nack_causes import EITHER, PROMISED, VOTED
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.arrivals import Arrivals
 from paxos_engine.why.wording import Wording
@@ -249,6 +250,20 @@ class Evidence:
         ):
             numbers += [known] if known is not None else []
         return max(numbers, default=ZERO)
+
+    def how_bound(
+        self, acceptor: str, number: ProposalNumber, before: ev.Entry | None = None
+    ) -> str:
+        """Return the words that complete "A1 has ... 1.L2", as of `before` or now."""
+        sources: dict[str, Iterator[tuple[ev.Entry, ev.Promised | ev.AcceptedValue]]] = {
+            PROMISED: self.of_node(acceptor, ev.Promised),
+            VOTED: self.of_node(acceptor, ev.AcceptedValue),
+        }
+        for verb, events in sources.items():
+            for entry, event in events:
+                if event.number == number and (before is None or entry.seq < before.seq):
+                    return verb
+        return EITHER
 
     def chosen_at(self, instance: int, number: ProposalNumber, value: Value) -> ev.Entry | None:
         """Return the entry at which `value` became chosen under `number`; None if unknown."""

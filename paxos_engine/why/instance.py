@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of
+from paxos_engine.trace.nack_causes import common_verb
 from paxos_engine.why.broken_rules import broken_rules
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.proposed import why_proposed, why_reproposed
@@ -126,12 +127,13 @@ def _outvoted(
             names = tuple(sorted(votes))
             yield because("never enough", entries, acceptors=names, **sizes, **fields)
         refused = {
-            entry.node: entry
+            entry.node: (entry, evidence.how_bound(entry.node, refusal.promised, entry))
             for entry, refusal in evidence.about(instance, ev.Rejected)
             if refusal.number == event.number < refusal.promised and entry.node not in votes
         }
         if names := tuple(sorted(refused)):
-            yield because("turned down", refused.values(), acceptors=names, **fields)
+            nacks, verbs = zip(*refused.values(), strict=True)
+            yield because("turned down", nacks, acceptors=names, bound=common_verb(verbs), **fields)
 
 
 def _learners(
@@ -203,7 +205,12 @@ def explain_open(evidence: Evidence, instance: int) -> Explanation:
             shown = [votes[name].accepted for name in names if name in votes]
             if kind == "away from it":
                 shown = [entry for name in names if (entry := view.nodes[name].changed)]
-            reasons.append(because(kind, shown, acceptors=tuple(names), **fields))
+            cause = {}
+            if kind == "will refuse":
+                cause["bound"] = common_verb(
+                    evidence.how_bound(name, evidence.promised_by(name, instance)) for name in names
+                )
+            reasons.append(because(kind, shown, acceptors=tuple(names), **cause, **fields))
     return Explanation(title, (*reasons, *_under_other_numbers(evidence, instance, number, value)))
 
 

@@ -74,9 +74,10 @@ def _acceptor_status(evidence: Evidence, node: NodeView) -> Reason:
         known = evidence.view.takeovers.by_number.get(number)
         promises = [entry for entry in known.promises if entry.node == node.name] if known else []
         return because("votes", promises[-1:], node=node.name, number=number)
-    if node.number not in (None, ZERO):
-        # The promise covered only single instances, or predates the trace.
-        return because("has promised", node=node.name, number=node.number)
+    if node.number is not None and node.number != ZERO:
+        # The promise covered only single instances, came from a vote, or predates the trace.
+        bound = evidence.how_bound(node.name, node.number)
+        return because("has promised", node=node.name, number=node.number, bound=bound)
     return because("votes first", node=node.name)
 
 

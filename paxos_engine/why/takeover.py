@@ -270,11 +270,13 @@ def explain_nack(
         entry: the `Rejected` event, or the sending of the nack.
         instance: the instance number.
         number: the rejected number.
-        promised: the number that the acceptor had promised.
+        promised: the number that the acceptor had promised, or voted under.
     """
     made = evidence.of_node(entry.node, ev.Promised)
-    promises = [found for found, event in made if event.number == promised][:1]
-    fields = {"number": number, "promised": promised}
+    earlier = (found for found, event in made if event.number == promised and found.seq < entry.seq)
+    promises = list(earlier)[:1]
+    bound = evidence.how_bound(entry.node, promised, entry)
+    fields = {"number": number, "promised": promised, "bound": bound}
     if number >= promised:
         return Explanation(refused_wrongly(entry, instance, number, promised))
     title = because("refused", [*promises, entry], acceptor=entry.node, instance=instance, **fields)

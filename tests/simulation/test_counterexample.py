@@ -39,4 +39,4 @@ def test_an_acceptor_that_refuses_says_what_it_has_promised() -> None:
     refuses = Packet("L1", Nack(ONE, 1, TWO))
     turn = PathTurn("A1", (asked,), (refuses,))
     formatted = tell_path(Counterexample(Bounds(), (turn,), (), 1))
-    assert formatted == ["A1 answers 1.L1 of L1 with a nack, having promised 1.L2"]
+    assert formatted == ["A1 answers 1.L1 of L1 with a nack: it is below 1.L2"]

@@ -24,7 +24,7 @@ SOLUTIONS = {
     "replace": ("l > > >", ""),
     "highest": ("right right . > >", "L1 proposes Y in #1"),
     "stale-accept": ("> > > down >", "A1 answers 1.L1 with a nack"),
-    "vote-promises": ("> down > T right l > > >", "A3 answers 1.L1 with a nack"),
+    "vote-promises": ("> down > T right l > > >", "nack, because it has voted under 1.L2"),
     "disk": ("n n n K r down > down down >", "A2 answers 1.L1 with a nack, because it has"),
     "duplicate": (". * >", "L1 keeps waiting"),
     "restart": ("K r T > > down > >", "L2 prepares 2.L2"),

@@ -131,7 +131,7 @@ def test_a_leader_that_asks_for_promises_again_still_leads() -> None:
 def test_an_acceptor_that_heard_no_prepare_binds_itself_only_where_it_voted() -> None:
     vote = ev.AcceptedValue(1, ProposalNumber(1, 1), X, 1)
     text = text_of(explain_node(evidence_of(trace(("A1", vote))), "A1"))
-    assert text.startswith("A1 is an acceptor. The highest number that it has promised is 1.L1.")
+    assert text.startswith("A1 is an acceptor. The highest number that it has voted under is 1.L1.")
 
 
 def test_a_leader_that_leads_without_a_quorum_is_wrong() -> None:

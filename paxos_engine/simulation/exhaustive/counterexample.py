@@ -243,7 +243,7 @@ def _format_output(message: Message, turn: PathTurn) -> str:
         case msg.Promise(number=number) as promise:
             return f"promises {number} to {number.leader}{_format_report(promise)}"
         case msg.Nack(number=number, promised=promised):
-            return f"answers {number} of {number.leader} with a nack, having promised {promised}"
+            return f"answers {number} of {number.leader} with a nack: it is below {promised}"
         case msg.Heartbeat(number=number):
             return f"leads under {number}"
         case msg.Accept(number=number, value=value):

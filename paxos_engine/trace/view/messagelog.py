@@ -108,7 +108,7 @@ class LogLine:
             case Promise(reported=reported):
                 return _reported(reported)
             case Nack(promised=promised):
-                return f"promised {promised}"
+                return f"below {promised}"
             case Reply(result=result, outcome=outcome):
                 return result if outcome == "chosen" else f"outcome unknown: {result}"
             case _:

@@ -96,7 +96,7 @@ SENTENCES: Final = {
     "more reports": "The list continues with {count} more.",
     # --- a nack --------------------------------------------------------------------------
     "refused": (
-        "{acceptor} answers {number}[ for #{instance}] with a nack: it has promised {promised}."
+        "{acceptor} answers {number}[ for #{instance}] with a nack: it has {bound} {promised}."
     ),
     "why refuse": (
         "That promise reported what had been accepted so far, and {leader} may rely on it. A vote"

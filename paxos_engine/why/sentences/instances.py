@@ -73,7 +73,7 @@ SENTENCES: Final = {
         "{acceptors} accepted {value} under {number}. That was {count} of the {needed} votes that"
         " it needed, so it was not chosen under that number."
     ),
-    "turned down": "{acceptors} had promised a higher number, and refused {value} under {number}.",
+    "turned down": "{acceptors} had {bound} a higher number, and refused {value} under {number}.",
     "known": "{leaders} learned it.",
     "unknown": "No leader has learned it yet.",
     "done before": "{value} was already applied in #{earlier}, so it has no effect here.",
@@ -85,7 +85,7 @@ SENTENCES: Final = {
     ),
     "vote unsynced": "{acceptors} accepted {value}, which is not on disk yet and does not count.",
     "away from it": "{acceptors} cannot vote now (down or paused).",
-    "will refuse": "{acceptors} promised a higher number after that, and must refuse {value}.",
+    "will refuse": "{acceptors} {bound} a higher number after that, and must refuse {value}.",
     "can still vote": "{acceptors} can still vote for {value}.",
     # --- what a breach led to ------------------------------------------------------------
     "relied on": (

@@ -34,7 +34,7 @@ SENTENCES: Final = {
         "{node} is an acceptor. It has promised {number} for all open instances, and must refuse"
         " lower numbers[ there]."
     ),
-    "has promised": "{node} is an acceptor. The highest number that it has promised is {number}.",
+    "has promised": "{node} is an acceptor. The highest number that it has {bound} is {number}.",
     "votes first": "{node} is an acceptor. It has promised nothing yet.",
     # --- a client ------------------------------------------------------------------------
     "client": "{node} is a client: it submits commands, but neither votes nor stores instances.",
@@ -74,7 +74,7 @@ SENTENCES: Final = {
     "promised there": "It has promised {number}[ there], and must refuse every lower number.",
     "was away": "{node} is down ({standing}).",
     "not asked": "No proposal[ for #{instance}] has reached it.",
-    "has refused": "It has refused {refused}[ there]: it had promised {promised}.",
+    "has refused": "It has refused {refused}[ there]: it had {bound} {promised}.",
     "dropped there": (
         "It has dropped everything up to #{last}, which is chosen, and no longer votes[ there]."
     ),

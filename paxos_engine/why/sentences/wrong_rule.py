@@ -53,7 +53,7 @@ SENTENCES: Final = {
         " would find {value} and propose it again."
     ),
     "will refuse": (
-        "{acceptors} promised a higher number after that. $Under_rules {value} gets no vote from"
+        "{acceptors} {bound} a higher number after that. $Under_rules {value} gets no vote from"
         " {acceptors} under {number}."
     ),
     # --- a node --------------------------------------------------------------------------

@@ -76,7 +76,7 @@ async def test_textbook_two_proposers_duel() -> None:
     async with open_lab(Lab.single()) as console:
         console.press_at_once("T>>T>j>>>T>j>")
         await console.until(lambda: len(console.timeline.moves) == 11)
-        assert "has promised 2.L1" in console.choices()[0]
+        assert "below 2.L1" in console.choices()[0]
         assert console.acceptors()[::2] == ["promised 2.L1 2.L1 2.L1", "value - - -"]
         assert "Nothing is chosen" in console.status()
 
