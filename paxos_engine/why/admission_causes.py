@@ -10,9 +10,9 @@ from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.reachability import Reachability, required_quorum
 from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.cause import Cause, recovery_remedy, status_reasons
-from paxos_engine.why.reachability import Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.sentences import IN_SHORT
 

@@ -15,9 +15,9 @@ from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView, PendingCommand
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.reachability import LOSSY, Reachability, required_quorum
 from paxos_engine.why.admission_causes import admission_cause, never_admitted
 from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
-from paxos_engine.why.reachability import LOSSY, Reachability, required_quorum
 from paxos_engine.why.reason import Reason, because
 from paxos_engine.why.retention import awaited_snapshots, retained_instances
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView, NodeView
-from paxos_engine.why.reachability import required_quorum
+from paxos_engine.trace.view.reachability import required_quorum
 from paxos_tui.text import counted
 
 

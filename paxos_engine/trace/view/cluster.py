@@ -30,6 +30,7 @@ from paxos_engine.trace.view.absences import REVIEW_EVENTS, AbsenceLog
 from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
 from paxos_engine.trace.view.historyview import HistoryView
+from paxos_engine.trace.view.incidents.record import INCIDENT_EVENTS, IncidentRecord
 from paxos_engine.trace.view.matrix import EMPTY_CELL, NO_INSTANCE, Cell, CellState, Matrix
 from paxos_engine.trace.view.messagelog import LogLine, MessageLog
 from paxos_engine.trace.view.nodeview import ANY_NODE_EVENTS, NodeView
@@ -100,6 +101,7 @@ class ClusterView(HistoryView):
         self._holes = HoleTracker()
         self.takeovers = Takeovers()
         self.absences = AbsenceLog()
+        self.incidents = IncidentRecord()
         self.pending = PendingCommands()
         self.answered = 0
         self.unknown = 0
@@ -126,6 +128,10 @@ class ClusterView(HistoryView):
         self.version += 1
         if self.version == 2:
             self._note_late_start(entry)
+        incidents = self.incidents
+        if entry.t >= incidents.sample_due:
+            incidents.sample(entry, self)
+        incidents.latest_entry = entry
         if self.skipped:
             self._resync(entry)
         handler = self._handlers.get(type(entry.event))
@@ -133,6 +139,8 @@ class ClusterView(HistoryView):
             entry.node in self.nodes or type(entry.event) in ANY_NODE_EVENTS
         ):
             handler(self, entry, entry.event)
+        if type(entry.event) in INCIDENT_EVENTS:
+            incidents.apply(entry, self)
         if entry.t >= self.absences.sample_due or type(entry.event) in REVIEW_EVENTS:
             self.absences.review(entry, self.nodes, self.fault_rules, self.matrix)
 
@@ -156,6 +164,7 @@ class ClusterView(HistoryView):
         clone._holes = self._holes.copy()
         clone.takeovers = self.takeovers.copy()
         clone.absences = self.absences.copy()
+        clone.incidents = self.incidents.copy()
         clone.pending = self.pending.copy()
         clone.latencies = self.latencies.copy()
         clone.answers = self.answers.copy()
@@ -399,6 +408,8 @@ class ClusterView(HistoryView):
 
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
         command = self.pending.on_answered(event)
+        if command is not None:
+            self.incidents.note_wait(command.since, entry.t)
         if event.outcome == "chosen":
             self.answered += 1
             self.latencies.append(event.seconds)

@@ -85,6 +85,15 @@ class InstanceBitmap:
         highest = self._starts[filled[-1]] + high_bits.bit_length() - 1
         return lowest, highest
 
+    def run_start(self, last: int) -> int:
+        """Return where the consecutive members that end at `last` begin; `last + 1` without any."""
+        while last in self:
+            at = bisect_right(self._starts, last) - 1
+            start = self._starts[at]
+            holes = ~self._bits[at] & _mask(start, start, last)
+            last = start + holes.bit_length() - 1
+        return last + 1
+
     def _page(self, start: int) -> int:
         """Return the index of the page that begins at `start`, adding it if necessary."""
         at = bisect_left(self._starts, start)

@@ -6,8 +6,9 @@ from collections.abc import Iterable
 from typing import Final
 
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.state import ClusterState
 
 LOSSY: Final = 0.05
 """The loss rate from which a link counts as bad."""
@@ -24,7 +25,7 @@ class Reachability:
         only_good: whether to treat lossy or slow links as cut.
     """
 
-    def __init__(self, view: ClusterView, *, only_good: bool = False) -> None:
+    def __init__(self, view: ClusterState, *, only_good: bool = False) -> None:
         self._view = view
         self._rules = view.fault_rules
         self._only_good = only_good
@@ -48,6 +49,19 @@ class Reachability:
         """Return whether `leader` is connected to a quorum of acceptors."""
         enough = len(self.acceptors(leader)) >= required_quorum(self._view, leader)
         return enough and not leader.is_joining
+
+    def working_leader(self) -> NodeView | None:
+        """Return the newest primary that reaches a quorum, or else a leader that can take over."""
+        able = [node for node in self._view.leaders if node.takes_part and self.can_lead(node)]
+        if primaries := [node for node in able if node.is_primary]:
+            return max(primaries, key=lambda node: node.number or ZERO)
+        return able[-1] if able else None
+
+    def main_side(self, sides: Iterable[list[str]]) -> list[str]:
+        """Return the side of a partition that can work, or else the one with most acceptors."""
+        leader = self.working_leader()
+        wanted = {leader.name} if leader else {node.name for node in self._view.acceptors}
+        return max(sides, key=lambda side: len(wanted.intersection(side)))
 
     def can_serve(self, client: str, leader: str) -> bool:
         """Return whether `client` can get a reply while `leader` is primary.
@@ -81,10 +95,13 @@ class Reachability:
         )
 
 
-def required_quorum(view: ClusterView, leader: NodeView | None) -> int:
-    """Return the quorum size for `leader`: phase 2 if primary, else the larger of both."""
-    phase1, phase2 = view.header.quorum if view.header is not None else (1, 1)
-    return phase2 if leader is not None and leader.is_primary else max(phase1, phase2)
+def required_quorum(view: ClusterState, leader: NodeView | None) -> int:
+    """Return the quorum size for `leader`: the larger of both, unless phase 1 is behind it."""
+    if view.header is None:
+        return 1
+    phase1, phase2 = view.header.quorum
+    may_be_primary = leader is not None and (leader.is_primary or not leader.role_seen)
+    return phase2 if may_be_primary and view.header.mode != "classic" else max(phase1, phase2)
 
 
 def _is_bad(link: LinkFaults) -> bool:

@@ -1,0 +1,81 @@
+"""The record of incidents, and its words. Random runs are in test_stretch_causes.py."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from paxos_engine.roles import events as ev
+from paxos_engine.trace.view.incidents import record
+from paxos_engine.trace.view.incidents.summary import consequences, describe, headlines
+from tests.tui.activity_runs import RunBuilder, failover
+from tests.tui.folding.stretches import outage_run, view_of
+
+
+def told(entries, **header) -> list[str]:
+    first, *others = entries
+    view = view_of([replace(first, event=replace(first.event, **header)), *others])
+    return ["; ".join([describe(it), *consequences(it)]) for it in headlines(view.incidents)]
+
+
+def led() -> RunBuilder:
+    return RunBuilder().leads(0.1, "L2")
+
+
+def test_a_takeover_and_its_wait_follow_only_from_the_fault_that_caused_them() -> None:
+    run = failover().add(1, "A1", ev.Failed()).plan(3, profile="lossy").plan(10)
+    assert told(run.entries) == [
+        "A1 is down",
+        "the network was lossy for 7.0 s",
+        "L2 is down; L1 took over in 2.5 s; commands waited 2.5 s",
+    ]
+
+
+def test_nodes_that_fail_together_are_one_incident() -> None:
+    run = led().command(2, 8)
+    for t, node in ((1, "A1"), (1.3, "A2")):
+        run.add(t, node, ev.Failed()).add(10, node, ev.Recovered())
+    assert told(run.entries) == ["A1 A2 were down for 9.0 s; no quorum; commands waited 8.0 s"]
+
+
+@pytest.mark.parametrize(
+    ("side", "header", "expected"),
+    [
+        ("L2 A1 A2", {}, "L1 A3 are cut off"),
+        ("L2 A1", {}, "L2 A1 are cut off"),
+        ("L1 L2 A1", {}, "L1 L2 A1 are cut off; no quorum"),
+        ("L1 L2 A1", {"quorum": (3, 1)}, "A2 A3 are cut off"),
+        ("L2 A1", {"quorum": (3, 1), "mode": "classic"}, "L2 A1 are cut off; no quorum"),
+        ("C1", {}, "C1 is cut off"),
+    ],
+)
+def test_the_side_that_cannot_work_is_cut_off(side, header, expected) -> None:
+    assert told(led().plan(1, groups=[side.split()]).entries, **header) == [expected]
+
+
+def test_a_takeover_without_a_cause_is_blamed_on_nothing() -> None:
+    run = led().add(1, "A1", ev.Failed()).leads(1.5, "L1")
+    assert told(run.entries) == ["A1 is down", "L2 lost the lead; L1 took over"]
+
+
+def test_missing_events_end_what_is_known_of_a_fault() -> None:
+    run = led().add(1, "A1", ev.Failed()).add(3, "trace", ev.Skipped(5))
+    assert told(run.entries) == ["A1 was down for at least 2.0 s", "L1 L2 A1 A2 A3 are not seen"]
+
+
+def test_only_a_silence_in_which_heartbeats_were_due_is_a_standstill() -> None:
+    suspended = [replace(it, t=it.t + 20) if it.t > 3.5 else it for it in outage_run()]
+    assert told(suspended)[1:] == ["the whole cluster stood still for 20 s"]
+    assert not told(suspended, is_scripted=True)[1:]
+    slow_beats = [replace(it, t=it.t * 50) for it in outage_run() if it.t < 1]
+    assert not told(slow_beats)
+
+
+def test_old_incidents_are_only_counted_unless_they_last(monkeypatch) -> None:
+    monkeypatch.setattr(record, "MAX_INCIDENTS", 5)
+    run = led().add(0.5, "A1", ev.Failed()).command(1, 0.5)
+    for t in range(1, 21):
+        run.add(t, "L2", ev.Paused()).add(t + 0.5, "L2", ev.Resumed())
+    incidents = view_of(run.entries).incidents
+    assert [it.start for it in incidents] == [0.5, 17, 18, 19, 20]
+    assert (incidents.dropped.total, incidents.dropped.longest_wait) == (16, 0.5)
