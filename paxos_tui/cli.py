@@ -15,6 +15,7 @@ import click
 
 from paxos_engine import TraceLevel, relax_collector
 from paxos_engine.runner import THREADS, Runner
+from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.commands.shared.cluster import Invocation, make_cluster, make_config, quorum_notice
 from paxos_tui.commands.shared.console import (
     open_console,
@@ -28,9 +29,6 @@ from paxos_tui.commands.shared.options import cluster_options, console_options, 
 from paxos_tui.commands.shared.repeats import check_repeats
 from paxos_tui.commands.shared.usage_errors import simplify_message
 from paxos_tui.startup import importing
-
-PAST_BYTES: Final = 256 << 20
-"""Size limit of the console's temporary journal: about twenty million events."""
 
 LAZY_COMMANDS: Final = {
     "learn": "Watch and learn",
@@ -147,7 +145,7 @@ def cli(context: click.Context, /, **options: Any) -> None:
         setup = prepare_console(**pop_console_options(options))
     if options["threads"] == "auto":
         options["threads"] = "each"
-    cluster = make_cluster(make_config(**options, past_bytes=PAST_BYTES))
+    cluster = make_cluster(make_config(**options, past_bytes=QUOTA.journal_bytes))
     sys.exit(open_console(setup, cluster, notice=quorum_notice(cluster.config)))
 
 

@@ -2,24 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from concurrent.futures import Future
 from typing import Protocol
 
-from paxos_engine import ClusterConfig, ClusterView, Entry, FaultPlan, Reply, Violation
+from paxos_engine import ClusterConfig, ClusterView, FaultPlan, Past, Reply, Violation
 from paxos_engine.checks.base import Invariant
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.trace.hub import Trace
-
-
-class PastEntries(Protocol):
-    """The earlier entries of a live trace."""
-
-    error: str  # why entries are missing, other than by their age; empty if nothing has failed
-
-    def entries(self, first: int, last: int) -> Iterator[Entry]:
-        """Yield the entries numbered `first` to `last`, with a `Skipped` for missing ones."""
 
 
 class ObservedCluster(Protocol):
@@ -32,8 +22,8 @@ class ObservedCluster(Protocol):
         """The stream of events."""
 
     @property
-    def past(self) -> PastEntries | None:
-        """The earlier entries, if they are kept."""
+    def past(self) -> Past | None:
+        """The journal of the nodes' inputs, if there is one."""
 
     @property
     def now(self) -> float:

@@ -17,6 +17,7 @@ from hypothesis.internal.conjecture import providers
 
 from paxos_engine import relax_collector
 from paxos_engine.distributed.init import create
+from paxos_engine.trace.store.quota import DEFAULT_BYTES, QUOTA
 from tests.real_time import FOLDERS_OF_PROCESSES, refusing_real_time
 from tests.virtual_time import VirtualTime, current_runner, on_virtual_time
 from tests.work_budget import bounded_work
@@ -114,6 +115,12 @@ def _children_receive_signals() -> None:
     for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
         if signal.getsignal(number) is signal.SIG_IGN:
             signal.signal(number, lambda number, frame: None)
+
+
+@pytest.fixture(autouse=True)
+def _default_quota() -> None:
+    """Undo the lower limit on temporary files that the site, or another test, has set."""
+    QUOTA.total_bytes = DEFAULT_BYTES
 
 
 @pytest.fixture(autouse=True)

@@ -66,7 +66,7 @@ class SyntheticRun(TraceIndex):
 
     def __init__(self, instances: int, events: int) -> None:
         header = Header(ACCEPTORS, LEADERS, (3, 3), "multi", 1, {"profile": "calm"})
-        self.source = LiveSource(Entry(0, 0.0, "cluster", header), None)
+        self.source = LiveSource(Entry(0, 0.0, "cluster", header))
         super().__init__(self.source.start, ClusterView())
         self._events = events
         self._history = history(max(1, instances - RETAINED))

@@ -12,7 +12,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
-from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
+from paxos_engine.journal.checkpoints import PackedCheckpoints
 from paxos_engine.journal.codec import NodeInput
 from paxos_engine.journal.input_queue import NodeCheckpoint, QueueItem
 from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_checkpoints
@@ -31,11 +31,11 @@ from paxos_engine.trace.view.cluster import ClusterView
 if TYPE_CHECKING:
     from paxos_engine.checks.run_state import RunState
 
-MAX_RUN_STATES: Final = 8
-"""The number of copies of the checker that are kept for the lab."""
+STATE_SPACING_RATIO: Final = 4
+"""How many times further apart the checker's packed checkpoints lie. They are the largest."""
 
 MAX_UNPACKED: Final = 2
-"""The newest checkpoints of the nodes, and of the checker, that are not packed."""
+"""The newest checkpoints of each kind that are not packed."""
 
 PACKING_TIME_RATIO: Final = 30
 """Packing one kind of checkpoint takes at most one part in this many of the time."""
@@ -97,12 +97,14 @@ class Past:
         self._starts = PackedCheckpoints[_ReplayStart](
             CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
-        self._views: Checkpoints[ClusterView] = Checkpoints(CHECKPOINT_SPACING)
+        self._views = PackedCheckpoints[Packable[ClusterView]](
+            CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
+        )
         self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
         self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
         self._states = PackedCheckpoints[Packable["RunState"]](
-            CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
+            STATE_SPACING_RATIO * CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
         self.runner = THREADS  # which runs the writer
         self._lock = threading.Lock()
@@ -118,7 +120,7 @@ class Past:
             yield_cpu: called between the pieces of that work.
             is_user_active: while it returns True, fewer checkpoints are packed.
         """
-        for checkpoints in (self._starts, self._states):
+        for checkpoints in (self._starts, self._states, self._views):
             checkpoints.yield_cpu = yield_cpu
             checkpoints.is_user_active = is_user_active
 
@@ -163,7 +165,6 @@ class Past:
             self._states.keep = max(self._states.keep, state.network.last_accept)
             self._states.drop_before(oldest)
             self._states.add(seq, Packable(state))
-            self._states.thin_to(MAX_RUN_STATES, keep=self._states.keep)
 
     def remember(self, view: ClusterView, seq: int) -> None:
         """Checkpoint a view that has applied the entries up to `seq`, if a checkpoint is due.
@@ -175,7 +176,7 @@ class Past:
         self._throttle.begin()
         copied = view.copy()
         with self._lock:
-            self._views.add(seq, copied)
+            self._views.add(seq, Packable(copied))
         self._throttle.end()
 
     def close(self) -> None:
@@ -184,6 +185,7 @@ class Past:
             self._blocks.close()
         self._starts.wait()
         self._states.wait()
+        self._views.wait()
 
     def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
         """Mark nodes with events since their checkpoint; the turn's input may arrive later."""
@@ -204,9 +206,8 @@ class Past:
             seq >= last or not dirty for seq, dirty in zip(seqs, self._dirty, strict=True)
         ):
             self._starts.add(max(seqs), _ReplayStart(self._latest))
-        expired = [seq for seq, start in self._starts if start.block < self._blocks.first]
-        if expired:
-            self._starts.drop_before(expired[-1] + 1)
+        while (oldest := self._starts.after(0)) and oldest[1].block < self._blocks.first:
+            self._starts.drop_before(oldest[0] + 1)
 
     # --- reading -------------------------------------------------------------------------
 
@@ -214,8 +215,9 @@ class Past:
     def oldest(self) -> int:
         """The number of the first entry that can still be read."""
         with self._lock:
-            oldest_cached = self._cache[0].seq if self._cache else self.newest
-            return min([at for at, _ in self._starts][:1] or [oldest_cached])
+            if start := self._starts.after(0):
+                return start[0]
+            return self._cache[0].seq if self._cache else self.newest
 
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries from number `first` to number `last`.
@@ -247,7 +249,7 @@ class Past:
         with self._lock:
             known = self._views.before(seq)
             newest = self.newest
-        before, view = (known[0], known[1].copy()) if known else (-1, ClusterView())
+        before, view = (known[0], known[1].load().copy()) if known else (-1, ClusterView())
         if known is None and self.header is not None:
             view.apply(self.header)  # its block may be gone
             before = self.header.seq

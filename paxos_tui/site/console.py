@@ -16,6 +16,7 @@ from paxos_engine.lessons.catalog import Course
 from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.console.screens.work import Job
 from paxos_tui.course.progress import Status
 from paxos_tui.site.addresses import address_of, linked_lab
@@ -32,9 +33,6 @@ from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers
 from paxos_tui.web.protocol import Download, Start, View
-
-PAST_BYTES: Final = 4 << 20
-"""The limit of the journal, whose temporary file is in memory here."""
 
 SLOW_RATE: Final = 0.5
 """Values a second with which the live cluster begins: slow enough to follow each."""
@@ -107,7 +105,9 @@ class SiteApp(VisitorApp):
             pass
         elif view == "live":
             cluster = Cluster(
-                ClusterConfig(past_bytes=PAST_BYTES), clock=runner.node_clock, runner=runner
+                ClusterConfig(past_bytes=QUOTA.journal_bytes),
+                clock=runner.node_clock,
+                runner=runner,
             )
         elif view == "lesson":
             start.lesson = course.find(argument).scenario.id

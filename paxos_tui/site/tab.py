@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from paxos_engine.trace.store.quota import QUOTA, VISITOR_BYTES
 from paxos_tui.startup import importing
 
 with importing():
@@ -110,6 +111,7 @@ class Tab:
             from paxos_tui.console.garbage import configure_process
             from paxos_tui.console.textual_private.compositor import paint_without_delay
             from paxos_tui.site.console import SiteApp
+        QUOTA.total_bytes = VISITOR_BYTES
         configure_process()
         paint_without_delay()
         report = self._report

@@ -126,8 +126,8 @@ class Cursor:
         self._near_due: int
         self._restore(next(iter(index.checkpoints))[1])
         self._cache = EntryCache(source)
-        self._near: Checkpoints[ViewCheckpoint] = Checkpoints(NEAR_SPACING)
-        self._recent: Checkpoints[ViewCheckpoint] = Checkpoints(None)  # see `stop_following`
+        self._near: Checkpoints[ViewCheckpoint] = Checkpoints()
+        self._recent: Checkpoints[ViewCheckpoint] = Checkpoints()  # see `stop_following`
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
 
@@ -203,21 +203,19 @@ class Cursor:
         """Move to the newest event and keep following new ones."""
         self._clear_target()
         self.follows = True
-        self._near = Checkpoints(NEAR_SPACING)
-        self._recent = Checkpoints(None)
-        self.index.pin_recent(False)
+        self._near = Checkpoints()
+        self._recent = Checkpoints()
 
     def stop_following(self) -> None:
         """Fix the cursor at the current event while the run continues.
 
         The cursor takes the index's state, and keeps what makes the next steps back quick: the
-        recent entries, and the recent views, which all share the present ladder.
+        recent views, which all share the present ladder.
         """
         if not self.follows:
             return
         index = self.index
         ladder = self.index.ladder.copy()
-        index.pin_recent(True)
         for place, view in index.recent_views:
             if _covers(ladder, place.entry.seq):
                 self._recent.add(place.line, ViewCheckpoint(place, view, ladder, index.place))
@@ -392,7 +390,7 @@ class Cursor:
         if best.is_packed:
             # What is unpacked shares nothing with the present state, so each copy of that state
             # that stays would keep a whole view and ladder alive.
-            self._near = Checkpoints(NEAR_SPACING)
+            self._near = Checkpoints()
             self._ahead = None
         self._restore(best)
 

@@ -5,6 +5,7 @@ The index runs ahead of the cursor, which seeks by replaying from the preceding 
 
 from __future__ import annotations
 
+import math
 from collections import deque
 from typing import Final, NamedTuple
 
@@ -22,10 +23,12 @@ from paxos_engine import (
     explain,
     instance_of,
 )
-from paxos_engine.journal.checkpoints import PackedCheckpoints
+from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
+from paxos_engine.trace.store.archive import EntryArchive
 from paxos_engine.trace.store.packed import Packable
+from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.outline import RunOutline
 from paxos_tui.live_cluster import ObservedCluster
@@ -41,7 +44,7 @@ ROWS_KEPT: Final = 300
 """Rows of the ladder that a checkpoint keeps."""
 
 CHECKPOINT_SPACING: Final = 2_048
-"""Entries between two checkpoints near the end; further back they lie further apart."""
+"""Entries between two checkpoints near the end. Only some of them are packed and stay."""
 
 MAX_UNPACKED: Final = 3
 """The newest checkpoints, which are not packed."""
@@ -102,6 +105,8 @@ class TraceIndex:
         packing_time_ratio: packing checkpoints takes at most one part in this many of the time.
     """
 
+    archive: EntryArchive | None = None  # a live run's entries, which any thread may read
+
     def __init__(
         self, start: Place, view: ClusterView, packing_time_ratio: int = RECORDED_PACKING_TIME_RATIO
     ) -> None:
@@ -117,6 +122,7 @@ class TraceIndex:
         self.recent_views: deque[tuple[Place, ClusterView]] = deque(maxlen=RECENT_VIEWS)
         self.milestones = MilestoneFinder(is_scripted=start.entry.event.is_scripted)
         self.outline = RunOutline(self.ladder, self.milestones.commands)  # in no checkpoint either
+        self.checkpoints.destinations = self.milestones.lines
         self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation
         self.skips: dict[int, Entry] = {}  # line -> a `Skipped` for the lines missing before it
@@ -148,9 +154,6 @@ class TraceIndex:
     def resume(self) -> None:
         """Resume indexing after the source has grown."""
         self.at_end = False
-
-    def pin_recent(self, pinned: bool) -> None:
-        """Keep the newest entries quick to read while the run goes on, or stop that."""
 
     def place_before(self, line: int) -> Place | None:
         """Return the nearest position up to `line` from which the source can be read."""
@@ -207,6 +210,7 @@ class RecordedIndex(TraceIndex):
         self._source = source
         self._reader = source.read(source.start)
         self._ended = False
+        self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
         self._checker = SafetyChecker.of(source.header)
         super().__init__(
             source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
@@ -244,6 +248,12 @@ class RecordedIndex(TraceIndex):
             self._check(entry)
             if self.place.line >= self._checkpoint_due:
                 self.save_checkpoint()
+                self._places.add(self.place.line, self.place)
+
+    def place_before(self, line: int) -> Place | None:
+        """Return the nearest position up to `line` from which the source can be read."""
+        found = self._places.before(line)
+        return found[1] if found else self._source.start
 
     def _check(self, entry: Entry) -> None:
         if (found := self._checker.observe(entry)) is not None:
@@ -283,7 +293,8 @@ class LiveIndex(TraceIndex):
         self._cluster = cluster
         self._reader = cluster.trace.reader(limit=MAX_BACKLOG, min_wait=LATE_ENTRY_SECONDS)
         (header,) = self._reader.drain(1)
-        self.source = LiveSource(header, cluster.past)
+        self.source = LiveSource(header)
+        self.archive = self.source.archive
         self.lag = 0.0  # seconds by which the view lags the cluster
         self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
@@ -321,16 +332,20 @@ class LiveIndex(TraceIndex):
             self.lag = self._cluster.now - self.view.now
         self._record_violations()
 
-    def pin_recent(self, pinned: bool) -> None:
-        """Keep the cached entries, which would otherwise have to be replayed, or stop that."""
-        if pinned:
-            self.source.pin()
-        else:
-            self.source.unpin()
-
     def place_before(self, line: int) -> Place | None:
-        """Return a cached position if there is one: a checkpoint may lie before the cache."""
-        return self.source.cached_place(line) or super().place_before(line)
+        """Return the position of `line` itself if it is there: reading needs no checkpoint."""
+        return self.source.place_at(line) or super().place_before(line)
+
+    def describe_reach(self) -> str:
+        """Return how far back the cursor can go, and why; "" if it can go to the start."""
+        seq = self.source.complete_from
+        if not seq:
+            return ""
+        found = self.checkpoints.after(seq)
+        oldest = found[1].place if found else self.place
+        limit = f"temporary files are limited to {QUOTA.total_bytes >> 20:,} MiB"
+        cause = self.source.archive.error or limit
+        return f"the past reaches back to {math.ceil(oldest.entry.t)} s ({cause})"
 
     def line_of(self, seq: int) -> int | None:
         """Return the line of event `seq`, if it is indexed."""
@@ -348,6 +363,7 @@ class LiveIndex(TraceIndex):
         due = self._checkpoint_due + (MAX_POSTPONED if self.postpones_checkpoints else 0)
         if self.place.line >= due and self._throttle.may:
             self._throttle.begin()
+            self.checkpoints.drop_before(self.source.oldest, keep_first=True)
             self.save_checkpoint()
             self._throttle.end()
 

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import math
 from array import array
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from paxos_engine import ClusterView, Entry, Header, Place, Violation
+from paxos_engine import ClusterView, Entry, Header, Place, Skipped, Violation
+from paxos_engine.trace.store.archive import EntryArchive
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
 from paxos_tui.timeline.sources import SourceReader, SparseReader
 
 if TYPE_CHECKING:
     from paxos_engine.lab import Lab
+
+MAX_INHERITED: Final = 64
+"""The checkpoints that a lab takes from a live run, which cannot reuse their space meanwhile."""
 
 
 class LabSource:
@@ -22,19 +27,21 @@ class LabSource:
     Args:
         lab: the lab.
         recent: how many of the events before the lab are kept in memory, for `between`.
+        archive: has the events before the lab, which otherwise have to be replayed.
     """
 
     is_growing = True
 
-    def __init__(self, lab: Lab, recent: int = 0) -> None:
+    def __init__(self, lab: Lab, recent: int = 0, archive: EntryArchive | None = None) -> None:
         assert isinstance(lab.header.event, Header), "a trace begins with its header"
         self.header = lab.header.event
         self.start = Place(1, lab.header)
         self.begins = lab.begins
         self.lines = lab.begins + 1
-        self._history = lab.history
+        self._replay = lab.history
+        self._archive = archive
         self._branch: list[Entry] = []
-        self._recent = list(lab.history(lab.begins + 1 - recent)) if recent else []
+        self._recent = list(self._history(lab.begins + 1 - recent)) if recent else []
 
     def replace_branch(self, entries: Sequence[Entry]) -> int:
         """Replace the events after the cut; return the last `seq` that has not changed."""
@@ -67,6 +74,16 @@ class LabSource:
             yield from self._history(seq + 1)
         yield from islice(self._branch, max(0, seq - self.begins), None)
 
+    def _history(self, first: int) -> Iterator[Entry]:
+        """Yield the entries from number `first` up to the cut."""
+        if self._archive is not None and first > 0:  # the lab has its own header
+            for entry in self._archive.entries(first, self.begins):
+                if type(entry.event) is Skipped:
+                    break
+                yield entry
+                first = entry.seq + 1
+        yield from self._replay(first)
+
 
 class IndexSnapshot(NamedTuple):
     """The part of an index that a lab reuses, so that it need not read the run again."""
@@ -74,6 +91,7 @@ class IndexSnapshot(NamedTuple):
     checkpoints: list[ViewCheckpoint]
     milestones: array[int]
     first_line_of: FirstLines
+    archive: EntryArchive | None
 
     @classmethod
     def of(cls, index: TraceIndex) -> IndexSnapshot:
@@ -83,7 +101,9 @@ class IndexSnapshot(NamedTuple):
             for line, checkpoint in index.checkpoints
             if line == checkpoint.place.entry.seq + 1
         ]
-        return cls(checkpoints, index.milestones.lines[:], index.first_line_of.copy())
+        return cls(
+            checkpoints, index.milestones.lines[:], index.first_line_of.copy(), index.archive
+        )
 
 
 class LabIndex(TraceIndex):
@@ -114,6 +134,10 @@ class LabIndex(TraceIndex):
         ]
         if not usable:
             return
+        if len(usable) > MAX_INHERITED and known.archive is not None:
+            half = MAX_INHERITED // 2
+            older = usable[:-half]
+            usable = older[:: math.ceil(len(older) / half)] + usable[-half:]
         for checkpoint in usable:
             self.checkpoints.add(checkpoint.place.line, checkpoint)
         self.place = usable[-1].place

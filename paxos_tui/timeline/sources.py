@@ -1,4 +1,4 @@
-"""Seekable sources of trace entries: a file, a list, or a live cluster's journal."""
+"""Seekable sources of trace entries: a file, a list, or a live cluster's archive."""
 
 from __future__ import annotations
 
@@ -10,13 +10,11 @@ from typing import Final, Protocol
 
 from paxos_engine import Damage, Entry, Header, Place, Skipped
 from paxos_engine.trace.hub import seq_after
-from paxos_tui.live_cluster import PastEntries
+from paxos_engine.trace.store.archive import EntryArchive
+from paxos_engine.trace.store.quota import QUOTA
 
 RECENT: Final = 16_384
-"""Number of a live cluster's entries that are cached; older ones come from its journal."""
-
-PINNED_AHEAD: Final = 4_096
-"""Number of later entries that are added to the pinned ones."""
+"""Number of a live cluster's entries that are cached; older ones come from the archive."""
 
 
 class SourceReader(Protocol):
@@ -85,40 +83,44 @@ class LiveSource:
 
     Args:
         header: the first entry.
-        past: regenerates older entries; None if the cluster keeps no journal.
     """
 
     is_growing = True
 
-    def __init__(self, header: Entry, past: PastEntries | None) -> None:
+    def __init__(self, header: Entry) -> None:
         assert isinstance(header.event, Header), "a trace begins with its header"
         self.header = header.event
         self.start = Place(1, header)
         self.lines = 1
-        self._past = past
+        self.archive = EntryArchive(QUOTA.archive_bytes)
         self._recent: deque[Entry] = deque(maxlen=RECENT)
-        self._pinned: list[Entry] = []
+
+    @property
+    def complete_from(self) -> int:
+        """The `seq` from which on all entries can still be read; 0 if none is gone."""
+        seq = min(self.archive.complete_from, self._recent[0].seq) if self._recent else 0
+        return seq if seq > seq_after(self.start.entry) else 0
+
+    @property
+    def oldest(self) -> int:
+        """The `seq` before which all entries but the header are gone."""
+        return min(self.archive.oldest, self.complete_from)
 
     def extend(self, entries: Sequence[Entry]) -> None:
-        """Append new entries to the cache."""
+        """Append new entries."""
         self._recent.extend(entries)
+        self.archive.extend(entries)
         self.lines = self._recent[-1].seq + 1
-        if 0 < len(self._pinned) < RECENT + PINNED_AHEAD:
-            self._pinned += entries
 
-    def pin(self) -> None:
-        """Keep the cached entries until `unpin`. Under load they would be gone within seconds."""
-        self._pinned = list(self._recent)
-
-    def unpin(self) -> None:
-        """Drop the pinned entries."""
-        self._pinned = []
-
-    def cached_place(self, line: int) -> Place | None:
-        """Return the last position up to `line`, if the entries around it are cached."""
-        entries = self._cache_for(line - 1)
-        at = bisect_right(entries, line - 1, key=lambda entry: entry.seq)
-        return Place(entries[at - 1].seq + 1, entries[at - 1]) if at else None
+    def place_at(self, line: int) -> Place | None:
+        """Return the position of `line`, unless its entry is missing."""
+        if line <= self.start.line:
+            return self.start
+        seq = line - 1
+        entry = next(self._after(seq - 1), None)
+        if entry is None or entry.seq != seq or type(entry.event) is Skipped:
+            return None
+        return Place(line, entry)
 
     def look(self) -> bool:
         """Return False: new entries arrive through `extend`, not by polling."""
@@ -128,17 +130,13 @@ class LiveSource:
         """Return the entries that follow `place`."""
         return SparseReader(self._after(seq_after(place.entry) - 1), place.line)
 
-    def _cache_for(self, seq: int) -> Sequence[Entry]:
-        """Return the first cache that has entries after `seq`."""
-        return self._pinned if self._pinned and seq < self._pinned[-1].seq else self._recent
-
     def _after(self, seq: int) -> Iterator[Entry]:
         """Yield the entries after `seq`; `extend` may be called during the iteration."""
-        while self._recent and seq < self._recent[-1].seq:
-            recent = self._cache_for(seq)
+        recent = self._recent
+        while recent and seq < recent[-1].seq:
             last = recent[0].seq - 1
             if seq < last:
-                for entry in self._past.entries(seq + 1, last) if self._past is not None else ():
+                for entry in self.archive.entries(seq + 1, last):
                     yield entry
                     seq = seq_after(entry) - 1
                 if seq < last:

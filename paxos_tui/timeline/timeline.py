@@ -26,7 +26,7 @@ from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
-from paxos_tui.text import visible
+from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.cursor import Cursor, gather_evidence
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
@@ -309,6 +309,10 @@ class Timeline:
                 return f"{events} missing here{': ' if cause else ''}{cause}."
         return ""
 
+    def describe_reach(self) -> str:
+        """Return how far back the cursor can go, and why; "" if it can go to the start."""
+        return ""
+
     def _why_missing(self) -> str:
         return ""
 
@@ -433,10 +437,9 @@ class LiveTimeline(Timeline):
 
     def __init__(self, cluster: ObservedCluster) -> None:
         self.index = LiveIndex(cluster)
-        self._past = cluster.past
         self._local_cluster = cluster if isinstance(cluster, Cluster) else None
         super().__init__(self.index.source, self.index, "paxos-tui", follows=True)
-        self.origin = cluster.past if isinstance(cluster.past, Past) else None
+        self.origin = cluster.past
 
     @property
     def lag(self) -> float:
@@ -454,8 +457,19 @@ class LiveTimeline(Timeline):
     def _unchecked(self) -> str:
         return self.index.unchecked  # the cluster's own checker knows
 
+    def describe_reach(self) -> str:
+        """Return how far back the cursor can go, and why; "" if it can go to the start."""
+        return self.index.describe_reach()
+
+    def describe_missing(self) -> str:
+        """Return a sentence on the events that are missing at the cursor; "" if there are none."""
+        missing = super().describe_missing()
+        if missing and self.seq < self.index.source.complete_from:
+            return sentence(self.describe_reach())
+        return missing
+
     def _why_missing(self) -> str:
-        return (self._past.error if self._past is not None else "") or "they were not kept"
+        return "they were not kept"
 
     @property
     def notes(self) -> list[str]:

@@ -14,6 +14,7 @@ from paxos_tui.startup import importing
 
 with importing():
     from paxos_engine.lessons.catalog import BUILT_IN, read_course
+    from paxos_engine.trace.store.quota import QUOTA, VISITOR_BYTES
     from paxos_tui.console.textual_private.web_driver import send_packet
     from paxos_tui.web.console import VisitorApp
     from paxos_tui.web.guard import guard
@@ -32,6 +33,7 @@ def main() -> None:
     course = read_course(Path(start.course))  # a relative path, because screens may name a file
     if Path.cwd() == BUILT_IN.resolve():
         course = replace(course, folder=BUILT_IN)
+    QUOTA.total_bytes = VISITOR_BYTES
     app = VisitorApp(start, RemoteProgress(course, start.statuses, send), on_reading=send)
     sys.addaudithook(partial(guard, tempfile.gettempdir()))
     sys.exit(app.run_on_terminal())

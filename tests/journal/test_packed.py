@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import gc
+import os
 import threading
 import weakref
+from itertools import pairwise
 from types import SimpleNamespace
 
 import pytest
@@ -13,6 +15,9 @@ from paxos_engine import SafetyChecker
 from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.journal.checkpoints import (
     ACTIVE_INTERVAL,
+    EXTRAS_PER_GAP,
+    MAX_EXTRAS,
+    MIN_COUNT,
     PACKED_SPACING_RATIO,
     PackedCheckpoints,
 )
@@ -21,13 +26,16 @@ from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.trace.store import spill
 from paxos_engine.trace.store.packed import Packable, Shared
+from paxos_engine.trace.store.quota import QUOTA
 from tests.journal.journaled_runs import simulate
 
 
-def filled(count: int, keep: int = -1) -> PackedCheckpoints[Packable[int]]:
+def filled(count: int, keep: int = -1, destinations=()) -> PackedCheckpoints[Packable[int]]:
     checkpoints = PackedCheckpoints[Packable[int]](1, 2, 0)
     checkpoints.keep = keep
+    checkpoints.destinations = destinations
     for place in range(count):
         checkpoints.add(place, Packable(place))
         checkpoints.wait()
@@ -60,8 +68,40 @@ def test_keys_make_packed_checkpoints_rarer_only_in_a_fast_run(
     assert [at for at, checkpoint in checkpoints if checkpoint.is_packed] == [0, gap, 2 * gap]
 
 
-def test_the_checkpoint_to_keep_is_neither_dropped_nor_thinned_out() -> None:
-    assert 3 in dict(filled(400, keep=3))
+def packed_places(checkpoints) -> list[int]:
+    return [at for at, checkpoint in checkpoints if checkpoint.is_packed]
+
+
+def test_old_checkpoints_stay_evenly_spaced_with_one_more_at_each_destination() -> None:
+    regular = range(0, 398, PACKED_SPACING_RATIO)
+    assert packed_places(filled(400, destinations=[3, 5, 99])) == sorted([*regular, 3, 5, 99])
+
+
+def test_endless_destinations_get_only_a_few_checkpoints() -> None:
+    regular = 400 // PACKED_SPACING_RATIO
+    packed = packed_places(filled(400, destinations=range(400)))
+    assert len(packed) <= regular * (1 + EXTRAS_PER_GAP) + MAX_EXTRAS
+
+
+def test_a_full_file_makes_checkpoints_sparser_over_the_whole_run(monkeypatch) -> None:
+    monkeypatch.setattr(spill, "_open_files", {})
+    QUOTA.total_bytes = 40 * spill.CHUNK_BYTES
+    checkpoints = filled(800, keep=3, destinations=[301])
+    places = packed_places(checkpoints)
+    (file,) = spill._open_files.values()
+    assert os.fstat(file.descriptor).st_size == QUOTA.checkpoint_bytes
+    assert len(places) == QUOTA.checkpoint_bytes // spill.CHUNK_BYTES
+    assert {0, 3, 301} <= set(places)
+    assert max(later - earlier for earlier, later in pairwise(places)) <= 2 * 800 / len(places)
+    assert all(checkpoint.load() == at for at, checkpoint in checkpoints)
+
+
+def test_without_any_room_a_few_checkpoints_stay_in_memory(monkeypatch) -> None:
+    monkeypatch.setattr(spill, "_open_files", {})
+    QUOTA.total_bytes = 0
+    checkpoints = filled(400)
+    assert len(packed_places(checkpoints)) == MIN_COUNT
+    assert all(checkpoint.load() == at for at, checkpoint in checkpoints)
 
 
 def test_code_and_shared_objects_keep_their_identity() -> None:

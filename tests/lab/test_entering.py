@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from paxos_engine import ClusterConfig, FaultPlan, TraceFile, TraceLevel
 from paxos_engine.journal.input_queue import InputQueue
-from paxos_engine.journal.past import MAX_RUN_STATES, Past
+from paxos_engine.journal.past import Past
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.roles.assembly.clone import is_immutable
 from paxos_engine.roles.events import AcceptedValue, GapFilled
@@ -72,7 +72,6 @@ def test_entering_late_reads_few_events_and_keeps_all_checks():
     totals = []
     lab = Lab.from_past(cluster.past, cluster.past.newest, lambda _, total: totals.append(total))
     assert max(totals) < lab.begins / 2
-    assert len(cluster.past._states) <= MAX_RUN_STATES
     lab.do("run-on", "rules count-messages")
     lab.submit("X")
     lab.do("deliver accept *->A1", "double accepted *->*", "deliver accepted *->*")

@@ -13,7 +13,6 @@ import pytest
 
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
-from paxos_engine.distributed.events.archive import EntryArchive
 from paxos_engine.distributed.events.merge import MAX_WAIT, CausalMerge
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent
 from paxos_engine.ladder.fold import Ladder
@@ -21,6 +20,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.messages import Heartbeat
 from paxos_engine.roles.values import Command, ProposalNumber
+from paxos_engine.trace.store.archive import EntryArchive
 from paxos_engine.trace.view.cluster import ClusterView
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.why.simulated import SimulatedCluster
@@ -233,12 +233,13 @@ def test_a_broken_node_keeps_its_reason_when_its_process_ends() -> None:
 def test_the_archive_returns_a_merged_trace_or_says_what_it_has_dropped(
     max_bytes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("paxos_engine.distributed.events.archive.BLOCK_ENTRIES", 100)
+    monkeypatch.setattr("paxos_engine.trace.store.archive.BLOCK_ENTRIES", 100)
     run = stormy_run(0)
     rng = random.Random(0)
     streams = split(run, rng)
     streams["A1"].insert(9, (0, "trace", ev.Skipped(70)))
     entries = merged(run[0], streams, rng)[1:]
+    entries = entries[: (len(entries) - 5) // 100 * 100 + 5]  # five are in no block yet
     archive = EntryArchive(max_bytes)
     archive.extend(entries[:-5])
     archive.extend(entries[-5:])

@@ -32,7 +32,7 @@ def test_the_space_of_dropped_bytes_is_reused(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(os, "pwrite", lambda fd, data, at: offsets.add(at) or write(fd, data, at))
     for _ in range(10):
         SpilledBytes(DATA)
-    assert len(offsets) == 3
+    assert len(offsets) == 4
     assert first.read() == DATA
 
 
@@ -83,7 +83,7 @@ tempfile._O_TMPFILE_WORKS &= {has_unnamed_files}
 sys.addaudithook(functools.partial(guard, tempfile.gettempdir()))
 BlockStore(100).append(b"events")
 spilled = SpilledBytes(bytes({CHUNK_BYTES}))
-print(len(spilled.read()), len(spilled._rest))
+print(len(spilled.read()), spilled.spill())
 try:
     open(tempfile.gettempdir() + "/export.txt", "w")
 except PermissionError:
@@ -92,5 +92,5 @@ except PermissionError:
     command = [sys.executable, "-c", program]
     environment = os.environ | {"TMPDIR": str(tmp_path)}
     done = subprocess.run(command, capture_output=True, text=True, check=False, env=environment)
-    assert (done.stdout, done.stderr) == (f"{CHUNK_BYTES} 0\nrefused\n", "")
+    assert (done.stdout, done.stderr) == (f"{CHUNK_BYTES} True\nrefused\n", "")
     assert not list(tmp_path.iterdir())

@@ -19,7 +19,6 @@ from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.distributed.attach.collector import UNREACHABLE_SECONDS, Collector
 from paxos_engine.distributed.client.connection import Connection, EagerConnection
 from paxos_engine.distributed.control import Action, Control, SetFaults
-from paxos_engine.distributed.events.archive import EntryArchive
 from paxos_engine.distributed.events.merge import CausalMerge
 from paxos_engine.distributed.keys import load_key
 from paxos_engine.distributed.spec import load_spec
@@ -97,7 +96,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self.quorums = spec.protocol.quorums
         self.faults = FaultPlan(on_change=self._on_faults_changed)
         self.ui_priority = UiPriority()
-        self.past = EntryArchive()
+        self.past = None  # the nodes' inputs stay in their processes
         self.now = 0.0  # the time up to which the trace is merged, in seconds
         self.lag = 0.0  # how long ago that was
         self.violation: Violation | None = None
@@ -354,7 +353,6 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             if isinstance(entry.event, Skipped) and not self._hole:
                 cause = "attached late" if entry.seq == 1 else "events were skipped"
                 self._hole = entry.event.reason or cause
-        self.past.extend(entries)
         self.trace.extend(entries)
         return len(entries)
 

@@ -37,11 +37,11 @@ _EXTENDED: Final = frozenset(
 damage. It ignores those in a line of JSON, so these events are written as such lines."""
 
 
-def encode_events(events: Sequence[TimedEvent], *, portable: bool = True) -> bytes:
-    """Encode events as one MessagePack array; being `portable` to 0.3.0 rounds some times."""
+def encode_events(events: Sequence[TimedEvent]) -> bytes:
+    """Encode events as one MessagePack array; those in `_EXTENDED` get rounded times."""
     rows = [
         to_line(Entry(0, t, node, event))
-        if portable and type(event) in _EXTENDED
+        if type(event) in _EXTENDED
         else (t, node, event.name, KINDS[type(event.body)] if type(event) is Sent else None, event)
         for t, node, event in events
     ]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import tempfile
 import weakref
 from array import array
@@ -11,6 +12,9 @@ from typing import IO, Final
 
 SEGMENT_COUNT: Final = 8
 """The number of segment files that share the space; the oldest is dropped as a unit."""
+
+MIN_SEGMENT_BYTES: Final = 256 << 10
+"""Segments grow with the store from this size on, so that a full disk costs only part of it."""
 
 LOST: Final = -1
 """The length of a block that could not be written."""
@@ -24,7 +28,8 @@ def _close(files: Iterable[tuple[IO[bytes], int]]) -> None:
 class BlockStore:
     """An append-only sequence of blocks, numbered from 0.
 
-    The files are anonymous, so nothing is left behind however the program ends.
+    The files are anonymous, so nothing is left behind however the program ends. On a full disk,
+    as at the limit, the oldest blocks make room.
 
     Args:
         max_bytes: the disk space that the store may use.
@@ -32,6 +37,7 @@ class BlockStore:
 
     def __init__(self, max_bytes: int) -> None:
         self.first = 0  # the number of the oldest block that is still there
+        self.is_disk_full = False  # whether that, and not the limit, caused the last drop
         self._max_bytes = max_bytes
         self._total_bytes = 0
         self._files: deque[tuple[IO[bytes], int]] = deque()  # each with its first block
@@ -52,22 +58,33 @@ class BlockStore:
         offset = 0
         length = LOST
         try:
-            offset = self._write(block)
+            offset = self._write_making_room(block)
             length = len(block)
         finally:
             self._offsets.append(offset)
             self._lengths.append(length)
 
+    def _write_making_room(self, block: bytes) -> int:
+        try:
+            return self._write(block)
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT) or len(self._files) < 2:
+                raise
+        self._drop_oldest()
+        self.is_disk_full = True
+        return self._write(block)
+
     def _write(self, block: bytes) -> int:
         """Write a block to the newest segment, and return its offset there."""
-        if not self._files or (
-            self._end and self._end + len(block) > self._max_bytes // SEGMENT_COUNT
-        ):
+        segment_bytes = max(MIN_SEGMENT_BYTES, self._total_bytes // 3)
+        segment_bytes = min(segment_bytes, self._max_bytes // SEGMENT_COUNT)
+        if not self._files or (self._end and self._end + len(block) > segment_bytes):
             # Unbuffered: the rest of a failed write must not be flushed by a later read.
             self._files.append((tempfile.TemporaryFile(buffering=0), len(self)))  # noqa: SIM115
             self._end = 0
         while len(self._files) > 1 and self._total_bytes + len(block) > self._max_bytes:
             self._drop_oldest()
+            self.is_disk_full = False
         file, _ = self._files[-1]
         start = file.seek(self._end)
         written = 0

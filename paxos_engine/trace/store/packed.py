@@ -63,6 +63,10 @@ class Packable(Generic[T]):
             pickler.dump(value)
             self._content = _Pickle(SpilledBytes(output.finish()), pickler.shared)
 
+    def spill(self) -> bool:
+        """Try again to move packed bytes to the temporary file; return whether they are there."""
+        return isinstance(self._content, _Pickle) and self._content.data.spill()
+
 
 class _Compressor:
     """A file for `pickle`, which writes 64 KiB at a time. Other threads run in between."""

@@ -11,7 +11,7 @@ from typing import Final
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import InstanceTable
-from paxos_tui.text import visible
+from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
 MAX_WAIT_SECONDS: Final = 2.0
@@ -50,6 +50,7 @@ class SeekHandler(Handler):
         self._violation_shown = False  # playback started after the violation
         self._seeking: int | None = None  # the instance that the cursor is on its way to
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
+        self._reach_shown = False  # the user was told that the start of the run is gone
         self._rest_until = 0.0  # no seeking before this time
         self._waiting_key: Callable[[], None] | None = None  # acts when the cursor arrives
 
@@ -208,6 +209,9 @@ class SeekHandler(Handler):
         has_ended = was_playing and not timeline.player.playing
         if has_ended and timeline.verdict.violation is not None and not self._violation_shown:
             self.show_violation()
+        if not self._reach_shown and (reach := timeline.describe_reach()):
+            self._reach_shown = True
+            self.dialogs.show_status(visible(sentence(reach), full=True), background=True)
         if not self._slice_scheduled:
             self._work()
 
@@ -252,7 +256,7 @@ class SeekHandler(Handler):
         yield
         is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES
         if timeline.log.selection and is_far:  # of many steps, only the last is worth a replay
-            if timeline.log.selection is not selected:
+            if was_seeking and timeline.log.selection is not selected:
                 self._rest_until = self.clock() + REST_SECONDS
             self.viewer.repaint()
             self._schedule_slice(timeline.is_seeking)

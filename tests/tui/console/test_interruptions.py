@@ -11,13 +11,12 @@ from textual._compositor import LayoutUpdate
 from textual.widgets import Input
 
 from paxos_engine import ClusterView
-from paxos_engine.distributed.events import archive
-from paxos_engine.journal import past
+from paxos_engine.trace.store import archive
 from paxos_engine.trace.store.block_store import BlockStore
 from paxos_tui.console.handlers.base import Ui
 from paxos_tui.console.handlers.submit import BURST_CHUNK, SubmitHandler
 from paxos_tui.timeline import sources
-from tests.tui.driving import open_console, open_run, recorded
+from tests.tui.driving import open_console, open_run
 
 DISK_FULL = OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
@@ -53,7 +52,7 @@ def test_a_load_that_slow_frames_hold_back_does_not_pile_up() -> None:
 
 async def test_a_jump_to_events_that_were_not_stored_names_the_cause(monkeypatch) -> None:
     monkeypatch.setattr(BlockStore, "_write", Mock(side_effect=DISK_FULL))
-    monkeypatch.setattr(past, "CACHED_ENTRIES", 50)
+    monkeypatch.setattr(archive, "BLOCK_ENTRIES", 50)
     monkeypatch.setattr(sources, "RECENT", 50)
     async with open_console((80, 24)) as console:
         await console.submit("x")
@@ -62,15 +61,8 @@ async def test_a_jump_to_events_that_were_not_stored_names_the_cause(monkeypatch
             console.app.dialogs.clear_status()
             await console.press("end", "number_sign")
             await console.type(target)
-            await console.wait_for_status("missing here: the temporary file could not be written")
+            await console.wait_for_status("The past reaches back to")
             assert DISK_FULL.strerror in console.last_message()
-
-
-def test_the_past_of_an_attached_console_knows_the_cause_too(monkeypatch) -> None:
-    monkeypatch.setattr(BlockStore, "_write", Mock(side_effect=DISK_FULL))
-    stored = archive.EntryArchive()
-    stored.extend(recorded("load")[: archive.BLOCK_ENTRIES])
-    assert stored.error == f"the temporary file could not be written: {DISK_FULL.strerror}"
 
 
 async def test_redraw_sends_every_line_again_even_under_a_dialog(

@@ -7,9 +7,7 @@ from itertools import pairwise
 import pytest
 from textual.widgets import Input
 
-from paxos_engine import ClusterConfig, ClusterView, Entry, Ladder, MessageLog
-from paxos_engine.journal import past
-from paxos_engine.runtime import journal_writer
+from paxos_engine import ClusterConfig, ClusterView, Ladder, MessageLog
 from paxos_engine.scenarios import shipped_scenarios
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers import seek
@@ -208,50 +206,6 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
 # --- the past of a cluster -------------------------------------------------------------------
 
 
-def run_until_the_past_is_full(time: VirtualTime) -> tuple[LiveTimeline, list[Entry], int]:
-    """Return a live timeline, all its entries, and the oldest event still in its journal."""
-    cluster = new_cluster(ClusterConfig(past_bytes=20_000))
-    timeline = LiveTimeline(cluster)
-    reader = cluster.trace.reader()
-    assert cluster.past is not None
-    cluster.start()
-    try:
-        while not 0 < cluster.past.oldest < timeline.cursor.position - 4 * CACHE_SIZE:
-            submit_all(cluster, ["value"] * 10)
-            time.sleep(0.1)  # the journal's writer catches up
-            timeline.cursor.index.advance(EVERYTHING)
-    finally:
-        cluster.stop()
-    timeline.cursor.index.advance(EVERYTHING)
-    return timeline, reader.drain(), cluster.past.oldest
-
-
-@pytest.mark.slow
-def test_looking_back_shows_what_was_there_then_as_far_as_the_past_reaches(
-    monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
-) -> None:
-    monkeypatch.setattr(sources, "RECENT", CACHE_SIZE)
-    monkeypatch.setattr(past, "CACHED_ENTRIES", CACHE_SIZE)
-    for part in (past, journal_writer, index):
-        monkeypatch.setattr(part, "CHECKPOINT_SPACING", CACHE_SIZE)
-        monkeypatch.setattr(part, "CHECKPOINT_TIME_RATIO", 0)
-    timeline, entries, oldest = run_until_the_past_is_full(virtual_time)
-    last = entries[-1].seq
-    kept = [line - 1 for line, _ in timeline.cursor.index.checkpoints if line > oldest]
-    first = kept[0]
-    for seq in (last, first, last - CACHE_SIZE - 1, (first + last) // 2, first + 1, 0):
-        go_to(timeline, seq)
-        assert timeline.cursor.place.entry == entries[seq]
-        view = ClusterView(kept=index.INSTANCES_KEPT)
-        view.messages = MessageLog(index.MESSAGES_KEPT)
-        view.apply_all(entries[: seq + 1])
-        assert contents(timeline.view) == contents(view)
-    go_to(timeline, oldest)
-    assert timeline.cursor.place.entry == entries[oldest]
-    go_to(timeline, 1)
-    assert timeline.view.skipped == oldest - 1, "it says how much is gone"
-
-
 @pytest.mark.slow
 def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_moved_on(
     monkeypatch: pytest.MonkeyPatch,
@@ -261,7 +215,7 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
     monkeypatch.setattr(index, "CHECKPOINT_SPACING", EVERYTHING)  # as rare as under heavy load
     monkeypatch.setattr(index, "CHECKPOINT_TIME_RATIO", 0)
     monkeypatch.setattr("paxos_tui.timeline.cursor.EVIDENCE_ENTRIES", CACHE_SIZE)
-    cluster = new_cluster(ClusterConfig())  # without a journal, so only caches have the events
+    cluster = new_cluster(ClusterConfig())
     timeline = LiveTimeline(cluster)
     reader = cluster.trace.reader()
     applied: list[type] = []

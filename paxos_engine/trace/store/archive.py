@@ -1,8 +1,9 @@
-"""Keeps the newest entries of a merged trace in temporary files, for looking back."""
+"""Keeps the newest entries of a trace in temporary files, for looking back."""
 
 from __future__ import annotations
 
 import logging
+import pickle
 import threading
 import zlib
 from array import array
@@ -10,14 +11,12 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from paxos_engine.distributed.events.msgpack_codec import decode_events, encode_events
 from paxos_engine.roles.events import Entry, Skipped
 from paxos_engine.trace.hub import seq_after
 from paxos_engine.trace.store.block_store import BlockStore
 
-MAX_BYTES: Final = 256 << 20
-
-BLOCK_ENTRIES: Final = 1_000
+BLOCK_ENTRIES: Final = 500
+"""Entries that are compressed together. A key may have to wait for one block."""
 
 _log = logging.getLogger(__name__)
 
@@ -29,32 +28,49 @@ class EntryArchive:
         max_bytes: the compressed size from which the oldest entries are dropped.
     """
 
-    def __init__(self, max_bytes: int = MAX_BYTES) -> None:
-        self.error = ""  # why entries are missing, other than by their age
+    def __init__(self, max_bytes: int) -> None:
+        self.error = ""  # why entries are missing, other than by the limit
+        self.complete_from = 0  # no entry from this `seq` on was dropped or lost
         self._max_bytes = max_bytes
         self._blocks = BlockStore(max_bytes)
-        self._firsts = array("q")  # by block number: the `seq` of its first entry
+        self._firsts = array("q")  # of each block that is still there: the `seq` it begins with
         self._newest: list[Entry] = []
         self._lock = threading.Lock()
+
+    @property
+    def oldest(self) -> int:
+        """The `seq` before which all entries were dropped."""
+        with self._lock:
+            return self._firsts[0] if self._firsts else self.complete_from
 
     def extend(self, entries: Sequence[Entry]) -> None:
         """Append the next entries of the trace."""
         with self._lock:
             self._newest += entries
-            if len(self._newest) < BLOCK_ENTRIES:
-                return
-            full = self._newest
-            self._newest = []
-            data = zlib.compress(
-                encode_events([(e.t, e.node, e.event) for e in full], portable=False), level=1
-            )
-            if len(data) > self._max_bytes:
-                return
-            self._firsts.append(full[0].seq)
-            try:
-                self._blocks.append(data)
-            except OSError as error:
-                self._report("written", error)
+            while len(self._newest) >= BLOCK_ENTRIES:
+                block = self._newest[:BLOCK_ENTRIES]
+                del self._newest[:BLOCK_ENTRIES]
+                if not self._write(block):
+                    self.complete_from = seq_after(block[-1])
+
+    def _write(self, entries: list[Entry]) -> bool:
+        """Store one block, at the expense of the oldest; return whether that has worked."""
+        data = zlib.compress(pickle.dumps(entries, pickle.HIGHEST_PROTOCOL), level=1)
+        if len(data) > self._max_bytes:
+            return False
+        self._firsts.append(entries[0].seq)
+        oldest = self._blocks.first
+        try:
+            self._blocks.append(data)
+        except OSError as error:
+            self._report("written", error)
+            return False
+        finally:
+            del self._firsts[: self._blocks.first - oldest]
+        if self._blocks.first > oldest:
+            self.complete_from = max(self.complete_from, self._firsts[0])
+            self.error = "the disk is full" if self._blocks.is_disk_full else ""
+        return True
 
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries numbered `first` to `last`, with a `Skipped` for dropped ones."""
@@ -70,8 +86,8 @@ class EntryArchive:
     def _entries_around(self, first: int) -> Iterator[Entry]:
         """Yield the stored entries, beginning with the block that has entry `first`."""
         with self._lock:
-            start = max(self._blocks.first, bisect_right(self._firsts, first) - 1)
-            numbers = range(start, len(self._firsts))
+            passed = max(0, bisect_right(self._firsts, first) - 1)
+            numbers = range(self._blocks.first + passed, len(self._blocks))
             newest = self._newest.copy()
         for number in numbers:
             yield from self._read(number)
@@ -81,16 +97,13 @@ class EntryArchive:
         """Yield the entries of a block; none if it was dropped or lost."""
         with self._lock:
             try:
-                seq = self._firsts[number]
                 data = self._blocks.read(number)
             except LookupError:
                 return
             except OSError as error:
                 self._report("read", error)
                 return
-        for timed in decode_events(zlib.decompress(data)):
-            yield (entry := Entry(seq, *timed))
-            seq = seq_after(entry)
+        yield from pickle.loads(zlib.decompress(data))  # the file has no name, and is our own
 
     def _report(self, operation: str, error: OSError) -> None:
         if not self.error:
