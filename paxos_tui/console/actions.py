@@ -46,7 +46,8 @@ LAB_GROUPS: Final = (Group.LAB, Group.BRANCH, Group.LESSON)
 def reads_cursor(name: str) -> bool:
     """Return whether the result of an action depends on where the cursor stops."""
     readers = ("look.clear", "look.copy", "look.export_rows", "look.save_range", "time.step")
-    return name in readers or resolve(name)[0] is Group.WHY
+    lab_entries = ("enter.lab", "enter.what_if")
+    return name in (*readers, *lab_entries) or resolve(name)[0] is Group.WHY
 
 
 def resolve(name: str) -> tuple[Group, str]:

@@ -356,9 +356,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self.dialogs.warn(f"{reason}.")
         elif name == "why.here" and self.time.open_fold():
             return
-        elif reads_cursor(name) and not self.time.await_seek(partial(self.action_do, name, *args)):
-            self.dialogs.show_status("The cursor is still on its way. Wait, or any key cancels.")
-        else:
+        elif not reads_cursor(name) or self.time.await_seek(partial(self.action_do, name, *args)):
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()
                 if not self.timeline.is_now:
@@ -371,7 +369,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             return
         if reason := view_spec(self.timeline).refused_moves.get(name):
             self.dialogs.warn(reason)
-        else:
+        elif name == "lab.line" or self.time.await_seek(partial(self.action_do, name, *args)):
             getattr(self.handlers.in_lab[group](), method)(*args)
 
     @on(Do)
@@ -443,7 +441,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             self.dialogs.status_message,
         )
         is_covered = self.screen is not self.main
-        is_live = self.timeline.is_live and self.timeline.is_now
+        is_live = self.timeline.is_live and not self.timeline.player.playing
         step = heartbeat_step(self.timeline.view)
         last_step = self._heartbeat_step
         self._heartbeat_step = step
@@ -516,7 +514,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         return self.viewer.home.is_live and not self.viewer.home.is_indexed
 
     def _notes(self) -> list[str]:
-        notes = self.timeline.notes
+        notes = self.time.reading.notes + self.timeline.notes
         if self.submit is not None:
             notes += self.submit.notes()
         if self.cluster is not None and self.cluster.recording_error:

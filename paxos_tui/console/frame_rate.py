@@ -117,7 +117,7 @@ class FrameRateLimiter:
         Args:
             fingerprint: a value that changes on any activity other than heartbeats.
             covered: whether a dialog covers the main screen.
-            live: whether the screen follows a live cluster.
+            live: whether the screen shows a live cluster, at the present or paused.
             faults: a value that changes with the faults. After a key, that is painted at once.
         """
         now = self._clock()

@@ -1,19 +1,18 @@
 """A cursor that reconstructs the cluster's state at any event of a run.
 
 The cursor depends on neither the UI nor a clock. It never moves past the index, so the safety
-verdict is known for every position. Explanations take their evidence from the entries before it.
+verdict is known for every position.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from operator import itemgetter
 from typing import Final
 
-from paxos_engine import ClusterView, Entry, Evidence, Ladder, Place
+from paxos_engine import ClusterView, Entry, Ladder, Place
 from paxos_engine.journal.checkpoints import Checkpoints
 from paxos_tui.timeline.index import ROWS_KEPT, TraceIndex, ViewCheckpoint
 from paxos_tui.timeline.sources import Source, SourceReader
@@ -35,8 +34,8 @@ LOOKAHEAD_ENTRIES: Final = 1_000
 MIN_ROWS_ABOVE: Final = 100
 """Ladder rows that must be available above the cursor, if the run has that many."""
 
-EVIDENCE_ENTRIES: Final = 8_000
-"""Number of entries reread for an explanation. The view retains rare older events."""
+MAX_STEP_ENTRIES: Final = 2_048
+"""Entries that a step back applies at once. If it needs more, it goes on as a seek."""
 
 
 class EntryCache:
@@ -238,14 +237,13 @@ class Cursor:
         return following is not None
 
     def back(self) -> bool:
-        """Go one event back; return whether there was one."""
+        """Go one event back, or begin a seek there; return whether there was one."""
         self._clear_target()
         line = self.place.line - 1
         if line < self.source.start.line:
             return False
-        self._rewind(line)
-        while self._advance(line):
-            pass
+        self.target = SeekTarget("the previous event", lambda: line, "previous event")
+        self._seek_step(self.target, MAX_STEP_ENTRIES)
         return True
 
     # --- incremental seeks ---------------------------------------------------------------
@@ -440,26 +438,3 @@ def _covers(ladder: Ladder, seq: int) -> bool:
     if not ladder.dropped:
         return True
     return len(rows) > MIN_ROWS_ABOVE and rows[MIN_ROWS_ABOVE].seq <= seq
-
-
-def gather_evidence(cursor: Cursor, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
-    """Return the evidence at the cursor, and the entries that it was built from.
-
-    Args:
-        cursor: the position to explain.
-        instance: if given, the window moves back to include this instance's first event.
-    """
-    index = cursor.index
-    last = cursor.place.line
-    first = max(cursor.source.start.line, last - EVIDENCE_ENTRIES)
-    if instance is not None:
-        first = min(first, index.first_line_of.get(instance) or first)
-    start = index.place_before(first) or cursor.source.start
-    # An old checkpoint may lie far before `first`.
-    reader = cursor.source.read(start)
-    recent = deque([start.entry], 2 * EVIDENCE_ENTRIES)
-    end = min(last, first + EVIDENCE_ENTRIES)
-    while (entry := next(reader, None)) is not None and reader.line <= end:
-        recent.append(entry)
-    entries = list(recent)
-    return Evidence(cursor.view, entries), entries

@@ -32,13 +32,16 @@ from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.outline import RunOutline
 from paxos_tui.live_cluster import ObservedCluster
+from paxos_tui.timeline.evicted import EvictedCache
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.milestones import MilestoneFinder
 from paxos_tui.timeline.sources import LiveSource, Source
 
 INSTANCES_KEPT: Final = 2_000
 MESSAGES_KEPT: Final = 2_000
-"""Minimum history in a view; seek back for older items. This bounds a checkpoint's size."""
+"""Minimum history in a view. This bounds a checkpoint's size."""
+
+EVICTED_TEXT: Final = "are read again when you select one"
 
 ROWS_KEPT: Final = 300
 """Rows of the ladder that a checkpoint keeps."""
@@ -94,6 +97,7 @@ class ViewCheckpoint(Packable[ViewState]):
         super().__init__(ViewState(view, ladder))
         self.place = place
         self.ladder_place = ladder_place or place
+        self.oldest_instance = view.matrix.oldest
 
 
 class TraceIndex:
@@ -112,6 +116,8 @@ class TraceIndex:
     ) -> None:
         self.place = start
         self.view = view
+        self.evicted = EvictedCache()
+        self.evicted.fallback = view.replace_older(self.evicted.matrix_of, EVICTED_TEXT)
         self.view.messages = MessageLog(MESSAGES_KEPT)
         self.ladder = Ladder()
         assert isinstance(start.entry.event, Header), "a trace begins with its header"
@@ -159,6 +165,10 @@ class TraceIndex:
         """Return the nearest position up to `line` from which the source can be read."""
         found = self.checkpoints.before(line)
         return found[1].place if found is not None else None
+
+    def has_line(self, line: int) -> bool:
+        """Return whether the source can still be read from `line` on."""
+        return True
 
     def line_of(self, seq: int) -> int | None:
         """Return the line of event `seq`, if that is known without reading the source."""
@@ -212,9 +222,7 @@ class RecordedIndex(TraceIndex):
         self._ended = False
         self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
         self._checker = SafetyChecker.of(source.header)
-        super().__init__(
-            source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
-        )
+        super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
         self._check(source.start.entry)
 
     @property
@@ -335,6 +343,10 @@ class LiveIndex(TraceIndex):
     def place_before(self, line: int) -> Place | None:
         """Return the position of `line` itself if it is there: reading needs no checkpoint."""
         return self.source.place_at(line) or super().place_before(line)
+
+    def has_line(self, line: int) -> bool:
+        """Return whether the archive still reaches back to `line`."""
+        return line > self.source.complete_from
 
     def describe_reach(self) -> str:
         """Return how far back the cursor can go, and why; "" if it can go to the start."""

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from paxos_engine import ClusterView, Entry, Header, Place, Skipped, Violation
 from paxos_engine.trace.store.archive import EntryArchive
+from paxos_tui.timeline.evicted import EvictedCache
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
 from paxos_tui.timeline.sources import SourceReader, SparseReader
@@ -92,6 +93,7 @@ class IndexSnapshot(NamedTuple):
     milestones: array[int]
     first_line_of: FirstLines
     archive: EntryArchive | None
+    evicted: EvictedCache
 
     @classmethod
     def of(cls, index: TraceIndex) -> IndexSnapshot:
@@ -102,7 +104,11 @@ class IndexSnapshot(NamedTuple):
             if line == checkpoint.place.entry.seq + 1
         ]
         return cls(
-            checkpoints, index.milestones.lines[:], index.first_line_of.copy(), index.archive
+            checkpoints,
+            index.milestones.lines[:],
+            index.first_line_of.copy(),
+            index.archive,
+            index.evicted,
         )
 
 
@@ -116,9 +122,7 @@ class LabIndex(TraceIndex):
     """
 
     def __init__(self, source: LabSource, known: IndexSnapshot | None, shared: int) -> None:
-        super().__init__(
-            source.start, ClusterView(past="are seen by going back", kept=INSTANCES_KEPT)
-        )
+        super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
         self.checkpoints.keep = source.begins + 1  # where every branch begins
         self._source = source
         self._entries: Iterator[Entry] | None = None
@@ -140,6 +144,7 @@ class LabIndex(TraceIndex):
             usable = older[:: math.ceil(len(older) / half)] + usable[-half:]
         for checkpoint in usable:
             self.checkpoints.add(checkpoint.place.line, checkpoint)
+        self.evicted = known.evicted  # which the views of those checkpoints ask
         self.place = usable[-1].place
         (view, ladder) = usable[-1].load()
         self.view = view.copy()

@@ -195,8 +195,12 @@ class TimelineLog:
         cursor = timeline.cursor
         if self.is_folded:
             self._update_layout()
+        before = timeline.seq
+        ladder = self.ladder()
         moved = cursor.step() if step > 0 else cursor.back()
-        if self.is_folded and not cursor.follows:  # the lines stay where they are
+        if timeline.is_seeking:
+            self._selection = Selection(before - 1, before - 1, ladder, cursor.moves)
+        elif self.is_folded and not cursor.follows:  # the lines stay where they are
             self._selection = Selection(timeline.seq, timeline.seq, self.ladder(), cursor.moves)
         return moved
 

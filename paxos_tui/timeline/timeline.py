@@ -27,11 +27,12 @@ from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import sentence, visible
-from paxos_tui.timeline.cursor import Cursor, gather_evidence
+from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.player import Narration, TimelinePlayer
+from paxos_tui.timeline.rereading import Steps, gather_evidence
 from paxos_tui.timeline.sources import Source
 from paxos_tui.timeline.verdict import SafetyVerdict
 
@@ -316,9 +317,9 @@ class Timeline:
     def _why_missing(self) -> str:
         return ""
 
-    def evidence(self, instance: int | None = None) -> tuple[Evidence, list[Entry]]:
+    def evidence(self, instance: int | None = None) -> Steps[tuple[Evidence, list[Entry]]]:
         """Return the evidence at the cursor and its entries, reaching back to `instance`."""
-        evidence, entries = gather_evidence(self.cursor, instance)
+        evidence, entries = yield from gather_evidence(self.cursor, instance)
         evidence.rules = self.rules_played
         return evidence, entries
 

@@ -31,6 +31,15 @@ def shrink_caches(monkeypatch) -> None:
     monkeypatch.setattr(index, "ROWS_KEPT", 20)
 
 
+def finished(steps):
+    """Run all steps of a generator, and return its result."""
+    try:
+        while True:
+            next(steps)
+    except StopIteration as stop:
+        return stop.value
+
+
 def run_with_faults(rounds: int, past_bytes: int = 0):
     """Return the timeline and the entries of a load, in which A1 fails and recovers in turn."""
     cluster = new_cluster(ClusterConfig(past_bytes=past_bytes))

@@ -285,7 +285,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
 
     def new_view(self, kept: int | None = None) -> ClusterView:
         """Return an empty view that keeps at least `kept` instances."""
-        return ClusterView(past="are seen by going back", kept=kept)
+        return ClusterView(kept=kept)
 
     # --- inside --------------------------------------------------------------------------
 

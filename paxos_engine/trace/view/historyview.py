@@ -32,6 +32,14 @@ class HistoryView:
         self.matrix = Matrix(kept)
         self.before_trace = 0  # instances that were applied before this trace began
 
+    def replace_older(
+        self, older: Callable[[int], Matrix | None], past: str
+    ) -> Callable[[int], Matrix | None]:
+        """Load evicted instances with `older` from now on; return the previous function."""
+        previous = self._evicted_instances.load
+        self._evicted_instances = _EvictedInstances(older, past)
+        return previous
+
     @property
     def leaders(self) -> list[NodeView]:
         """The leaders, in ascending rank."""
@@ -53,6 +61,8 @@ class HistoryView:
         if matrix is None:
             return Cell(CellState.UNSEEN)
         cell = matrix.cell(node, instance)
+        if matrix is not self.matrix:
+            cell = self._updated(cell, node, instance)
         holder = self.nodes.get(node)
         if holder is None:
             return cell
@@ -76,6 +86,18 @@ class HistoryView:
         if holder.role == "leader":
             return self._leaders_cell(holder, instance)
         return cell
+
+    def _updated(self, cell: Cell, node: str, instance: int) -> Cell:
+        """Correct an evicted cell, if its node has gained or lost the chosen value since."""
+        coverage = self.matrix.coverage
+        value = self.chosen_value(instance)
+        if value is None or node not in coverage.lacking or not coverage.chosen.span_of(instance):
+            return cell
+        had_value = cell.value == value and cell.state is not CellState.PROPOSED
+        if instance not in coverage.lacking[node]:
+            return cell if had_value else decided_cell(None, value)
+        is_lost = had_value and instance >= self.matrix.complete_from
+        return EMPTY_CELL if is_lost else cell
 
     def _leaders_cell(self, leader: NodeView, instance: int) -> Cell:
         """Infer a leader's cell for an instance about which it has emitted no event."""
@@ -123,8 +145,11 @@ class HistoryView:
     def known_by(self, instance: int) -> int:
         """Return how many leaders have learned `instance`."""
         matrix = self._matrix_of(instance)
+        if matrix is not self.matrix:
+            states = (self.cell(node.name, instance).state for node in self.leaders)
+            return sum(state in (CellState.CHOSEN, CellState.NOOP) for state in states)
         applied = [node.name for node in self.leaders if node.applied_up_to >= instance]
-        return matrix.known_by(instance, applied) if matrix else 0
+        return matrix.known_by(instance, applied)
 
     def is_incomplete(self, instance: int) -> bool:
         """Return whether events about `instance` may be missing, so that absence proves nothing."""

@@ -33,6 +33,7 @@ from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.timeline.lab import as_lab
+from paxos_tui.timeline.rereading import Steps
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
@@ -61,11 +62,11 @@ class ExplainHandler(Handler):
                 self._stretch(stretch)
         elif isinstance(table, InstanceTable) and table.instance_at_cursor:
             of_node = isinstance(table, NodeTable)
-            self._instance(table.instance_at_cursor, in_focus if of_node else "")
+            self._seek.read(self._instance(table.instance_at_cursor, in_focus if of_node else ""))
         elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
-            self._instance(table.gap_at_cursor.first)
+            self._seek.read(self._instance(table.gap_at_cursor.first))
         elif isinstance(table, MessageLogPane) and table.message_at_cursor is not None:
-            self._event(table.message_at_cursor.seq)
+            self._seek.read(self._event(table.message_at_cursor.seq))
         elif isinstance(table, ClientPane) and self.timeline.view.pending:
             self.wait()
         elif isinstance(table, DiskPane | HeartbeatPane | StatePane):
@@ -74,7 +75,7 @@ class ExplainHandler(Handler):
                 view.leaders if isinstance(table, StatePane) else [*view.leaders, *view.acceptors]
             )
             name = rows[table.cursor].name if table.cursor < len(rows) else in_focus
-            self._show(explain_node(self.timeline.evidence()[0], name))
+            self._seek.read(self._node(name))
         elif main.active in HEADINGS:
             main.explain(None, headings=main.active)
         else:
@@ -82,8 +83,7 @@ class ExplainHandler(Handler):
 
     def node(self) -> None:
         """Explain the selected node's status and its column header."""
-        explanation = explain_node(self.timeline.evidence()[0], self.main.selected_node)
-        self._show(explanation, headings="heads")
+        self._seek.read(self._node(self.main.selected_node, headings="heads"))
 
     def wait(self) -> None:
         """Explain why the oldest pending command is waiting."""
@@ -92,13 +92,11 @@ class ExplainHandler(Handler):
             self.dialogs.show_status("No command is waiting.")
             return
         oldest = next(iter(view.pending.values()))
-        self._show(explain_command(self.timeline.evidence()[0], oldest.client, oldest.sequence))
+        self._seek.read(self._command(oldest.client, oldest.sequence))
 
     def message(self, ident: str) -> None:
         """Explain why the message `ident` was sent."""
-        _, entries = self.timeline.evidence()
-        sent = (e.seq for e in entries if isinstance(e.event, Sent) and e.event.message == ident)
-        self._event(next(sent, -1))
+        self._seek.read(self._message(ident))
 
     # --- internals -----------------------------------------------------------------------
 
@@ -107,35 +105,52 @@ class ExplainHandler(Handler):
         timeline = self.timeline
         row = timeline.log.selected_line()
         if instance := self._seek.sought_instance:  # a row may cover many instances
-            self._instance(instance)
+            self._seek.read(self._instance(instance))
         elif row is None and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
         elif not isinstance(row, Row):
             self.dialogs.warn("There is no row to explain.")
         elif row.violation is not None:
-            self._violation(Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence)
+            self._seek.read(
+                self._violation(
+                    Entry(row.seq, row.t, row.node, row.violation), row.violation.evidence
+                )
+            )
         else:
-            self._event(row.sent or row.seq)
+            self._seek.read(self._event(row.sent or row.seq))
 
-    def _violation(self, found: Entry, proof: Sequence[int]) -> None:
+    def _node(self, name: str, headings: str = "") -> Steps[None]:
+        evidence, _ = yield from self.timeline.evidence()
+        self._show(explain_node(evidence, name), headings=headings)
+
+    def _command(self, client: str, sequence: int) -> Steps[None]:
+        evidence, _ = yield from self.timeline.evidence()
+        self._show(explain_command(evidence, client, sequence))
+
+    def _message(self, ident: str) -> Steps[None]:
+        _, entries = yield from self.timeline.evidence()
+        sent = (e.seq for e in entries if isinstance(e.event, Sent) and e.event.message == ident)
+        yield from self._event(next(sent, -1))
+
+    def _violation(self, found: Entry, proof: Sequence[int]) -> Steps[None]:
         """Name the invariant, and explain the step that broke it."""
-        evidence, entries = self.timeline.evidence()
+        evidence, entries = yield from self.timeline.evidence()
         title, *reasons = explain_event(evidence, found).lines
         if steps := [entry for entry in entries if entry.seq in proof]:
             reasons += explain_event(evidence, steps[-1]).lines
         self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
 
-    def _event(self, seq: int) -> None:
-        evidence, entries = self.timeline.evidence()
+    def _event(self, seq: int) -> Steps[None]:
+        evidence, entries = yield from self.timeline.evidence()
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
             self.dialogs.warn("This happened too long ago to be explained.")
         else:
             self._show(explain_event(evidence, entry))
 
-    def _instance(self, instance: int, node: str = "") -> None:
+    def _instance(self, instance: int, node: str = "") -> Steps[None]:
         """Explain an instance, or its state on `node` if one is given."""
-        evidence, _ = self.timeline.evidence(instance)
+        evidence, _ = yield from self.timeline.evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
             return

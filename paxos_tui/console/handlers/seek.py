@@ -10,12 +10,13 @@ from typing import Final
 
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
+from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
-MAX_WAIT_SECONDS: Final = 2.0
-"""How long a key that needs the cursor's final position holds up later keys."""
+MAX_WAIT_SECONDS: Final = 0.1
+"""The CPU time for which a key holds up later keys. The rest of its work runs in slices."""
 
 WORK_SECONDS: Final = 0.05
 """Time spent seeking before the first repaint, so that short seeks appear instant."""
@@ -45,6 +46,7 @@ class SeekHandler(Handler):
 
     def __init__(self, ui: Ui) -> None:
         super().__init__(ui)
+        self.reading = Reading(ui)
         self._slice_scheduled = False  # the next slice of work is already scheduled
         self._violation_pending = False  # show the violation when the cursor reaches it
         self._violation_shown = False  # playback started after the violation
@@ -212,6 +214,7 @@ class SeekHandler(Handler):
         if not self._reach_shown and (reach := timeline.describe_reach()):
             self._reach_shown = True
             self.dialogs.show_status(visible(sentence(reach), full=True), background=True)
+        self.reading.start_for_selection()
         if not self._slice_scheduled:
             self._work()
 
@@ -228,13 +231,36 @@ class SeekHandler(Handler):
         Otherwise `retry` is called when the cursor arrives, unless other input comes first.
         """
         if self.timeline.is_seeking:
-            self._seek_and_paint(MAX_WAIT_SECONDS)
+            self._hold_keys_while(lambda: self.timeline.is_seeking)
+            self.viewer.repaint()
         if self.timeline.is_seeking:
             self._waiting_key = retry
+            self.dialogs.show_status("The cursor is still on its way. Wait, or any key cancels.")
         return not self.timeline.is_seeking
 
+    def read(self, steps: Iterator[None]) -> None:
+        """Do the work of a key: at once if it is quick, or else in slices until other input."""
+        self.reading.start_for_key(steps)
+        self._hold_keys_while(lambda: self.reading.is_busy)
+        if self.reading.is_busy:
+            self.dialogs.clear_status()
+            self.viewer.repaint()
+
+    def _hold_keys_while(self, is_busy: Callable[[], bool]) -> None:
+        """Work for a moment, and schedule the rest.
+
+        It counts CPU time, so that keys that were typed ahead are not lost on a busy machine.
+        """
+        self._rest_until = 0.0
+        cpu_clock = self.viewer.runner.cpu_clock
+        end = cpu_clock() + MAX_WAIT_SECONDS
+        while is_busy() and cpu_clock() < end:
+            self._work_once()
+        self._schedule_slice(is_busy())
+
     def forget_waiting_key(self) -> None:
-        """Cancel a key that waits for the cursor. It could take the focus from a later prompt."""
+        """Cancel a key that is not done yet. It could take the focus from a later prompt."""
+        self.reading.cancel_key()
         if self._waiting_key is not None:
             self._waiting_key = None
             self.dialogs.clear_status()
@@ -301,13 +327,20 @@ class SeekHandler(Handler):
     def _run_slice(self) -> None:
         self._slice_scheduled = False
         if self.main.is_fully_mounted:
-            was_seeking = self.timeline.is_seeking
+            was_busy = self._is_busy
             self._work()
-            if was_seeking and not self.timeline.is_seeking:
+            if was_busy and not self._is_busy:
                 self.viewer.repaint()
 
+    @property
+    def _is_busy(self) -> bool:
+        return self.timeline.is_seeking or self.reading.is_busy
+
     def _work_once(self) -> bool:
-        """Seek or index one chunk; return whether work may remain."""
+        """Seek, read or index one chunk; return whether work may remain."""
+        if self.reading.is_busy and not self.timeline.is_seeking:
+            self.reading.step()
+            return True
         was_opening = self.timeline.is_opening
         was_seeking = self.timeline.is_seeking
         has_more = self.timeline.work_once()

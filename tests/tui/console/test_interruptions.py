@@ -83,3 +83,14 @@ async def test_redraw_sends_every_line_again_even_under_a_dialog(
         await console.press("number_sign", "backslash")
         assert await redraws("ctrl+l")
         assert console.app.screen.query_one(Input).value == "\\"
+
+
+async def test_a_paused_console_has_the_budget_for_repaints_but_playback_does_not(monkeypatch):
+    async with open_console((80, 24)) as console:
+        is_due = Mock(wraps=console.app._frame_rate.is_due)
+        monkeypatch.setattr(console.app._frame_rate, "is_due", is_due)
+        await console.until(lambda: console.view.now > 1)
+        await console.press("home")
+        assert is_due.call_args.kwargs["live"]
+        await console.press("space")
+        assert not is_due.call_args.kwargs["live"]

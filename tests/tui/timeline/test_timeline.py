@@ -19,6 +19,7 @@ from tests.bundled_scenarios import played
 from tests.runtime.driving import new_cluster, submit_all
 from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
+from tests.tui.long_runs import finished
 from tests.virtual_time import VirtualTime
 
 CLUSTER_ACTIONS = ("submit.", "nodes.", "network.")
@@ -214,7 +215,7 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
     monkeypatch.setattr(index, "RECENT_VIEW_SPACING", CACHE_SIZE)
     monkeypatch.setattr(index, "CHECKPOINT_SPACING", EVERYTHING)  # as rare as under heavy load
     monkeypatch.setattr(index, "CHECKPOINT_TIME_RATIO", 0)
-    monkeypatch.setattr("paxos_tui.timeline.cursor.EVIDENCE_ENTRIES", CACHE_SIZE)
+    monkeypatch.setattr("paxos_tui.timeline.rereading.EVIDENCE_ENTRIES", CACHE_SIZE)
     cluster = new_cluster(ClusterConfig())
     timeline = LiveTimeline(cluster)
     reader = cluster.trace.reader()
@@ -246,7 +247,7 @@ def test_going_back_from_a_busy_present_replays_little_even_after_the_run_has_mo
         go_to(timeline, seq)
         assert applied.count(ClusterView) <= 2 * CACHE_SIZE
         assert applied.count(Ladder) == max(0, seq - present)
-        assert timeline.evidence()[1] == entries[seq - CACHE_SIZE : seq + 1]
+        assert finished(timeline.evidence())[1] == entries[seq - CACHE_SIZE : seq + 1]
         view = ClusterView(kept=index.INSTANCES_KEPT)
         view.messages = MessageLog(index.MESSAGES_KEPT)
         view.apply_all(entries[: seq + 1])

@@ -74,7 +74,6 @@ class EntryHandler(JobHandler):
     def _row(self) -> Row | None:
         """Stop the cursor, and return its row."""
         self.timeline.halt()
-        self.timeline.finish_seek()
         line = self.timeline.log.selected_line()
         return line if isinstance(line, Row) else None
 

@@ -85,7 +85,6 @@ class MoveHandler(LabHandler):
 
     def message(self, verb: str) -> None:
         """Deliver, lose or double the selected message."""
-        self.timeline.finish_seek()
         if (message := self.timeline.choices.message) is not None:
             self.do(message.move(verb))
         else:
@@ -93,7 +92,6 @@ class MoveHandler(LabHandler):
 
     def row(self, verb: str) -> None:
         """Deliver or lose the messages of the selected row, or run its wait."""
-        self.timeline.finish_seek()
         choice = self.timeline.choices.choice
         if choice is None:
             self.refuse("No message is in flight.")

@@ -1,0 +1,117 @@
+"""Reads earlier events again: the evidence for an explanation, and evicted instances.
+
+Both can take long, so they are generators that yield after each bit of work.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Generator, Iterator
+from typing import Final, TypeAlias, TypeVar
+
+from paxos_engine import ClusterView, Entry, Evidence, Place
+from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.evicted import EvictedBlock
+
+T = TypeVar("T")
+
+Steps: TypeAlias = Generator[None, None, T]
+"""Work that can be interrupted at each `yield`, and returns a `T`."""
+
+EVIDENCE_ENTRIES: Final = 8_000
+"""Number of entries reread for an explanation. The view retains rare older events."""
+
+LEAD_IN_ENTRIES: Final = 1_000
+"""Entries before the first one about an instance, which show where its value came from."""
+
+STEP_ENTRIES: Final = 500
+
+
+def gather_evidence(
+    cursor: Cursor, instance: int | None = None
+) -> Steps[tuple[Evidence, list[Entry]]]:
+    """Return the evidence at the cursor, and the entries that it was built from.
+
+    Args:
+        cursor: the position to explain. It may move on meanwhile.
+        instance: if given, the window moves back to include this instance's first event.
+    """
+    index = cursor.index
+    view = cursor.view.copy()
+    last = cursor.place.line
+    first = last - EVIDENCE_ENTRIES
+    if instance is not None:
+        yield from read_instance(cursor, instance)
+        if instance < view.matrix.oldest and (block := index.evicted.block_of(instance)):
+            view.takeovers = block.takeovers  # the view may have evicted those too
+        if begins := index.first_line_of.get(instance):
+            first = min(first, begins - LEAD_IN_ENTRIES)
+            last = min(last, begins + EVIDENCE_ENTRIES)
+    start = index.place_before(first) or cursor.source.start
+    recent = deque([start.entry], 2 * EVIDENCE_ENTRIES)  # `start` may lie far before `first`
+    for places in _read(cursor, start, last):
+        recent.extend(place.entry for place in places)
+        yield
+    entries = list(recent)
+    return Evidence(view, entries), entries
+
+
+def needs_reading(cursor: Cursor, instance: int) -> bool:
+    """Return whether the view at the cursor lacks an instance that `read_instance` may find."""
+    evicted = cursor.index.evicted
+    return (
+        evicted.gone_before <= instance < cursor.view.matrix.oldest
+        and cursor.index.first_line_of.get(instance) is not None
+        and evicted.block_of(instance) is None
+    )
+
+
+def read_instance(cursor: Cursor, instance: int) -> Steps[None]:
+    """Make an evicted instance available to the views of the run, with its neighbours."""
+    if not needs_reading(cursor, instance):
+        return
+    index = cursor.index
+    block = None
+    if index.has_line(index.first_line_of.get(instance) or 0):
+        block = yield from _replay_to_eviction(cursor, instance)
+    if block is None:
+        index.evicted.gone_before = instance + 1
+    else:
+        index.evicted.blocks.append(block)
+
+
+def _replay_to_eviction(cursor: Cursor, instance: int) -> Steps[EvictedBlock | None]:
+    """Continue the last checkpoint that has not evicted `instance`, until it does."""
+    index = cursor.index
+    *_, start = (found for _, found in index.checkpoints if found.oldest_instance <= instance)
+    view = start.load().view.copy()
+    for places in _read(cursor, start.place, cursor.place.line):
+        yield
+        entries = [entry for place in places for entry in index.entries_at(place)]
+        before = view.copy()
+        for count, entry in enumerate(entries):
+            view.apply(entry)
+            if view.matrix.oldest > instance:
+                before.apply_all(entries[:count])
+                return _block(before, range(before.matrix.oldest, view.matrix.oldest))
+    return None
+
+
+def _block(view: ClusterView, instances: range) -> EvictedBlock:
+    matrix = view.matrix
+    # What was still open may have been chosen since, so its absence proves nothing.
+    last_open = next((at for at in reversed(instances) if at not in matrix.chosen), 0)
+    matrix.complete_from = max(matrix.complete_from, last_open + 1)
+    return EvictedBlock(instances, matrix, view.takeovers)
+
+
+def _read(cursor: Cursor, start: Place, last_line: int) -> Iterator[list[Place]]:
+    """Yield the positions after `start`, up to `last_line`, in lists for one step each."""
+    reader = cursor.source.read(start)
+    places: list[Place] = []
+    while (entry := next(reader, None)) is not None and reader.line <= last_line:
+        places.append(Place(reader.line, entry))
+        if len(places) == STEP_ENTRIES:
+            yield places
+            places = []
+    yield places
