@@ -13,7 +13,7 @@ from benchmarks.headline import Metric
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
 from benchmarks.report import Results, format_spread, markdown, number
-from benchmarks.ui import console, console_memory, jumps, keys
+from benchmarks.ui import console, console_memory, jumps, keys, old_moments
 from paxos_tui.console.handlers.submit import MAX_RATE
 
 
@@ -87,6 +87,10 @@ def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
 
+def _looking_back(row: str, unit: str = keys.SLOWEST) -> Metric:
+    return Metric(f"looking back, {row}", "uptime", old_moments.TITLE, row, unit)
+
+
 def _serve(unit: str) -> Metric:
     return Metric(f"`serve`, {serve.CLASS}", "serve", serve.TITLE, serve.CLASS, unit)
 
@@ -136,6 +140,16 @@ AIMS: Final = (
     Aim(_uptime(console_memory.WORKLOAD, console_memory.PAUSE), "at most", 100),
     Aim(_uptime(console_memory.IDLE, console_memory.PEAK), "at most", 80),
     Aim(_uptime(console_memory.IDLE, console_memory.PAUSE), "at most", 100),
+    Aim(_uptime(console_memory.WORKLOAD, console_memory.CPU), "at most", 1, BASELINE),
+    Aim(_uptime(console_memory.WORKLOAD, console_memory.PEAK), "at most", 1, BASELINE),
+    Aim(_looking_back(old_moments.FAULT), "at most", 300),
+    Aim(_looking_back(old_moments.ENTER), "at most", 500),
+    Aim(_looking_back(old_moments.MOMENT), "at most", 1_500),
+    Aim(_looking_back(old_moments.LAB), "at most", 10_000),
+    *(
+        Aim(_looking_back(row, old_moments.AGE_RATIO), "at most", 2)
+        for row in (old_moments.FAULT, old_moments.ENTER, old_moments.MOMENT)
+    ),
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
     Aim(FETCH, "at most", 10),

@@ -69,8 +69,8 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "rot": Benchmark("detection of flipped bits in the log", bit_rot.measure),
     "console": Benchmark("first paint, key to paint, CPU, against a bare app", console.measure),
     "jumps": Benchmark("the console's far jumps, with CPU and memory", console.measure_jumps),
-    "uptime": Benchmark("a console's memory and pauses over 30 minutes", console_memory.measure),
-    "heavy": Benchmark("the same at 200/s, attach, replay and lab", console_memory.measure_heavy),
+    "uptime": Benchmark("a console for 30 minutes, and looking back", console_memory.measure),
+    "heavy": Benchmark("memory at 200/s, attach, replay and lab", console_memory.measure_heavy),
 }
 
 

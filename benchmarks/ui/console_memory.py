@@ -1,4 +1,4 @@
-"""Resident memory and the longest pause of a real console that is left running in a pty."""
+"""Memory, CPU use and the longest pause of a real console that is left running in a pty."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from benchmarks.measuring import versions
 from benchmarks.measuring.harness import Progress, Sample, Table, make_rows
 from benchmarks.measuring.scale import Scale
 from benchmarks.systems import processes
-from benchmarks.ui import console, pauses, terminal
+from benchmarks.ui import console, old_moments, pauses, terminal
 from paxos_engine.distributed.spec import Options
 
 TITLE: Final = "a console that is left running"
@@ -27,13 +27,17 @@ RATE: Final = 20
 """The commands a second that the key `w` submits."""
 
 WORKLOAD: Final = f"{RATE} commands/s"
+WITH_FAULTS: Final = f"{WORKLOAD}, with faults"
 IDLE: Final = "idle"
 
 PEAK: Final = "peak MB"
 GROWTH: Final = "MB grown in 2nd half"
+CPU: Final = "% of a core"
 PAUSE: Final = "pause, CPU ms"
 
 SECONDS: Final = {"quick": 2.0, "usual": 1_800.0, "long": 7_200.0}
+FAULTS: Final = {"quick": 2, "usual": 30, "long": 120}
+JUMPS_PER_PERIOD: Final = {"quick": 1, "usual": 12, "long": 24}
 HEAVY_SECONDS: Final = {"quick": 2.0, "usual": 180.0, "long": 1_800.0}
 RECORDED_COMMANDS: Final = {"quick": 200, "usual": 20_000, "long": 200_000}
 
@@ -51,13 +55,24 @@ NOTES: Final = (
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Yield the table of a console with the workload and an idle one, which run side by side."""
+    """Yield the table of consoles that run side by side, and that of looking back in one."""
     seconds = SECONDS[scale.name]
-    progress(f"two consoles for {seconds:,.0f} s")
-    with ThreadPoolExecutor() as pool:
+    faults = FAULTS[scale.name]
+    progress(f"consoles for {seconds:,.0f} s")
+    with _watched(()) as (screen, log), ThreadPoolExecutor() as pool:
         runs = {WORKLOAD: pool.submit(live, seconds, RATE), IDLE: pool.submit(live, seconds, 0)}
-        rows = make_rows({name: [run.result()] for name, run in runs.items()})
-    yield Table(f"{TITLE} for {seconds:,.0f} s", rows, list(NOTES))
+        if scale.baseline:
+            runs[versions.BASELINE] = pool.submit(live, seconds, RATE, root=scale.baseline)
+        console.set_workload(screen, RATE)
+        faulty = _sample(screen, log, seconds, [old_moments.FAULT_KEY], seconds / faults)
+        while not all(run.done() for run in runs.values()):
+            screen.drain(0.1)
+        samples = {name: [run.result()] for name, run in runs.items()} | {WITH_FAULTS: [faulty]}
+        rows = make_rows(samples, [versions.BASELINE])
+        yield Table(f"{TITLE} for {seconds:,.0f} s", rows, list(NOTES))
+        progress(old_moments.TITLE)
+        times = old_moments.measure(screen, seconds, faults, JUMPS_PER_PERIOD[scale.name])
+    yield Table(old_moments.TITLE, make_rows({name: [sample] for name, sample in times.items()}))
 
 
 def measure_heavy(scale: Scale, progress: Progress) -> Iterator[Table]:
@@ -77,9 +92,11 @@ def measure_heavy(scale: Scale, progress: Progress) -> Iterator[Table]:
     yield table
 
 
-def live(seconds: float, rate: int, arguments: Sequence[str] = ()) -> Sample:
-    """Watch a console that submits `rate` commands a second."""
-    with _watched(arguments) as (screen, log):
+def live(
+    seconds: float, rate: int, arguments: Sequence[str] = (), root: Path | None = None
+) -> Sample:
+    """Watch a console that submits `rate` commands a second; `root` has another version."""
+    with _watched(arguments, root) as (screen, log):
         if rate:
             console.set_workload(screen, rate)
         return _sample(screen, log, seconds)
@@ -107,35 +124,43 @@ def lab(seconds: float) -> Sample:
 
 
 @contextmanager
-def _watched(arguments: Sequence[str]) -> Iterator[tuple[terminal.Terminal, Path]]:
+def _watched(
+    arguments: Sequence[str], root: Path | None = None
+) -> Iterator[tuple[terminal.Terminal, Path]]:
     """Yield a console that has started, and the log of its pauses."""
     with tempfile.TemporaryDirectory() as directory:
         log = Path(directory) / "pauses.log"
         command = (sys.executable, "-m", "benchmarks.ui.pauses", str(log), *arguments)
-        with terminal.started(command) as screen:
+        with terminal.started(command, root) as screen:
             screen.wait_for(console.READY)
             screen.drain(1.0)
             yield screen, log
 
 
 def _sample(
-    screen: terminal.Terminal, log: Path, seconds: float, keys: Sequence[str] = ("",)
+    screen: terminal.Terminal,
+    log: Path,
+    seconds: float,
+    keys: Sequence[str] = ("",),
+    interval: float = 0.5,
 ) -> Sample:
-    """Read the memory at intervals, and press the next of `keys` twice a second."""
+    """Read the memory at intervals, and press the next of `keys` every `interval` seconds."""
+    cpu_before = screen.cpu_seconds()
     began = time.monotonic()
     presses = cycle(keys)
     readings: list[float] = []
     pressed = 0
     for reading in range(1, READINGS + 1):
         while (elapsed := time.monotonic() - began) < seconds * reading / READINGS:
-            if pressed <= 2 * elapsed:
+            if pressed * interval <= elapsed:
                 screen.press(next(presses))
                 pressed += 1
             screen.drain(min(0.1, seconds / READINGS))
         readings.append(screen.memory() / 1e6)
     found = [pause for pause in pauses.read_log(log) if pause.began >= began]
     peak = screen.peak_memory()  # without it, the largest reading is the peak
-    return summarize(readings, found) | ({PEAK: peak / 1e6} if peak else {})
+    cpu = 100 * (screen.cpu_seconds() - cpu_before) / (time.monotonic() - began)
+    return summarize(readings, found) | {CPU: cpu} | ({PEAK: peak / 1e6} if peak else {})
 
 
 def summarize(readings: Sequence[float], found: Sequence[pauses.Pause]) -> dict[str, float]:

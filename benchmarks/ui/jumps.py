@@ -30,12 +30,17 @@ def time_far_jumps(terminal: Terminal, run_seconds: float) -> Sample:
     """Jump from the present to early times, and measure until all panes show them."""
     seconds = []
     for share in TARGETS:
-        terminal.time_key("#", keys.shows("Go to an instance"))
-        target = f"{share * run_seconds:.2f}s"
-        terminal.time_key(target, keys.shows(target))
-        seconds.append(terminal.time_key("\r", keys.selected_row, keys.SEEKING))
-        _return_to_present(terminal)
+        seconds.append(time_jump(terminal, share * run_seconds))
+        return_to_present(terminal)
     return {MEAN: statistics.fmean(seconds) * 1e3, keys.SLOWEST: max(seconds) * 1e3}
+
+
+def time_jump(terminal: Terminal, moment: float) -> float:
+    """Jump from the present to a time in seconds, and return how many seconds that takes."""
+    terminal.time_key("#", keys.shows("Go to an instance"))
+    target = f"{moment:.2f}s"
+    terminal.time_key(target, keys.shows(target))
+    return terminal.time_key("\r", keys.selected_row, keys.SEEKING)
 
 
 def time_key_after_swipe(terminal: Terminal) -> float:
@@ -46,10 +51,11 @@ def time_key_after_swipe(terminal: Terminal) -> float:
     seconds = terminal.time_key("?", keys.shows("all keys"))
     terminal.press(keys.ESCAPE)
     terminal.wait_until(keys.selected_row, "the wheel had no effect")
-    _return_to_present(terminal)
+    return_to_present(terminal)
     return seconds
 
 
-def _return_to_present(terminal: Terminal) -> None:
+def return_to_present(terminal: Terminal) -> None:
+    """Press End, and let the load pick up again."""
     terminal.time_key(keys.END, lambda text: keys.selected_row(text) is None, keys.SEEKING)
     terminal.drain(REST_SECONDS)
