@@ -1,7 +1,7 @@
 """Checkpoints by their position in a run.
 
-Old ones lie in a temporary file, evenly spaced, so the cost of a seek does not depend on the age of
-its target. If the file is full, they get sparser over the whole run.
+Packed ones lie in a temporary file, evenly spaced, so the cost of a seek does not depend on the
+age of its target. If the file is full, they get sparser over the whole run.
 """
 
 from __future__ import annotations
@@ -94,6 +94,29 @@ class Checkpoints(Generic[T]):
             last = place - self._positions[0] < self._positions[-1] - place
             index = -1 if last else 0
             del self._positions[index], self._checkpoints[index]
+
+
+class MemoryCheckpoints(Checkpoints[T]):
+    """Checkpoints that all stay in memory, so their number may grow only logarithmically.
+
+    Args:
+        spacing: the gap between the newest. Older ones lie further apart.
+    """
+
+    AGE_PER_GAP: Final = 5
+
+    def __init__(self, spacing: int) -> None:
+        super().__init__()
+        self._spacing = spacing
+
+    def add(self, place: int, moment: T) -> None:
+        """Add a checkpoint, and drop those whose neighbours are close enough for their age."""
+        super().add(place, moment)
+        positions = self._positions
+        for index in range(len(positions) - 2, 0, -1):
+            max_gap = max(self._spacing, (positions[-1] - positions[index]) // self.AGE_PER_GAP)
+            if positions[index + 1] - positions[index - 1] <= max_gap:
+                del positions[index], self._checkpoints[index]
 
 
 class PackedCheckpoints(Checkpoints[P]):

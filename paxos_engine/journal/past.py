@@ -8,11 +8,11 @@ import threading
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
-from paxos_engine.journal.checkpoints import PackedCheckpoints
+from paxos_engine.journal.checkpoints import MemoryCheckpoints, PackedCheckpoints
 from paxos_engine.journal.codec import NodeInput
 from paxos_engine.journal.input_queue import NodeCheckpoint, QueueItem
 from paxos_engine.journal.replay import Hole, JournalReplay, NodeStart, initial_checkpoints
@@ -24,6 +24,7 @@ from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.runner import THREADS
 from paxos_engine.trace.hub import seq_after
+from paxos_engine.trace.store.archive import EntryArchive
 from paxos_engine.trace.store.block_store import BlockStore
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.trace.view.cluster import ClusterView
@@ -32,10 +33,10 @@ if TYPE_CHECKING:
     from paxos_engine.checks.run_state import RunState
 
 STATE_SPACING_RATIO: Final = 4
-"""How many times further apart the checker's packed checkpoints lie. They are the largest."""
+"""How many times further apart the checker's checkpoints lie. They are the largest."""
 
 MAX_UNPACKED: Final = 2
-"""The newest checkpoints of each kind that are not packed."""
+"""The newest checkpoints of the nodes, and of the checker, that are not packed."""
 
 PACKING_TIME_RATIO: Final = 30
 """Packing one kind of checkpoint takes at most one part in this many of the time."""
@@ -45,6 +46,9 @@ MAX_WRITER_LAG: Final = 2.0
 
 CACHED_ENTRIES: Final = 16_384
 """The number of recent entries cached in memory, which need no replay."""
+
+CACHED_BESIDE_ARCHIVE: Final = 4_096
+"""With an archive, the cache is only for the entries that have not reached it yet."""
 
 CHECKPOINT_TIME_RATIO: Final = 20
 """A caller of `remember` spends at most one part in this many of its time on copying views."""
@@ -93,13 +97,12 @@ class Past:
         self._verify = prove
         self.header: Entry | None = None
         self._blocks = BlockStore(most)
+        self._archive: EntryArchive | None = None
         self._cache: deque[Entry] = deque(maxlen=CACHED_ENTRIES)
         self._starts = PackedCheckpoints[_ReplayStart](
             CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
         )
-        self._views = PackedCheckpoints[Packable[ClusterView]](
-            CHECKPOINT_SPACING, MAX_UNPACKED, PACKING_TIME_RATIO
-        )
+        self._views = MemoryCheckpoints[ClusterView](CHECKPOINT_SPACING)
         self._latest = initial_checkpoints([ReplayNode(name, setting) for name in nodes])
         self._dirty = [False] * len(nodes)  # whether a node had input since its last checkpoint
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)
@@ -120,9 +123,15 @@ class Past:
             yield_cpu: called between the pieces of that work.
             is_user_active: while it returns True, fewer checkpoints are packed.
         """
-        for checkpoints in (self._starts, self._states, self._views):
+        for checkpoints in (self._starts, self._states):
             checkpoints.yield_cpu = yield_cpu
             checkpoints.is_user_active = is_user_active
+
+    def use_archive(self, archive: EntryArchive) -> None:
+        """Read entries from an archive of this run where it has them, which saves a replay."""
+        with self._lock:
+            self._archive = archive
+            self._cache = deque(self._cache, maxlen=CACHED_BESIDE_ARCHIVE)
 
     # --- writing -------------------------------------------------------------------------
 
@@ -176,7 +185,7 @@ class Past:
         self._throttle.begin()
         copied = view.copy()
         with self._lock:
-            self._views.add(seq, Packable(copied))
+            self._views.add(seq, copied)
         self._throttle.end()
 
     def close(self) -> None:
@@ -185,7 +194,6 @@ class Past:
             self._blocks.close()
         self._starts.wait()
         self._states.wait()
-        self._views.wait()
 
     def _note_open_turns(self, stamps: Sequence[Stamps]) -> None:
         """Mark nodes with events since their checkpoint; the turn's input may arrive later."""
@@ -229,13 +237,16 @@ class Past:
         first = max(first, 0)
         last = min(last, self.newest)
         while first <= last:
-            for entry in self._cached_from(first) or self._older_entries(first):
+            stored = self._stored_from(first)
+            for entry in stored or self._older_entries(first):
                 if entry.seq > last:
                     return
                 yield entry
                 first = seq_after(entry)
                 if first > last:
                     return
+            if stored:
+                continue
             end = min(self._next_readable(first), last + 1)
             if end > first:
                 yield Entry(first, 0.0, "trace", Skipped(end - first))
@@ -249,7 +260,7 @@ class Past:
         with self._lock:
             known = self._views.before(seq)
             newest = self.newest
-        before, view = (known[0], known[1].load().copy()) if known else (-1, ClusterView())
+        before, view = (known[0], known[1].copy()) if known else (-1, ClusterView())
         if known is None and self.header is not None:
             view.apply(self.header)  # its block may be gone
             before = self.header.seq
@@ -336,6 +347,14 @@ class Past:
         if not self.error:
             _log.warning("the past is incomplete: %s", message, exc_info=error)
         self.error = message
+
+    def _stored_from(self, first: int) -> list[Entry]:
+        """Return some entries from `first` on that need no replay, or an empty list."""
+        cached = self._cached_from(first)
+        if cached or self._archive is None:
+            return cached
+        archived = self._archive.entries(first, first + CHECKPOINT_SPACING)
+        return list(takewhile(lambda entry: type(entry.event) is not Skipped, archived))
 
     def _cached_from(self, first: int) -> list[Entry]:
         """Return the entries from `first` on if all are cached, otherwise an empty list."""

@@ -14,7 +14,7 @@ from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.journal.codec import compress_block, encode
 from paxos_engine.journal.input_queue import InputQueue, NodeCheckpoint, QueueItem
-from paxos_engine.journal.past import CHECKPOINT_SPACING, Past
+from paxos_engine.journal.past import CHECKPOINT_SPACING, STATE_SPACING_RATIO, Past
 from paxos_engine.journal.replay_node import ReplayNode
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.journal.throttle import Throttle
@@ -96,7 +96,7 @@ class JournalWriter:
                 self._state_throttle.begin()
                 self.past.add_state(seq, RunState(checker, self._network).copy())
                 self._state_throttle.end()
-                self._next_state_seq = seq + CHECKPOINT_SPACING
+                self._next_state_seq = seq + STATE_SPACING_RATIO * CHECKPOINT_SPACING
 
     def start(self, runner: Runner = THREADS) -> None:
         """Start the writer thread."""

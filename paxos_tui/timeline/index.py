@@ -26,7 +26,6 @@ from paxos_engine import (
 from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
-from paxos_engine.trace.store.archive import EntryArchive
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
@@ -108,8 +107,6 @@ class TraceIndex:
         view: an empty view to apply the entries to.
         packing_time_ratio: packing checkpoints takes at most one part in this many of the time.
     """
-
-    archive: EntryArchive | None = None  # a live run's entries, which any thread may read
 
     def __init__(
         self, start: Place, view: ClusterView, packing_time_ratio: int = RECORDED_PACKING_TIME_RATIO
@@ -302,7 +299,8 @@ class LiveIndex(TraceIndex):
         self._reader = cluster.trace.reader(limit=MAX_BACKLOG, min_wait=LATE_ENTRY_SECONDS)
         (header,) = self._reader.drain(1)
         self.source = LiveSource(header)
-        self.archive = self.source.archive
+        if cluster.past is not None:
+            cluster.past.use_archive(self.source.archive)
         self.lag = 0.0  # seconds by which the view lags the cluster
         self.postpones_checkpoints = False  # a checkpoint would delay a key
         self._throttle = Throttle(CHECKPOINT_TIME_RATIO)

@@ -69,7 +69,7 @@ class LabTimeline(Timeline):
     ) -> None:
         self.lab = lab
         self.is_single = lab.is_single
-        self._source = LabSource(lab, TRACKED_EVENTS, known.archive if known else None)
+        self._source = LabSource(lab, TRACKED_EVENTS)
         self._index = LabIndex(self._source, known, lab.begins)
         super().__init__(self._source, self._index, title, follows=True)
         self.parent: Timeline | None = None  # where escape returns to

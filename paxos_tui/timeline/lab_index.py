@@ -8,8 +8,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from paxos_engine import ClusterView, Entry, Header, Place, Skipped, Violation
-from paxos_engine.trace.store.archive import EntryArchive
+from paxos_engine import ClusterView, Entry, Header, Place, Violation
 from paxos_tui.timeline.evicted import EvictedCache
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.index import CHECKPOINT_SPACING, INSTANCES_KEPT, TraceIndex, ViewCheckpoint
@@ -19,7 +18,7 @@ if TYPE_CHECKING:
     from paxos_engine.lab import Lab
 
 MAX_INHERITED: Final = 64
-"""The checkpoints that a lab takes from a live run, which cannot reuse their space meanwhile."""
+"""The checkpoints that a lab takes from a run, which cannot reuse their space meanwhile."""
 
 
 class LabSource:
@@ -28,21 +27,19 @@ class LabSource:
     Args:
         lab: the lab.
         recent: how many of the events before the lab are kept in memory, for `between`.
-        archive: has the events before the lab, which otherwise have to be replayed.
     """
 
     is_growing = True
 
-    def __init__(self, lab: Lab, recent: int = 0, archive: EntryArchive | None = None) -> None:
+    def __init__(self, lab: Lab, recent: int = 0) -> None:
         assert isinstance(lab.header.event, Header), "a trace begins with its header"
         self.header = lab.header.event
         self.start = Place(1, lab.header)
         self.begins = lab.begins
         self.lines = lab.begins + 1
-        self._replay = lab.history
-        self._archive = archive
+        self._history = lab.history
         self._branch: list[Entry] = []
-        self._recent = list(self._history(lab.begins + 1 - recent)) if recent else []
+        self._recent = list(lab.history(lab.begins + 1 - recent)) if recent else []
 
     def replace_branch(self, entries: Sequence[Entry]) -> int:
         """Replace the events after the cut; return the last `seq` that has not changed."""
@@ -75,16 +72,6 @@ class LabSource:
             yield from self._history(seq + 1)
         yield from islice(self._branch, max(0, seq - self.begins), None)
 
-    def _history(self, first: int) -> Iterator[Entry]:
-        """Yield the entries from number `first` up to the cut."""
-        if self._archive is not None and first > 0:  # the lab has its own header
-            for entry in self._archive.entries(first, self.begins):
-                if type(entry.event) is Skipped:
-                    break
-                yield entry
-                first = entry.seq + 1
-        yield from self._replay(first)
-
 
 class IndexSnapshot(NamedTuple):
     """The part of an index that a lab reuses, so that it need not read the run again."""
@@ -92,7 +79,6 @@ class IndexSnapshot(NamedTuple):
     checkpoints: list[ViewCheckpoint]
     milestones: array[int]
     first_line_of: FirstLines
-    archive: EntryArchive | None
     evicted: EvictedCache
 
     @classmethod
@@ -107,7 +93,6 @@ class IndexSnapshot(NamedTuple):
             checkpoints,
             index.milestones.lines[:],
             index.first_line_of.copy(),
-            index.archive,
             index.evicted,
         )
 
@@ -138,7 +123,7 @@ class LabIndex(TraceIndex):
         ]
         if not usable:
             return
-        if len(usable) > MAX_INHERITED and known.archive is not None:
+        if len(usable) > MAX_INHERITED:
             half = MAX_INHERITED // 2
             older = usable[:-half]
             usable = older[:: math.ceil(len(older) / half)] + usable[-half:]

@@ -13,7 +13,7 @@ from paxos_engine.trace.hub import seq_after
 from paxos_engine.trace.store.archive import EntryArchive
 from paxos_engine.trace.store.quota import QUOTA
 
-RECENT: Final = 16_384
+RECENT: Final = 4_096
 """Number of a live cluster's entries that are cached; older ones come from the archive."""
 
 

@@ -20,6 +20,7 @@ def shrink_caches(monkeypatch) -> None:
     monkeypatch.setattr("paxos_engine.journal.throttle.Throttle.may", True)
     monkeypatch.setattr("paxos_engine.journal.checkpoints.HAS_THREADS", False)
     monkeypatch.setattr("paxos_engine.journal.checkpoints.ACTIVE_INTERVAL", 0)
+    monkeypatch.setattr("paxos_engine.journal.past.CACHED_BESIDE_ARCHIVE", SPACING)
     monkeypatch.setattr(archive, "BLOCK_ENTRIES", SPACING)
     monkeypatch.setattr(sources, "RECENT", 2 * SPACING)
     monkeypatch.setattr(cursor, "NEAR_SPACING", SPACING)

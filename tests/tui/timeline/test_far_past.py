@@ -72,7 +72,13 @@ def test_a_lab_reads_the_events_before_it_from_the_archive(monkeypatch) -> None:
     monkeypatch.setattr(lab, "TRACKED_EVENTS", SPACING)
     timeline, entries = run_with_faults(2, QUOTA.journal_bytes)
     cut = Lab.from_past(timeline.origin, len(entries) // 2)
-    timeline.origin._cache.clear()
     monkeypatch.setattr(Past, "replay_from", Mock(side_effect=AssertionError("a replay")))
     opened = lab.LabTimeline(cut, known=lab.index_snapshot(timeline))
     assert list(opened.cursor.source.after(0))[: cut.begins] == entries[1 : cut.begins + 1]
+
+
+def test_the_journal_replays_what_the_archive_has_dropped(monkeypatch) -> None:
+    monkeypatch.setattr(Quota, "archive_bytes", 10_000)
+    timeline, entries = run_with_faults(1, QUOTA.journal_bytes)
+    assert timeline.index.source.complete_from > SPACING
+    assert list(timeline.origin.entries(1, len(entries))) == entries[1:]
