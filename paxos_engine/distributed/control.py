@@ -88,6 +88,7 @@ class NodeStatus(Struct, frozen=True):
         uptime: for how many seconds its process has run. Versions up to 0.6.0 do not say.
         beacon_at: when a client node last had a beacon of each primary, on its own `clock`.
             Versions up to 0.7.0 do not say.
+        disk_error: whether it is broken because a call to its file system has failed.
     """
 
     name: str
@@ -132,6 +133,7 @@ class NodeStatus(Struct, frozen=True):
     slow_disk: bool = False
     uptime: float | None = None
     beacon_at: dict[str, float] = {}
+    disk_error: bool = False
 
     @property
     def takes_part(self) -> bool:

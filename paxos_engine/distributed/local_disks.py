@@ -100,7 +100,8 @@ class LocalDisks:
             directory = self._spec.data_dir(node.name)
             future = self._workers[node.name].submit(directory, partial(read, node), is_long=True)
             if wait([future], max(self._deadline - time.monotonic(), MIN_READ_SECONDS)).done:
-                results[node.name] = future.result()
+                with suppress(OSError):  # a disk that fails stays unknown
+                    results[node.name] = future.result()
             else:
                 self.unread.add(node.name)
         return results

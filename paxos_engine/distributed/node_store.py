@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import os
 import secrets
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -121,6 +122,14 @@ def storage_errors(path: Path | str) -> Iterator[None]:
         raise StorageError(f"{path} cannot be used: {error.strerror or error}") from error
 
 
+def is_disk_error(error: BaseException) -> bool:
+    """Return whether a call to a node's file system has failed, whatever its files hold."""
+    if not isinstance(error, StorageError) or isinstance(error, InUse | DamagedLog):
+        return False
+    cause = error.__cause__
+    return cause is not None and (isinstance(cause, OSError) or is_disk_error(cause))
+
+
 @contextlib.contextmanager
 def _suppress_damage() -> Iterator[None]:
     """Suppress the errors of a damaged file or device, but not those of a wrong setup."""
@@ -169,6 +178,11 @@ class NodeStore:
         self.close()
         self.__enter__()
 
+    def check_readable(self) -> None:
+        """Raise StorageError unless the state can be read and the logs listed, if they exist."""
+        self.read_state()
+        _ = self.has_wal
+
     def close(self) -> None:
         """Close the disk and release the lock."""
         self._resources.close()
@@ -177,7 +191,11 @@ class NodeStore:
     def has_wal(self) -> bool:
         """Whether the node's directory holds a WAL."""
         with storage_errors(self._data_dir):
-            return self._data_dir.is_dir() and bool(log_files(self._data_dir))
+            try:
+                os.listdir(self._data_dir)  # newer versions of pathlib hide I/O errors
+            except (FileNotFoundError, NotADirectoryError):
+                return False
+            return bool(log_files(self._data_dir))
 
     @property
     def is_missing(self) -> bool:
@@ -297,7 +315,7 @@ class NodeStore:
                 on_copied=partial(marks.update_copy, self.name),
             )
             self._resources.callback(disk.close)
-        marks.update(self.name, disk.mark)
+            marks.update(self.name, disk.mark)
         self.note = disk.notice
         return disk
 

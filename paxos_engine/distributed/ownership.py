@@ -92,7 +92,7 @@ def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:
 
 
 def _hand_over_volume(path: Path, parent: int, owner: Owner) -> None:
-    """Hand over a node's folder, unless it hangs."""
+    """Hand over a node's folder, unless it hangs or fails."""
     descriptor = os.dup(parent)  # the call may outlive the original
 
     def hand_over() -> None:
@@ -105,5 +105,8 @@ def _hand_over_volume(path: Path, parent: int, owner: Owner) -> None:
     done = worker.submit(path, hand_over)
     if worker.join():
         _log.warning("%s does not answer, so files in it may still belong to root", path)
-    else:
+        return
+    try:
         done.result()
+    except OSError as error:
+        _log.warning("files in %s may still belong to root: %s", path, error.strerror or error)

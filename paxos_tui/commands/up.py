@@ -30,7 +30,8 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
 
     A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0. Client
     nodes first get 5 seconds to answer the commands that they have; a second signal skips that.
-    The exit code is 2 if a node cannot start, or all are broken.
+    The exit code is 2 if a node cannot start, or all are broken. A disk that hangs or gives I/O
+    errors stops only its own node.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import log_to_stderr

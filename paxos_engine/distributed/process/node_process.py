@@ -26,7 +26,7 @@ from paxos_engine.distributed.events.eventlog import EventWriter
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.log_format import log_to_stderr, printable
-from paxos_engine.distributed.node_store import MissingDisk, NodeStore
+from paxos_engine.distributed.node_store import MissingDisk, NodeStore, is_disk_error
 from paxos_engine.distributed.process.disk_guard import DiskGuard
 from paxos_engine.distributed.process.disk_watchdog import DiskWatchdog
 from paxos_engine.distributed.process.hash_checkpoints import CheckpointedLog
@@ -416,7 +416,14 @@ def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
     # Only a missing disk is awaited: one that a peer disputes can look sound to the supervisor.
     is_lost = isinstance(error, DamagedLog)
     is_missing = isinstance(error, MissingDisk)
-    return NodeStatus(name, "broken", reason, disk_lost=is_lost, awaits_disk=is_missing)
+    return NodeStatus(
+        name,
+        "broken",
+        reason,
+        disk_lost=is_lost,
+        awaits_disk=is_missing,
+        disk_error=is_disk_error(error),
+    )
 
 
 def main(name: str, descriptor: int) -> int:

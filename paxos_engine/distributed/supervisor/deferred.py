@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import socket
 import threading
 from collections.abc import Generator
 from typing import NamedTuple, TypeAlias, TypeVar
 
+from paxos_engine.distributed.log_format import printable
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
+from paxos_engine.roles.history.machine import error_text
 
 T = TypeVar("T")
 
 Deferred: TypeAlias = Generator[None, None, T]
 """Yields while it waits. Then it returns the reply, or None for no reply, or raises RpcError."""
+
+_log = logging.getLogger(__name__)
 
 
 class _Request(NamedTuple):
@@ -68,5 +73,8 @@ class DeferredReplies:
                 request.server.reply(request.caller, done.value)
         except RpcError as error:
             request.server.refuse(request.caller, str(error))
+        except Exception as error:  # one request must not end all nodes of the machine
+            _log.exception("a request has failed")
+            request.server.refuse(request.caller, printable(error_text(error)))
         else:
             self._waiting.append(request)

@@ -15,7 +15,7 @@ from paxos_engine.distributed.control import NodeStatus, ReadEvents
 from paxos_engine.distributed.disk_use import disk_use, room_to_start
 from paxos_engine.distributed.disk_worker import DiskWorker
 from paxos_engine.distributed.events.eventlog import EventChunk, read_events, record_exit
-from paxos_engine.distributed.node_store import NodeState, NodeStore
+from paxos_engine.distributed.node_store import NodeState, NodeStore, storage_errors
 from paxos_engine.distributed.rpc import RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.storage.disk import DamagedLog, StorageError
@@ -29,7 +29,6 @@ class NodeFiles:
     Args:
         spec: the cluster.
         store: the node's files, which are locked unless there is a `preflight`.
-        preflight: the checks before the first start, if the disk hung when `up` made them.
         on_idle: wakes the loop; see `DiskWorker`.
     """
 
@@ -37,16 +36,16 @@ class NodeFiles:
         self,
         spec: ClusterSpec,
         store: NodeStore,
-        preflight: Callable[[], None] | None = None,
         on_idle: Callable[[], None] = lambda: None,
     ) -> None:
         self.name = store.name
         self.disk = DiskWorker(on_idle)
         self.events = DiskWorker(on_idle)  # they may be on another volume
         self.last_state = NodeState(spec.identity)
+        # The checks before the first start, if the disk hung or failed when `up` made them.
+        self.preflight: Callable[[], None] | None = None
         self._spec = spec
         self._store = store
-        self._preflight = preflight
         self._data_dir = spec.data_dir(self.name)
         self._state_dir = spec.state_dir(self.name)
         self._events_dir = spec.events_dir(self.name)
@@ -69,11 +68,11 @@ class NodeFiles:
         self.disk.probe(self._spec, self.name)
         exit_recorded = self.events.submit(self._events_dir, lambda: None)
         self.disk.submit(self._events_dir, lambda: wait([exit_recorded]))
-        is_long = self._preflight is not None
+        is_long = self.preflight is not None
         return self.disk.submit(self._state_dir, self._count_start, is_long=is_long)
 
     def check_room(self, *, is_sealed: bool) -> Future[None]:
-        """Fail with RpcError if the node would lack room to start."""
+        """Fail with RpcError if the node would lack room to start, or its disk fails."""
         return self.disk.submit(self._data_dir, partial(self._check_room, is_sealed=is_sealed))
 
     def replace_disk(self, number: int) -> Future[None]:
@@ -118,10 +117,10 @@ class NodeFiles:
         return replace(status, seen=self.last_state.seen, disks=self.last_state.disks)
 
     def _count_start(self) -> int:
-        if self._preflight is not None:
+        if self.preflight is not None:
             self._store.renew_lock()
-            self._preflight()
-            self._preflight = None
+            self.preflight()
+            self.preflight = None
         if self._has_started and self.name in self._spec.clients:
             self._store.repair_client()
         incarnation = self._store.next_incarnation()
@@ -129,7 +128,11 @@ class NodeFiles:
         return incarnation
 
     def _check_room(self, *, is_sealed: bool) -> None:
-        needed = room_to_start(self._data_dir, is_sealed=is_sealed)
+        try:
+            with storage_errors(self._data_dir):
+                needed = room_to_start(self._data_dir, is_sealed=is_sealed)
+        except StorageError as error:
+            raise RpcError(f"{self.name} could not start, because {error}") from error
         if (free := disk_use(self._data_dir).free) is not None and free < needed:
             raise RpcError(
                 f"{self.name} needs {math.ceil(needed / 1e6):,} MB of free space to start, and"
@@ -142,7 +145,7 @@ class NodeFiles:
                 raise RpcError(f"{self.name} has had disk {had} already: repeat the command")
             self._store.renew_lock()
             self._store.replace_disk(number)
-        except StorageError as error:
+        except (StorageError, OSError) as error:
             raise RpcError(str(error)) from error
         _log.info("%s has a new disk (disk %d), on request", self.name, number)
 
@@ -156,7 +159,7 @@ class NodeFiles:
             if self._store.inspect().sound is None:
                 return False
             self._store.renew_lock()
-        except StorageError as error:
+        except (StorageError, OSError) as error:
             _log.warning("%s stays down: %s", self.name, error)
             return False
         self._files_tried = {}

@@ -27,7 +27,7 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.node_store import LostDisk, NodeStore
+from paxos_engine.distributed.node_store import LostDisk, NodeStore, is_disk_error
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
@@ -84,7 +84,8 @@ class Supervisor:
     @property
     def started_names(self) -> list[str]:
         """The nodes that have read their disks."""
-        return [child.name for child in self._children if child.status.status != "starting"]
+        nodes = [child.status for child in self._children]
+        return [node.name for node in nodes if node.status not in ("starting", "broken")]
 
     def stop(self) -> None:
         """Make `run` stop the nodes and return; safe in a signal handler or another thread.
@@ -99,7 +100,7 @@ class Supervisor:
         """Run the nodes until `stop`.
 
         Args:
-            on_ready: called once every node has read its disk and listens, unless that hangs.
+            on_ready: called once every node listens, apart from those whose disks hang or fail.
             new: create the disks.
             accept_damaged_tail: see `read_log`.
 
@@ -130,33 +131,30 @@ class Supervisor:
         _log.info("stopped")
 
     def _open_files(self, resources: contextlib.ExitStack, *, new: bool) -> list[NodeFiles]:
-        """Lock and check the nodes' files. For a disk that hangs, that is left to its start."""
+        """Lock and check the nodes' files. For a disk that hangs or fails, its start does that."""
         spec = self._spec
         hanging = find_hanging(spec, spec.nodes)
         if hanging and new:
             raise StorageError(hanging_refusal(hanging))
         check = partial(preflight.check_disks, spec, self._key, hanging=hanging, new=new)
-        stores = [NodeStore(spec, name) for name in self.names]
-        node_files = [
-            NodeFiles(
-                spec,
-                store,
-                partial(check, [store]) if store.name in hanging else None,
-                self._replies.wake,
-            )
-            for store in stores
-        ]
+        node_files: list[NodeFiles] = []
         resources.callback(_close_files, node_files)
-        answering = [store for store in stores if store.name not in hanging]
+        usable = []
         try:
-            for store in answering:
-                store.renew_lock()
+            for name in self.names:
+                store = NodeStore(spec, name)
+                files = NodeFiles(spec, store, self._replies.wake)
+                node_files.append(files)
+                if name not in hanging and _try_lock(store, new=new):
+                    usable.append(store)
+                else:
+                    files.preflight = partial(check, [store])
             preflight.check_not_retired(spec)
             preflight.check_addresses(spec, self.names)
         except (InUse, PortInUse):
             preflight.check_not_held(spec, self._key, self.names)
             raise
-        check(answering)
+        check(usable)
         return node_files
 
     def _start_children(self) -> bool:
@@ -169,6 +167,8 @@ class Supervisor:
             for child, node in zip(self._children, nodes, strict=True):
                 if node.disk_lost:
                     raise LostDisk(f"{node.name} cannot start: {node.reason}", node.name)
+                if node.disk_error and not _all_broken(nodes):
+                    continue
                 if node.status == "broken" or (child.will_restart and not self._stop.is_set):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
             late = [node for node in nodes if node.status == "starting"]
@@ -269,6 +269,20 @@ class Supervisor:
         deadline = time.monotonic() + timeout
         for child in self._children:
             child.wait(max(0.0, deadline - time.monotonic()))
+
+
+def _try_lock(store: NodeStore, *, new: bool) -> bool:
+    """Lock a node's files; return False if its disk fails. A first start needs every disk."""
+    try:
+        store.renew_lock()
+        store.check_readable()
+    except LostDisk:
+        pass  # `check_disks` reports that, after the checks that come first
+    except StorageError as error:
+        if new or not is_disk_error(error):
+            raise
+        return False
+    return True
 
 
 def _close_files(node_files: Sequence[NodeFiles]) -> None:
