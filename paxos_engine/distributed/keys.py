@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import stat
 import struct
@@ -16,6 +17,8 @@ from paxos_engine.distributed.spec import read_small_file
 from paxos_engine.runtime.config import ConfigError
 
 KEY_FILE: Final = "cluster.key"
+
+ROOT: Final = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,14 +38,31 @@ def load_key(directory: Path) -> ClusterKey:
     """Read the key file; ConfigError if it is missing, damaged or open to other users."""
     path = directory / KEY_FILE
     secret = read_small_file(path).strip().encode()
-    mode = stat.S_IMODE(path.stat().st_mode)
-    if mode & (stat.S_IRWXG | stat.S_IRWXO):
-        raise ConfigError(
-            f"other users have access to {path} (mode {mode:o}):"
-            f" run chmod 600 {shlex.quote(str(path))}"
-        )
+    _check_access(path)
     try:
         z85.decode(secret)  # libzmq does not report every invalid character
         return ClusterKey(zmq.curve_public(secret), secret)
     except (ValueError, KeyError, struct.error, zmq.ZMQError):
         raise ConfigError(f"{path} holds no key: copy it again from another machine") from None
+
+
+def is_shared_by_root(found: os.stat_result) -> bool:
+    """Return whether root owns a file and lets its group read it, as with a mounted secret."""
+    return found.st_uid == ROOT and bool(found.st_mode & stat.S_IRGRP)
+
+
+def _check_access(path: Path) -> None:
+    """Refuse a key that is open to others, by PostgreSQL's rule for its server key."""
+    found = path.stat()
+    mode = stat.S_IMODE(found.st_mode)
+    forbidden = stat.S_IRWXG | stat.S_IRWXO
+    if is_shared_by_root(found):
+        forbidden &= ~stat.S_IRGRP
+    if not mode & forbidden:
+        return
+    remedy = "mount it with mode 440, owned by root and a group of this user"
+    if os.geteuid() not in (ROOT, found.st_uid):
+        remedy += ", or use a copy of your own with mode 600"
+    elif not os.statvfs(path).f_flag & os.ST_RDONLY:
+        remedy = f"run chmod 600 {shlex.quote(str(path))}"
+    raise ConfigError(f"other users have access to {path} (mode {mode:o}): {remedy}")

@@ -11,12 +11,10 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from paxos_engine.distributed.disk_worker import DiskWorker
-from paxos_engine.distributed.keys import KEY_FILE
+from paxos_engine.distributed.keys import KEY_FILE, ROOT, is_shared_by_root
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
 from paxos_engine.system_files import is_system_file
-
-ROOT: Final = 0
 
 CLUSTER_PARTS: Final = (
     CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock",
@@ -40,7 +38,7 @@ class Owner(NamedTuple):
 def service_user(*directories: Path) -> Owner | None:
     """Return who runs the first cluster that is not root's; None unless we are root.
 
-    Only the owner of the key can read it. Without such a key, it is the owner of the directory.
+    That is the owner of the key. If the key is missing or root's, it is the owner of the directory.
     """
     if os.geteuid() == ROOT:
         for path in (path for parent in directories for path in (parent / KEY_FILE, parent)):
@@ -77,7 +75,10 @@ def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:
             opened = os.fstat(descriptor)
             # A link may lead to root's own files. One to a directory of the user is a moved disk.
             is_link = not os.path.samestat(found, opened) or (is_file and opened.st_nlink > 1)
-            if opened.st_uid == ROOT and not is_link:
+            # With another owner, a key that its group may read would be refused.
+            is_shared_key = Path(name).name == KEY_FILE and is_shared_by_root(opened)
+            is_read_only = os.fstatvfs(descriptor).f_flag & os.ST_RDONLY
+            if opened.st_uid == ROOT and not (is_link or is_shared_key or is_read_only):
                 os.fchown(descriptor, *owner)
             if depth and not is_file and (not is_link or opened.st_uid == owner.uid):
                 for child in os.listdir(descriptor):

@@ -92,3 +92,12 @@ def test_links_do_not_give_away_what_is_roots(cluster: Path, tmp_path: Path) -> 
         pass
     assert owners(moved) == {USER}
     assert owners(private) == owners(cluster / "notes") == {Owner(0, 0)}
+
+
+def test_a_key_that_root_shares_with_a_group_stays_roots(cluster: Path) -> None:
+    key = cluster / "cluster.key"
+    os.chown(key, 0, USER.gid)
+    key.chmod(0o640)
+    with handing_over(cluster, USER):
+        pass
+    assert key.stat().st_uid == 0
