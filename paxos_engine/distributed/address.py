@@ -7,7 +7,8 @@ import re
 import socket
 import threading
 import time
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from paxos_engine.runtime.config import ConfigError
@@ -57,6 +58,21 @@ class Address(NamedTuple):
         with socket.socket(family) as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as ZeroMQ does
             probe.bind(where)
+
+    def is_open(self, timeout: float) -> bool:
+        """Return whether a connection is accepted. The lookup does not count towards `timeout`."""
+        try:
+            socket.create_connection(self.resolve(), timeout).close()
+        except OSError:
+            return False
+        return True
+
+
+def find_open(addresses: Collection[Address], timeout: float) -> set[Address]:
+    """Return the addresses that accept a connection. All are tried at once."""
+    with ThreadPoolExecutor(len(addresses) or 1) as pool:
+        probes = {address: pool.submit(address.is_open, timeout) for address in addresses}
+    return {address for address, probe in probes.items() if probe.result()}
 
 
 def is_ip_address(host: str) -> bool:

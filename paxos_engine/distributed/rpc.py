@@ -11,7 +11,7 @@ from typing import Any, Final, NamedTuple, TypeVar
 import msgspec
 import zmq
 
-from paxos_engine.distributed.address import PortKind
+from paxos_engine.distributed.address import Address, PortKind
 from paxos_engine.distributed.client_limits import ClientLimit
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
@@ -181,6 +181,11 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         """Close the connection."""
         self.socket.close()
 
+    @property
+    def address(self) -> Address:
+        """The host and port that it tries."""
+        return self._dialer.address
+
     def is_connected(self) -> bool:
         """Return whether a request could be sent now."""
         return self._dialer.check()
@@ -220,7 +225,7 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
             while (response := self.receive()) is not None:
                 if response.id == number:
                     return response.result(reply_type)
-        raise Unreachable(f"{self.node} does not answer at {self._dialer.address}")
+        raise Unreachable(f"{self.node} does not answer at {self.address}")
 
 
 def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:

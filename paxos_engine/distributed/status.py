@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 import zmq
 
-from paxos_engine.distributed.address import unresolved_names
+from paxos_engine.distributed.address import find_open, unresolved_names
 from paxos_engine.distributed.advice import Advice, compaction_point, lacks_history
 from paxos_engine.distributed.control import GetSettings, GetStatus, Lease, NodeStatus
 from paxos_engine.distributed.dead_ends import stuck_phase_one
@@ -47,6 +47,12 @@ from paxos_engine.runtime import log_watch
 
 ROUND_SECONDS: Final = 1.0
 """Seconds for which one status poll waits for replies."""
+
+CONNECT_SECONDS: Final = 4.0
+"""How long a port may take to accept a connection. TCP sends its third SYN within three seconds."""
+
+DISTANT_SECONDS: Final = 8.0
+"""How long a node with an open port may take. Its first answer needs about six round trips."""
 
 RETRY_SECONDS: Final = 0.1
 
@@ -106,12 +112,29 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
 
     def poll(self, timeout: float, lease: Lease | None = None) -> list[NodeStatus]:
         """Return each node's status; it is unreachable if it is silent for `timeout` seconds."""
+        return self._poll(self._clients, timeout, lease)
+
+    def poll_thoroughly(self, timeout: float) -> list[NodeStatus]:
+        """Like `poll`, for callers that must not take a distant node for a stopped one.
+
+        Silent nodes get more time if their ports are open. A closed port costs one round trip.
+        """
+        nodes = self.poll(timeout)
+        silent = [client for client in self._clients if client.node in unreachable_names(nodes)]
+        open_ports = find_open([client.address for client in silent], CONNECT_SECONDS)
+        slow = [client for client in silent if client.address in open_ports]
+        late = {node.name: node for node in self._poll(slow, DISTANT_SECONDS)}
+        return [late.get(node.name, node) for node in nodes]
+
+    def _poll(
+        self, clients: Sequence[RpcClient], timeout: float, lease: Lease | None = None
+    ) -> list[NodeStatus]:
         deadline = time.monotonic() + timeout
         asked: dict[RpcClient, tuple[int | None, int]] = {}
         found: dict[RpcClient, NodeStatus] = {}
-        while len(found) < len(self._clients) and time.monotonic() < deadline:
+        while len(found) < len(clients) and time.monotonic() < deadline:
             poller = zmq.Poller()
-            waiting = [client for client in self._clients if client not in found]
+            waiting = [client for client in clients if client not in found]
             for client in waiting:
                 if client not in asked:
                     settings_id = client.send(GetSettings())
@@ -122,9 +145,7 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
             for client in waiting:
                 if client in asked and (status := self._receive(client, *asked[client])):
                     found[client] = status
-        return [
-            found.get(client, NodeStatus(client.node, "unreachable")) for client in self._clients
-        ]
+        return [found.get(client, NodeStatus(client.node, "unreachable")) for client in clients]
 
     def _receive(
         self, client: RpcClient, settings_id: int | None, status_id: int

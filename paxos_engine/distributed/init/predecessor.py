@@ -144,7 +144,8 @@ class _Processes(Predecessor):
             self.warnings.append(f"could not ask whether old nodes still run: {error}")
             return []
         with StatusPoller(self.spec, key, self.nodes) as poller:
-            return [node for node in poller.poll(PROBE_SECONDS) if node.status != "unreachable"]
+            nodes = poller.poll_thoroughly(PROBE_SECONDS)
+        return [node for node in nodes if node.status != "unreachable"]
 
     def _refuse_to_lose_memory(self, nodes: Sequence[NodeStatus]) -> None:
         """Do not tell the user to stop nodes that may hold the last copy of the history."""

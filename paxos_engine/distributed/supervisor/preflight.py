@@ -47,7 +47,7 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
         asked = [name for name in spec.nodes if name not in lost or _may_run(spec, name)]
         with StatusPoller(spec, key, asked) as poller:
-            answers = poller.poll(PEER_TIMEOUT)
+            answers = poller.poll_thoroughly(PEER_TIMEOUT)
         # One of them may still run without its disk. With a disk, it runs from another directory.
         known = {node.name: node for node in answers if node.name not in lost or node.disk_lost}
         nodes = [known.get(name, NodeStatus(name, "unreachable")) for name in spec.nodes]
@@ -154,17 +154,23 @@ def check_disks(
     new: bool,
 ) -> None:
     """Make sure that nodes may start from their `stores`. Other disks may be `hanging`."""
-    peers = check_peers(spec, key, [store.name for store in stores])
+    peers = check_peers(spec, key, stores)
     seen = nodes_seen(spec, peers, hanging)
     prepare_disks(spec, stores, seen, new=new)
     repair_clients(spec, stores, seen)
     check_not_replaced(stores, peers)
 
 
-def check_peers(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> list[NodeStatus]:
+def check_peers(
+    spec: ClusterSpec, key: ClusterKey, stores: Sequence[NodeStore]
+) -> list[NodeStatus]:
     """Compare the cluster file with that of the running peers, and return their status."""
+    names = [store.name for store in stores]
+    # Only the peers can tell whether a node without files has run before.
+    lacks_files = any(store.is_missing or not store.has_files for store in stores)
     with StatusPoller(spec, key, [name for name in spec.nodes if name not in names]) as poller:
-        peers = [peer for peer in poller.poll(PEER_TIMEOUT) if peer.status != "unreachable"]
+        poll = poller.poll_thoroughly if lacks_files else poller.poll
+        peers = [peer for peer in poll(PEER_TIMEOUT) if peer.status != "unreachable"]
     # If any peer agrees with us, a wrong file elsewhere must not keep this machine down.
     if peers and all(peer.status == "refused" for peer in peers):
         raise ConfigError(peers[0].reason)

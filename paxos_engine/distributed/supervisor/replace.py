@@ -146,7 +146,8 @@ def _up_names(spec: ClusterSpec, nodes: Mapping[str, NodeStatus]) -> tuple[str, 
 def _poll(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> dict[str, NodeStatus]:
     """Return the status of each node that answers."""
     with StatusPoller(spec, key, spec.nodes) as poller:
-        nodes = {n.name: n for n in poller.poll(POLL_SECONDS) if n.status != "unreachable"}
+        answers = poller.poll_thoroughly(POLL_SECONDS)
+    nodes = {node.name: node for node in answers if node.status != "unreachable"}
     for peer, settings in poller.settings.items():
         # The node may still run at the address that the others have for it.
         if any(settings.get(name) != spec.settings[name] for name in names):
