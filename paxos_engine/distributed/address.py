@@ -24,6 +24,12 @@ MAX_PORT: Final = 65_536 - len(PORT_KINDS)
 RESOLVE_SECONDS: Final = 1.0
 """How long an error message waits for the name server."""
 
+LOCAL_CONNECT_SECONDS: Final = 0.05
+"""The kernel accepts or refuses a connection within one machine at once."""
+
+WILDCARD_LOOPBACKS: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}
+"""Where a machine reaches its own listeners that bind all of its addresses."""
+
 _HOST_NAME: Final = re.compile(r"(?![\d.]+$)(?:\w[\w-]{0,62}\.)*\w[\w-]{0,62}\.?", re.ASCII)
 _ADDRESS: Final = re.compile(r"(\[.*\]|[^:]*):([0-9]{1,9})")
 
@@ -44,13 +50,13 @@ class Address(NamedTuple):
     def resolve(self) -> Address:
         """Return the address with an IP address as its host; OSError if there is none.
 
-        Listeners and callers must pick the same one of several: the lowest, and IPv4 before IPv6.
+        Listeners and callers must pick the same one of several; see `_preference`.
         """
         if is_ip_address(self.host):
             return self
         found = socket.getaddrinfo(self.host, None, type=socket.SOCK_STREAM)
-        _, host = min((family != socket.AF_INET, str(where[0])) for family, *_, where in found)
-        return Address(host, self.port)
+        hosts = [str(where[0]) for *_, where in found]
+        return Address(min(hosts, key=_preference), self.port)
 
     def try_bind(self) -> None:
         """Raise OSError unless this machine could listen on the address now."""
@@ -66,6 +72,17 @@ class Address(NamedTuple):
         except OSError:
             return False
         return True
+
+    def is_open_here(self) -> bool:
+        """Return whether something on this machine listens on the address."""
+        return is_local(self.host) and self.is_open(LOCAL_CONNECT_SECONDS)
+
+
+def _preference(host: str) -> tuple[bool, bool, int, str]:
+    """Sort addresses that other machines can use first, then IPv4 before IPv6, then by text."""
+    ip = ipaddress.ip_address(host)
+    needs_interface = ip.version == 6 and ip.is_link_local
+    return needs_interface, ip.is_loopback, ip.version, host
 
 
 def find_open(addresses: Collection[Address], timeout: float) -> set[Address]:
@@ -148,6 +165,17 @@ def parse_host(text: str) -> str:
         hint = ": set the port with --base-port" if _ADDRESS.fullmatch(text) else ""
         raise ConfigError(f"{text[:80]!r} is not a host name or an IP address{hint}")
     return host
+
+
+def parse_listen_host(text: str) -> str:
+    """Return the value of `--listen` in its normal form; ConfigError if it is no IP address."""
+    host = text.strip().removeprefix("[").removesuffix("]")
+    if not is_ip_address(host) or not re.fullmatch(r"[\w:.%-]+", host, re.ASCII):
+        raise ConfigError(
+            f"--listen is {text[:80]!r}: give an IP address of this machine without a port, or"
+            " 0.0.0.0 for all"
+        )
+    return str(ipaddress.ip_address(host))
 
 
 def parse_address(text: str) -> Address:

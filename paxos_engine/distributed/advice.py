@@ -54,6 +54,7 @@ class Advice:
         clients: the client nodes to start with them.
         rescue: how to take a backup before anything else, if that is advisable and possible.
         saved: the files to rename, which may make the rest unnecessary.
+        uses_listen: whether some nodes run with `--listen`, so that silent ones may need it too.
     """
 
     kind: Kind
@@ -65,6 +66,7 @@ class Advice:
     clients: Nodes = ()
     rescue: Rescue | None = None
     saved: Sequence[SavedMemory] = ()
+    uses_listen: bool = False
 
     @property
     def way_out(self) -> Advice | None:
@@ -86,7 +88,8 @@ def advise(spec: ClusterSpec, nodes: Nodes, remains: Mapping[str, bool] | None =
         advice = Advice("reach", silent, advice.lost, advice.obstacle)
     elif advice.kind == "start":
         clients = [n for n in nodes if n.name in spec.clients and n.status == "unreachable"]
-        advice = replace(advice, clients=clients)
+        uses_listen = bool(spec.listen) or any(node.listen for node in nodes)
+        advice = replace(advice, clients=clients, uses_listen=uses_listen)
     relies_on_memory = advice.kind == "wait" and any(node.is_running for node in advice.lost)
     if advice.way_out or relies_on_memory or any(node.has_log_fault for node in advice.lost):
         advice = replace(advice, rescue=_rescue(spec, nodes))

@@ -173,6 +173,8 @@ def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Ste
         text, verb = _BRING_BACK[status]
         if verb == "up":
             yield from _on_their_machines(spec, nodes, text, verb)
+            if advice.uses_listen and not all(node.name in spec.listen for node in nodes):
+                yield Step("add --listen on a machine whose up had it")
         elif verb == "restart":
             yield Step(text.format(_names(nodes)), restart_command(spec, nodes))
         else:
@@ -237,12 +239,19 @@ def _way_out(spec: ClusterSpec, advice: Advice, rescue: Rescue | None) -> list[S
 
 def _on_their_machines(spec: ClusterSpec, nodes: Nodes, text: str, verb: str) -> Iterator[Step]:
     """Yield a step for each directory that has some of `nodes`."""
-    places: dict[tuple[str, str], list[NodeStatus]] = defaultdict(list)
+    places: dict[tuple[str, str, str], list[NodeStatus]] = defaultdict(list)
     for node in nodes:
-        places[_on_host(spec, node), _directory(spec, node)].append(node)
-    for (on_host, directory), group in places.items():
+        listen = node.listen or spec.listen.get(node.name, "")
+        places[_on_host(spec, node), _directory(spec, node), listen].append(node)
+    for (on_host, directory, listen), group in places.items():
         names = _names(group)
-        yield Step(on_host + text.format(names), f"paxos-tui {verb} {directory} {names}")
+        command = f"paxos-tui {verb} {directory} {names}{listen_suffix(listen)}"
+        yield Step(on_host + text.format(names), command)
+
+
+def listen_suffix(host: str) -> str:
+    """Return what to append to an `up` or `replace` for nodes that listen on `host`, if any."""
+    return f" --listen {shlex.quote(host)}" if host else ""
 
 
 def _directory(spec: ClusterSpec, node: NodeStatus | None = None) -> str:

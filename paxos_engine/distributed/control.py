@@ -89,6 +89,7 @@ class NodeStatus(Struct, frozen=True):
         beacon_at: when a client node last had a beacon of each primary, on its own `clock`.
             Versions up to 0.7.0 do not say.
         disk_error: whether it is broken because a call to its file system has failed.
+        listen: the `--listen` of its supervisor, if any.
     """
 
     name: str
@@ -134,6 +135,7 @@ class NodeStatus(Struct, frozen=True):
     uptime: float | None = None
     beacon_at: dict[str, float] = {}
     disk_error: bool = False
+    listen: str = ""
 
     @property
     def takes_part(self) -> bool:

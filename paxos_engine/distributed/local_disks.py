@@ -12,7 +12,6 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from paxos_engine.distributed.address import is_local
 from paxos_engine.distributed.advice import Advice, Nodes, SavedMemory, advise
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_ids import known_disk
@@ -141,7 +140,7 @@ def _is_here(spec: ClusterSpec, node: NodeStatus) -> bool:
         node.name not in spec.clients
         and node.directory in (b"", bytes(spec.directory.resolve()))
         and NodeStore(spec, node.name).has_files
-        and is_local(spec.nodes[node.name].host)
+        and spec.belongs_here(node.name)
     )
 
 

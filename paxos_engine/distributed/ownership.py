@@ -12,12 +12,13 @@ from typing import Final, NamedTuple
 
 from paxos_engine.distributed.disk_worker import DiskWorker
 from paxos_engine.distributed.keys import KEY_FILE, ROOT, is_shared_by_root
+from paxos_engine.distributed.listen_files import LISTEN_DIR
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
 from paxos_engine.system_files import is_system_file
 
 CLUSTER_PARTS: Final = (
-    CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock",
+    CLUSTER_FILE, KEY_FILE, "data", "state", "events", "lock", LISTEN_DIR,
     manifest.NAME, manifest.RETIRED_NAME,
 )  # fmt: skip
 """What the commands create in a cluster's directory. Whatever else is there keeps its owner."""

@@ -92,7 +92,7 @@ class RpcServer:
         request_type: Any,
         max_queued: int = MAX_QUEUED_REPLIES,
     ) -> None:
-        address = spec.nodes[node].for_port(port)
+        address = spec.listen_address(node, port)
         self.socket = listeners.listen(zmq.ROUTER, node, address, MAX_MESSAGE_BYTES, max_queued)
         listeners.reserve.client_ports.add(address.port)
         # The control port has no limit: `status` must work when the service port is full.
@@ -170,7 +170,8 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         self.node = node
         self._spec = spec
         address = spec.nodes[node].for_port(port)
-        self._dialer = Dialer(caller_context(), zmq.DEALER, key, address)
+        local = spec.local_address(node, port)
+        self._dialer = Dialer(caller_context(), zmq.DEALER, key, address, local)
         self.socket = self._dialer.socket
         self._ids = itertools.count(1)
 

@@ -7,7 +7,7 @@ import os
 import pkgutil
 import re
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from hashlib import sha256
@@ -16,8 +16,17 @@ from typing import Final
 
 import msgspec
 
-from paxos_engine.distributed.address import MAX_PORT, PORT_KINDS, Address, parse_address
+from paxos_engine.distributed.address import (
+    MAX_PORT,
+    PORT_KINDS,
+    WILDCARD_LOOPBACKS,
+    Address,
+    PortKind,
+    is_local,
+    parse_address,
+)
 from paxos_engine.distributed.events.eventlog import DEFAULT_MAX_BYTES
+from paxos_engine.distributed.listen_files import read_listen_hosts
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
@@ -71,6 +80,7 @@ class ClusterSpec:
         machine: the state machine as `module:Class`; empty for the key-value store.
         options: timing and limits.
         predecessor: the id of the cluster whose history the disks started with, if any.
+        listen: the `--listen` of this machine's nodes that have one. It is not in the file.
 
     Raises:
         ConfigError: a value is invalid.
@@ -84,6 +94,7 @@ class ClusterSpec:
     machine: str = ""
     options: Options = field(default_factory=Options)
     predecessor: str = ""
+    listen: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     def __post_init__(self) -> None:
         if not re.fullmatch("[0-9a-f]{16}", self.id):
@@ -158,6 +169,32 @@ class ClusterSpec:
         """A hash of the settings on which processes must agree to talk to each other."""
         shared = (self.identity, len(self.clients), self.options.distinguished)
         return sha256(json.dumps(shared).encode()).hexdigest()[:16]
+
+    def with_listen(self, names: Collection[str], host: str) -> ClusterSpec:
+        """Return a copy in which `names` listen on `host`, or if that is empty on their own."""
+        listen = {name: other for name, other in self.listen.items() if name not in names}
+        if host:
+            listen |= dict.fromkeys(names, host)
+        return replace(self, listen=listen)
+
+    def listen_address(self, node: str, port: PortKind) -> Address:
+        """Return what a node binds for one of its ports."""
+        address = self.nodes[node].for_port(port)
+        return Address(self.listen.get(node, address.host), address.port)
+
+    def local_address(self, node: str, port: PortKind) -> Address | None:
+        """Return where this machine may reach a node without its public address, if anywhere."""
+        address = self.nodes[node].for_port(port)
+        # A second `up` may start the node later, most likely as its neighbours were started.
+        for name in (node, *self.listen):
+            if (host := self.listen.get(name)) and self.nodes[name].host == address.host:
+                return Address(WILDCARD_LOOPBACKS.get(host, host), address.port)
+        return None
+
+    def belongs_here(self, node: str) -> bool:
+        """Return whether a node listens on an address of this machine when it runs."""
+        host = self.listen_address(node, "peer").host
+        return host in WILDCARD_LOOPBACKS or is_local(host)
 
     def data_dir(self, node: str) -> Path:
         """Return the directory of a node's WAL."""
@@ -271,7 +308,8 @@ def load_spec(directory: str | os.PathLike[str]) -> ClusterSpec:
     path = Path(directory)
     if path.name != CLUSTER_FILE or os.path.isdir(path):
         path /= CLUSTER_FILE
-    return parse_spec(read_small_file(path), path.parent)
+    spec = parse_spec(read_small_file(path), path.parent)
+    return replace(spec, listen=read_listen_hosts(spec.directory, spec.nodes))
 
 
 def parse_spec(text: str, directory: Path) -> ClusterSpec:

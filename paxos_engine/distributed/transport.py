@@ -11,6 +11,7 @@ import os
 import threading
 import time
 from collections.abc import Iterator, Mapping
+from socket import AF_INET6, create_server
 from typing import Final, TypeAlias
 
 import zmq
@@ -41,6 +42,8 @@ REDIAL_SECONDS: Final = 10.0
 """How long a connection may be down before its host name is resolved again."""
 
 RESOLVE_RETRY_SECONDS: Final = 1.0
+
+LOCAL_RETRY_SECONDS: Final = 0.1
 
 _OPTIONS: Final = {
     zmq.LINGER: 0,
@@ -113,6 +116,10 @@ class Listeners:
         try:
             resolved = address.resolve()
             socket.ipv6 = ":" in resolved.host
+            if resolved.host == "::":  # ZeroMQ's own socket would take all IPv4 addresses too
+                ipv6_only = create_server(resolved, family=AF_INET6)
+                ipv6_only.setblocking(False)
+                socket.set(zmq.USE_FD, ipv6_only.detach())
             socket.bind(f"tcp://{resolved}")
         except (OSError, zmq.ZMQError) as error:
             raise bind_error(node, address, error) from error
@@ -131,12 +138,22 @@ class Dialer:
 
     ZeroMQ reconnects by itself. But it would resolve names on its only I/O thread, where a slow
     name server stalls all connections, so `check` does that in the background.
+
+    It prefers the address `local`, if something on this machine listens there.
     """
 
     def __init__(
-        self, context: zmq.Context[Socket], kind: int, key: ClusterKey, address: Address
+        self,
+        context: zmq.Context[Socket],
+        kind: int,
+        key: ClusterKey,
+        address: Address,
+        local: Address | None = None,
     ) -> None:
         self.address = address
+        self._public = address
+        self._local = local
+        self._try_local_at = 0.0
         self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES, _DIALER_OPTIONS)
         self.socket.curve_serverkey = key.public
         self.socket.immediate = True
@@ -151,6 +168,7 @@ class Dialer:
         if _events(self.socket) & _WRITABLE:
             self._redial_at = now + REDIAL_SECONDS
             return True
+        self._choose_address(now)
         if now >= self._redial_at:
             self._redial_at = math.inf
             if is_ip_address(self.address.host):
@@ -174,10 +192,24 @@ class Dialer:
             return False
         return True
 
+    def _choose_address(self, now: float) -> None:
+        due_at = self._redial_at if self.address == self._local else self._try_local_at
+        if self._local is None or now < due_at:
+            return
+        self._try_local_at = now + LOCAL_RETRY_SECONDS
+        if self._local.is_open_here():
+            self.address = self._local
+            self._redial_at = now
+        else:
+            self.address = self._public
+
     def _resolve(self) -> None:
         delay = RESOLVE_RETRY_SECONDS
+        address = self.address
         with contextlib.suppress(OSError):  # the owner reports the peer as unreachable
-            self._resolved = self.address.resolve()
+            resolved = address.resolve()
+            if address == self.address:  # the local one may have opened meanwhile
+                self._resolved = resolved
             delay = REDIAL_SECONDS
         self._redial_at = time.monotonic() + delay
 
@@ -215,7 +247,8 @@ def bind_error(node: str, address: Address, error: OSError | zmq.ZMQError) -> Po
         problem = "the port is in use; stop the program that has it, or edit cluster.toml"
     elif code in (errno.EADDRNOTAVAIL, errno.ENODEV):
         problem = (
-            f"that is not an address of this machine; start {node} there, or edit cluster.toml"
+            f"that is not an address of this machine; start {node} there, or edit cluster.toml;"
+            " behind NAT, give --listen with an address that this machine has"
         )
     else:
         problem = error.strerror or os.strerror(code)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.cluster_dir import directory_argument, listen_option, one_line_errors
 from paxos_tui.commands.shared.options import node_names
 
 if TYPE_CHECKING:
@@ -18,7 +18,8 @@ if TYPE_CHECKING:
 @click.command()
 @directory_argument
 @click.argument("names", nargs=-1, required=True)
-def replace(directory: Path, names: tuple[str, ...]) -> None:
+@listen_option("The --listen that up will get, on a new machine behind NAT.")
+def replace(directory: Path, names: tuple[str, ...], listen: str) -> None:
     """Give nodes new disks, while the others keep running.
 
     Run it on the machine of NAMES, such as A1 L1, and then start them with up. If up still runs
@@ -28,6 +29,7 @@ def replace(directory: Path, names: tuple[str, ...]) -> None:
     It refuses a node that runs or whose disk looks intact; move a disk from a backup away first.
     It also refuses while no other leader has the history. It deletes nothing, and can be repeated.
     """
+    from paxos_engine.distributed.advice_text import listen_suffix
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.rpc import RpcError
@@ -38,6 +40,8 @@ def replace(directory: Path, names: tuple[str, ...]) -> None:
         raise click.UsageError("name the nodes that need a new disk, such as A1 L1")
     with one_line_errors(RpcError):
         spec = load_spec(directory)
+        if listen:
+            spec = spec.with_listen(nodes, listen)
         replacements = replace_disks(spec, load_key(spec.directory), nodes)
     for replacement in replacements:
         click.echo(_describe(replacement))
@@ -48,6 +52,7 @@ def replace(directory: Path, names: tuple[str, ...]) -> None:
     where = printable(shlex.quote(str(spec.directory)))
     if down := [replacement.name for replacement in replacements if not replacement.is_supervised]:
         command = " ".join(["paxos-tui up", where, *replacements[0].up_names])
+        command += listen_suffix(spec.listen.get(down[0], ""))
         click.echo(f"Next, start {' '.join(down)} with: {command}")
     click.echo(f"Follow the admission with: paxos-tui status {where}")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.cluster_dir import directory_argument, listen_option, one_line_errors
 from paxos_tui.commands.shared.options import node_names
 from paxos_tui.signals import handle_signals
 
@@ -17,12 +17,15 @@ from paxos_tui.signals import handle_signals
 @directory_argument
 @click.argument("names", nargs=-1)
 @click.option("--new", is_flag=True, help="Create the disks. Only for the very first start.")
+@listen_option("Listen on this IP address instead of the one in cluster.toml, as behind NAT.")
 @click.option(
     "--accept-damaged-tail",
     is_flag=True,
     help="Unsafe: drop a last batch that does not match its checksums, and continue.",
 )
-def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: bool) -> None:
+def up(
+    directory: Path, names: tuple[str, ...], new: bool, listen: str, accept_damaged_tail: bool
+) -> None:
     """Run this machine's nodes, each as a process with its own disk.
 
     NAMES, such as L1 A1, selects nodes; by default all run whose address belongs to this machine.
@@ -41,7 +44,7 @@ def up(directory: Path, names: tuple[str, ...], new: bool, accept_damaged_tail: 
     log_to_stderr(logging.INFO)
     with one_line_errors(NodeFailure):
         spec = load_spec(directory)
-        supervisor = Supervisor(spec, load_key(spec.directory), node_names(names))
+        supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
         with handle_signals(lambda number: supervisor.stop(), *signals):
             supervisor.run(

@@ -82,6 +82,35 @@ def network(count: int) -> Iterator[tuple[Host, list[Host]]]:
         yield switch, hosts
 
 
+@contextmanager
+def behind_nat(router: Host) -> Iterator[Host]:
+    """Yield a host to which `router` forwards the cluster's ports, but only from outside."""
+    with ExitStack() as stack:
+        host = Host(_hold(stack, router.command(_tool("unshare"), "--net"), 0).pid, router.address)
+        router.ip(
+            f"link add name inside type veth peer name eth0 netns {host.pid}",
+            "address add 10.0.0.1/24 dev inside",
+            "link set inside up",
+        )
+        host.ip(
+            "link set lo up",
+            "address add 10.0.0.5/24 dev eth0",
+            "link set eth0 up",
+            "route add default via 10.0.0.1",
+        )
+        rules = [
+            "add table ip nat",
+            "add chain ip nat inbound { type nat hook prerouting priority -100; }",
+            "add chain ip nat outbound { type nat hook postrouting priority 100; }",
+            "add rule ip nat inbound iifname eth0 tcp dport 7400-7426 dnat to 10.0.0.5",
+            "add rule ip nat outbound oifname eth0 masquerade",
+            "add rule ip faults incoming iifname inside drop",
+        ]
+        router._run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward")
+        router._run(_tool("nft"), "-f", "-", script="\n".join(rules))
+        yield host
+
+
 def _hold(stack: ExitStack, unshare: list[str], number: int) -> Host:
     """Create a namespace that lasts until the standard input of its holder is closed."""
     command = [*unshare, "sh", "-c", "echo ready; exec cat"]

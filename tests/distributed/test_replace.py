@@ -456,7 +456,9 @@ def test_up_needs_no_names_where_no_other_node_of_the_machine_runs(
     spec: ClusterSpec, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     damage(LOG)(spec)
-    monkeypatch.setattr(preflight, "select_nodes", lambda spec, names: names or ["L1", "A1", "C1"])
+    monkeypatch.setattr(
+        preflight, "select_nodes", lambda spec, names, listen="": names or ["L1", "A1", "C1"]
+    )
     lines = run("replace", spec.directory, "A1").output.splitlines()
     assert lines[1:-1] == [f"Next, start A1 with: paxos-tui up {spec.directory}"]
 

@@ -6,14 +6,15 @@ import json
 import re
 import shlex
 import shutil
-from contextlib import ExitStack
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, chdir
 from pathlib import Path
 
 import pytest
 
 from docs.tools.reference import DOCS
 from tests.distributed.harness import TIMEOUT, wait_for
-from tests.distributed.namespaces import Host, network
+from tests.distributed.namespaces import Host, behind_nat, network
 from tests.manual.shell_examples import (
     Command,
     Part,
@@ -28,15 +29,19 @@ from tests.manual.shell_examples import (
 pytestmark = pytest.mark.real_time
 
 PAGE = "guide/cluster.md"
-COMMANDS = commands_in((DOCS / PAGE).read_text(encoding="utf-8"))
+TEXT = (DOCS / PAGE).read_text(encoding="utf-8")
+COMMANDS = commands_in(TEXT)
 START = "Run a cluster"
 BACKUP = "Back up and restore"
 DISK = "A lost disk"
 QUORUM = "After a lost quorum"
 MACHINES = "Several machines"
+NAT = "Containers and NAT"
+METRICS = "Metrics for Prometheus"
 
 MISHAPS = {
     BACKUP: [],
+    METRICS: [],
     DISK: ["rm -r demo/data/A1", "kill A1"],
     QUORUM: ["rm -r demo/data/A1 demo/data/A2"],
 }
@@ -75,7 +80,19 @@ def replace_until_admitted(shell: Shell, line: str) -> str:
     return output
 
 
+def write_metrics(shell: Shell, line: str) -> None:
+    """Run the page's script on a cluster that is stopped, and then on the one that runs."""
+    Path("metrics.py").write_text(re.search(r"```python\n(.*?)```", TEXT, re.DOTALL)[1])
+    shell.run("paxos-tui init stopped")
+    for arguments, code in (("stopped --timeout 0.1", 1), (f"demo --timeout {TIMEOUT}", 0)):
+        shell.run(line.replace("demo", arguments), code)
+        metrics = Path("paxos.tmp").read_text()
+        assert re.fullmatch(r'([a-z_]+(\{node="\w+"\})? \d+\n)+', metrics)
+        assert f"paxos_can_choose {1 - code}" in metrics
+
+
 SPECIAL = {
+    "paxos-tui status demo --json | python3 metrics.py >paxos.tmp": write_metrics,
     "paxos-tui status demo": status_once_settled,
     "paxos-tui attach demo": opens("is primary"),
     "paxos-tui replace demo A1": replace_until_admitted,
@@ -86,8 +103,8 @@ SPECIAL = {
 @pytest.mark.slow
 @each_part(
     PAGE,
-    cut_at=[BACKUP, DISK, QUORUM, MACHINES],
-    soak=[START, DISK, QUORUM, MACHINES],
+    cut_at=[BACKUP, DISK, QUORUM, MACHINES, NAT, METRICS],
+    soak=[START, DISK, QUORUM, MACHINES, NAT],
     special=SPECIAL,
 )
 def test_the_commands(part, tmp_path):
@@ -98,6 +115,10 @@ def test_the_commands(part, tmp_path):
             commands = [command for command in part.commands if other_way not in command.line]
             with Machines(tmp_path / name) as machines:
                 machines.follow(commands)
+        return
+    if heading == NAT:
+        with MachinesBehindNat(tmp_path) as machines:
+            machines.follow(part.commands)
         return
     before = []
     if heading != START:
@@ -164,3 +185,55 @@ class Machines(ExitStack):
     @staticmethod
     def _on(host: Host, folder: str, line: str) -> str:
         return shlex.join(host.command("bash", "-eo", "pipefail", "-c", f"cd {folder}; {line}"))
+
+
+class MachinesBehindNat(Machines):
+    """Each host has a router of its own, and cannot reach its public address."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(folder)
+        self.hosts = [self.enter_context(behind_nat(router)) for router in self.hosts]
+        self.enter_context(chdir(folder))
+        self.shell = self.enter_context(Shell())
+
+    def follow(self, commands: list[Command]) -> None:
+        """Replace the first machine, and then lose the second, so that the new one must count."""
+        init, copy, job, up, replace, up_again, status = (command.line for command in commands)
+        shell = self.shell
+        first, second, _ = self.hosts
+        increment = f"paxos-tui submit cloud 'incr visits' --timeout {TIMEOUT}"
+        self.operate(shell, f"{init}; {copy}")
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host: self._run(host, self._adapted(host, job)), self.hosts))
+        for host in self.hosts:
+            self._start(shell, host, self._adapted(host, up))
+        assert self._run(first, increment) == "1\n"
+        self._run(first, "timeout 1 bash -c ': </dev/tcp/192.0.2.1/7401'", code=124)
+        self._run(first, ": </dev/tcp/10.0.0.5/7401")  # the probe
+        self._wait_for(first, status)
+        self._run(first, "paxos-tui restart cloud A1 L1 C2")
+
+        shell.jobs.pop(1).kill()
+        Path(first.address, "cloud").rename("lost")
+        shutil.copytree("cloud", Path(first.address, "cloud"))
+        self._wait_for(second, "paxos-tui status cloud")
+        assert self._run(second, increment) == "2\n"
+        assert "--listen 0.0.0.0" in self._run(first, f"{up} --new", code=2)
+        assert up_again in self._run(first, replace)
+        self._start(shell, first, up_again)
+        self._wait_for(first, status)
+
+        shell.jobs.pop(2).kill()
+        self._wait_for(first, "paxos-tui status cloud")
+        assert self._run(first, increment) == "3\n"
+        self._run(first, "paxos-tui backup cloud monday.backup")
+
+    def _adapted(self, host: Host, line: str) -> str:
+        number = self.hosts.index(host) + 1
+        return line.replace("L1 A1 C1", f"L{number} A{number} C{number}")
+
+    def _run(self, host: Host, line: str, code: int = 0) -> str:
+        return in_bash(self.shell, self._on(host, host.address, line), code)
+
+    def _wait_for(self, host: Host, line: str) -> None:
+        wait_for(lambda: "FAILED" not in self._run(host, f"{line} || echo FAILED"))

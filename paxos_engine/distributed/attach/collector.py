@@ -25,6 +25,7 @@ from paxos_engine.distributed.control import (
 from paxos_engine.distributed.events.eventlog import EventChunk, EventParser
 from paxos_engine.distributed.events.merge import CausalMerge
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.reachability import control_ports_text
 from paxos_engine.distributed.rpc import RpcClient, RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import READABLE
@@ -101,7 +102,8 @@ class Collector:
                 if link.status is not None and link.status.status == "refused":
                     raise ConfigError(link.status.reason)
             hosts = dict.fromkeys(node.host for node in self._spec.nodes.values())
-            raise ConnectionError(f"no node answers at {', '.join(hosts)}: {silence_hint(hosts)}")
+            ports = control_ports_text(self._spec, self._spec.nodes)
+            raise ConnectionError(f"no node answers at {ports}: {silence_hint(hosts)}")
 
     def exchange(self, timeout: float) -> None:
         """Send the reads that are due, and handle the replies that come in `timeout` seconds."""

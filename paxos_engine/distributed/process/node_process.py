@@ -84,6 +84,7 @@ class Launch(msgspec.Struct):
     incarnation: int
     accept_damaged_tail: bool
     faults: SetFaults | None
+    listen: dict[str, str] = {}
 
 
 class _NodeDevice(SystemDevice):
@@ -133,6 +134,7 @@ class NodeProcess:
     def __init__(self, name: str, channel: Connection, resources: contextlib.ExitStack) -> None:
         launch = msgspec.msgpack.decode(channel.recv_bytes(), type=Launch)
         spec = parse_spec(launch.cluster_file, Path(os.fsdecode(launch.directory)))
+        spec = replace(spec, listen=launch.listen)
         self._name = name
         self._spec = spec
         self._channel = channel

@@ -65,14 +65,17 @@ class ZmqPump(Sender):
         self.heard_at: dict[str, float] = {}  # by peer
         self.beacon_at: dict[str, float] = {}  # when each leader last announced that it leads
         self.refusal = ""  # why the last datagram was refused, if any was
-        self.socket = listeners.listen(zmq.PULL, name, spec.nodes[name], MAX_PEER_MESSAGE_BYTES)
+        address = spec.listen_address(name, "peer")
+        self.socket = listeners.listen(zmq.PULL, name, address, MAX_PEER_MESSAGE_BYTES)
         self.on_pause: Callable[[str, bool], None] = lambda peer, begins: None
         self._disks = disks
         self._flush_events = flush_events
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
         self._outbox: list[tuple[str, bytes, range]] = []
         self._peers = {
-            peer: Dialer(listeners.context, zmq.PUSH, key, spec.nodes[peer])
+            peer: Dialer(
+                listeners.context, zmq.PUSH, key, spec.nodes[peer], spec.local_address(peer, "peer")
+            )
             for peer in (spec.nodes if name in spec.leaders else spec.leaders)
             if peer != name
         }

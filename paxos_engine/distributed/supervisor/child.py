@@ -133,6 +133,7 @@ class Child:
             version=self._version,
             wire_version=codec.VERSION,
             lease_owner=self.lease.owner,
+            listen=self._spec.listen.get(self.name, ""),
         )
 
     def status_with_disks(self) -> Deferred[NodeStatus]:
@@ -397,6 +398,7 @@ class Child:
             self._incarnation,
             self._accept_damaged_tail,
             self._faults,
+            dict(self._spec.listen),
         )
         self.channel.send_bytes(msgspec.msgpack.encode(launch))
 

@@ -11,9 +11,16 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from paxos_engine.distributed.address import PORT_KINDS, Address, is_local, unresolved_text
+from paxos_engine.distributed.address import (
+    PORT_KINDS,
+    Address,
+    is_ip_address,
+    is_local,
+    unresolved_text,
+)
 from paxos_engine.distributed.advice_text import (
     advice_steps,
+    listen_suffix,
     one_line,
     renaming_steps,
     restart_command,
@@ -44,6 +51,7 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
     except LostDisk as error:
         if not (lost := set(error.names) - set(spec.clients)):
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
+            command += listen_suffix(spec.listen.get(error.names[0], ""))
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
         asked = [name for name in spec.nodes if name not in lost or _may_run(spec, name)]
         with StatusPoller(spec, key, asked) as poller:
@@ -61,7 +69,7 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
 def _may_run(spec: ClusterSpec, name: str) -> bool:
     """Return False if a node's port here is free, so that waiting for its answer is in vain."""
     try:
-        spec.nodes[name].for_port("control").try_bind()
+        spec.listen_address(name, "control").try_bind()
     except OSError:
         return True
     return False
@@ -81,12 +89,14 @@ def check_not_retired(spec: ClusterSpec) -> None:
         raise StorageError(reason)
 
 
-def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
+def select_nodes(spec: ClusterSpec, names: Sequence[str], listen: str = "") -> list[str]:
     """Return the named nodes, or by default those whose addresses belong to this machine."""
     for name in names:
         if name not in spec.nodes:
             raise ConfigError(f"there is no node {name!r}: choose from {', '.join(spec.nodes)}")
     hosts = dict.fromkeys(spec.nodes[name].host for name in names or spec.nodes)
+    if listen and (names or len(hosts) == 1):
+        return list(names or spec.nodes)  # their public name may resolve only once they listen
     local = set()
     unresolved = []
     for host in hosts:
@@ -104,29 +114,67 @@ def select_nodes(spec: ClusterSpec, names: Sequence[str]) -> list[str]:
     for problem in unresolved:
         _log.warning("%s, so its nodes are neither started nor reached", problem)
     if not local:
+        remedy = "name its nodes"
+        if not listen:
+            remedy = (
+                f"run this on {' or '.join(hosts)}, or edit {spec.directory / CLUSTER_FILE};"
+                " behind NAT, give --listen and name its nodes"
+            )
         raise ConfigError(
-            f"no node has an address of this machine: run this on {' or '.join(hosts)},"
-            f" or edit {spec.directory / CLUSTER_FILE}"
+            f"no node has an address of this machine: {remedy}, such as {_nodes_of_a_host(spec)}"
         )
     return [name for name, address in spec.nodes.items() if address.host in local]
 
 
+def _nodes_of_a_host(spec: ClusterSpec) -> str:
+    host = spec.nodes[next(iter(spec.listen or spec.nodes))].host
+    names = [name for name, address in spec.nodes.items() if address.host == host]
+    return f"{' '.join(names)} for {host}"
+
+
+def check_belongs_here(spec: ClusterSpec, name: str) -> None:
+    """Refuse a node that would listen on an address of another machine."""
+    if spec.belongs_here(name):
+        return
+    if host := spec.listen.get(name):
+        raise ConfigError(
+            f"{name} cannot listen on {host}: give --listen with an address of this machine, or"
+            " 0.0.0.0 for all"
+        )
+    raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
+
+
 def check_addresses(spec: ClusterSpec, names: Sequence[str]) -> None:
-    """Refuse ports that cannot be bound, and warn of hosts that other machines cannot reach."""
+    """Refuse ports that cannot be bound, and names under which no peer would reach them."""
+    owners: dict[Address, str] = {}
     for name in names:
-        if not is_local(spec.nodes[name].host):
-            raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
-        for address in map(spec.nodes[name].for_port, PORT_KINDS):
+        check_belongs_here(spec, name)
+        for port in PORT_KINDS:
+            address = spec.listen_address(name, port)
+            if owners.setdefault(address, name) != name:
+                raise ConfigError(
+                    f"{owners[address]} and {name} would both listen on {address}: name only the"
+                    " nodes of this machine"
+                )
             try:
                 address.try_bind()
             except OSError as error:
                 raise bind_error(name, address, error) from error
+    for host in {spec.nodes[name].host for name in names if name not in spec.listen}:
+        _check_not_loopback(spec, host)
+
+
+def _check_not_loopback(spec: ClusterSpec, host: str) -> None:
+    """Refuse a name that is loopback only here, as a machine's own name is on Debian."""
+    ip = ipaddress.ip_address(Address(host, 0).resolve().host)
     hosts = {address.host for address in spec.nodes.values()}
-    for host in {spec.nodes[name].host for name in names}:
-        # Debian, for one, maps a machine's own name to 127.0.1.1.
-        ip = ipaddress.ip_address(Address(host, 0).resolve().host)
-        if ip.is_loopback and not all(map(is_local, hosts)):
-            _log.warning("other machines cannot reach %s, because it is %s here", host, ip)
+    if not ip.is_loopback or all(map(is_local, hosts)):
+        return
+    problem = f"other machines cannot reach {host}, because it is {ip} here"
+    if is_ip_address(host) or host == "localhost":  # that was meant, perhaps for a tunnel
+        _log.warning("%s", problem)
+        return
+    raise ConfigError(f"{problem}: give --listen with this machine's address, or 0.0.0.0 for all")
 
 
 def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> None:

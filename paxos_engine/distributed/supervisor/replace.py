@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import errno
 import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
@@ -11,7 +10,6 @@ from typing import Final
 
 from msgspec.structs import replace as changed
 
-from paxos_engine.distributed.address import is_local
 from paxos_engine.distributed.advice import Nodes
 from paxos_engine.distributed.advice_text import (
     Step,
@@ -31,7 +29,6 @@ from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor import preflight
-from paxos_engine.distributed.transport import bind_error
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import Device
@@ -85,9 +82,9 @@ def replace_disks(
         RpcError: its supervisor refused.
     """
     preflight.check_not_retired(spec)
-    for name in preflight.select_nodes(spec, names):
-        if not is_local(spec.nodes[name].host):
-            raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
+    listen = spec.listen.get(names[0], "")
+    for name in preflight.select_nodes(spec, names, listen):
+        preflight.check_belongs_here(spec, name)
     stores = {name: NodeStore(spec, name, device) for name in names}
     with contextlib.ExitStack() as locks:
         locks.enter_context(handing_over(spec.directory, service_user(spec.directory)))
@@ -128,19 +125,22 @@ def replace_disks(
         if name in numbers or name not in running:
             _order(spec, key, name, Control("recover"))
     found = {name: disk.number for name, disk in disks.items()} | numbers
-    up_names = _up_names(spec, nodes) if unsupervised else ()
+    up_names = _up_names(spec, nodes, listen) if unsupervised else ()
     return [
         Replacement(n, found.get(n, 0), n not in numbers, n in supervised, up_names) for n in names
     ]
 
 
-def _up_names(spec: ClusterSpec, nodes: Mapping[str, NodeStatus]) -> tuple[str, ...]:
-    """Return this machine's nodes that another `up` can start; nothing if that is all of them."""
-    local = preflight.select_nodes(spec, ())
+def _up_names(spec: ClusterSpec, nodes: Mapping[str, NodeStatus], listen: str) -> tuple[str, ...]:
+    """Return this machine's nodes that another `up` can start; nothing if it needs no names."""
+    if listen:
+        local = [name for name in spec.nodes if spec.local_address(name, "peer")]
+    else:
+        local = preflight.select_nodes(spec, ())
     stopped = [name for name in local if name not in nodes]
     hanging = find_hanging(spec, stopped)
     down = [name for name in stopped if name in hanging or not NodeStore(spec, name).is_missing]
-    return () if down == local else tuple(down)
+    return () if down == local and not listen else tuple(down)
 
 
 def _poll(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> dict[str, NodeStatus]:
@@ -167,6 +167,13 @@ def _is_supervised(spec: ClusterSpec, node: NodeStatus | None) -> bool:
     """Return whether this directory's supervisor has the node; InUse if another one has it."""
     if node is None:
         return False
+    # Machines often use the same path, and `--listen 0.0.0.0` fits any of them.
+    local = spec.local_address(node.name, "control")
+    if node.name in spec.listen and local and not local.is_open_here():
+        raise InUse(
+            f"a paxos-tui up has {node.name} at {spec.nodes[node.name]}, and does not listen on"
+            f" {local} here: run this on its machine, with its --listen"
+        )
     if node.directory == bytes(spec.directory.resolve()):
         return True
     raise InUse(

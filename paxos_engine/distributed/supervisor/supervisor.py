@@ -27,6 +27,7 @@ from paxos_engine.distributed.control import (
 )
 from paxos_engine.distributed.disk_worker import find_hanging, hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.listen_files import write_listen_host
 from paxos_engine.distributed.node_store import LostDisk, NodeStore, is_disk_error
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS
@@ -70,11 +71,17 @@ class NodeFailure(Exception):
 
 
 class Supervisor:
-    """Runs the nodes `names`, or by default all whose addresses belong to this machine."""
+    """Runs the nodes `names`, or by default all whose addresses belong to this machine.
 
-    def __init__(self, spec: ClusterSpec, key: ClusterKey, names: Sequence[str] = ()) -> None:
-        self.names = preflight.select_nodes(spec, names)
-        self._spec = spec
+    They listen on the IP address `listen`, or by default on their addresses in the cluster file.
+    """
+
+    def __init__(
+        self, spec: ClusterSpec, key: ClusterKey, names: Sequence[str] = (), listen: str = ""
+    ) -> None:
+        self.names = preflight.select_nodes(spec, names, listen)
+        self._spec = spec.with_listen(self.names, listen)
+        self._listen = listen
         self._key = key
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
@@ -117,6 +124,8 @@ class Supervisor:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             self._replies = resources.enter_context(contextlib.closing(DeferredReplies()))
             node_files = self._open_files(resources, new=new)
+            for name in self.names:
+                write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
             launcher = resources.enter_context(contextlib.closing(Launcher()))

@@ -29,6 +29,18 @@ def timeout_option(default: float, description: str) -> Callable[[F], F]:
     )
 
 
+def listen_option(description: str) -> Callable[[F], F]:
+    """Return the `--listen` option, whose value is empty if it is not given."""
+    return click.option("--listen", metavar="ADDRESS", callback=_listen_host, help=description)
+
+
+def _listen_host(context: click.Context, parameter: click.Parameter, text: str | None) -> str:
+    from paxos_engine.distributed.address import parse_listen_host
+
+    with one_line_errors():
+        return "" if text is None else parse_listen_host(text)
+
+
 def finite_seconds(context: click.Context, parameter: click.Parameter, seconds: float) -> float:
     """Reject infinity and NaN; NaN passes every range check."""
     if not math.isfinite(seconds):
