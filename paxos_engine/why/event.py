@@ -10,6 +10,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import instance_of
+from paxos_engine.trace.view.reachability import Reachability
 from paxos_engine.trace.violation_text import textbook_text
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.admission import explain_step
@@ -169,10 +170,13 @@ def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason
     acceptors = {node.name for node in view.acceptors}
     leaders = {node.name for node in view.leaders}
     phase1, phase2 = evidence.quorum
+    if view.header is not None and view.header.mode == "classic":  # each value needs both phases
+        phase2 = max(phase1, phase2)
     if not rules.groups:
         cuts = len(rules.cuts)
         yield because("links are cut", count=cuts) if cuts else because("no partition")
         return
+    able = {node.name for node in Reachability(view).able_leaders()}
     for side in rules.sides([node.name for node in (*view.leaders, *view.acceptors)]):
         count = len(acceptors.intersection(side))
         if count < phase2:
@@ -184,5 +188,8 @@ def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason
         else:
             kind = "cannot elect" if count < phase1 else "can choose"
             needed = phase1
+        can_work = any(name in able for name in side)
+        if kind == "can choose" and rules == view.fault_rules and not can_work:
+            continue  # it has enough nodes, but too many of them are down or cut off
         votes = counted(count, "acceptor")
         yield because(kind, nodes=tuple(side), acceptors=votes, needed=needed)

@@ -72,9 +72,13 @@ def _why_final(
     evidence: Evidence, instance: int, number: ProposalNumber, value: Value
 ) -> Iterator[Reason]:
     """Explain why the choice is final, citing a later leader's re-proposal if there is one."""
-    yield because(
-        "for ever", instance=instance, value=value, number=number, quorum=evidence.quorum_name(1)
-    )
+    acceptors = evidence.view.acceptors
+    disks = sum(not node.has_lost_its_disk for node in acceptors)
+    is_reported = all(max(node.compacted, node.floor) < instance for node in acceptors)
+    if disks >= evidence.quorum[0]:  # otherwise there is no such quorum
+        kind = "for ever" if is_reported else "for ever, compacted"
+        quorum = evidence.quorum_name(1)
+        yield because(kind, instance=instance, value=value, number=number, quorum=quorum)
     later = [found for found in evidence.proposals(instance) if found[1].number > number]
     for again in later[:1]:
         yield from why_reproposed(evidence, again)
@@ -248,6 +252,8 @@ def _classify_acceptors(
             kind = "votes so far"
         elif node.status != "up":
             kind = "away from it"
+        elif node.is_joining:  # its admission will rule out this number
+            continue
         elif view.cell(node.name, instance)[1:] == (number, value):
             kind = "vote unsynced"
         elif evidence.promised_by(node.name, instance) > number:

@@ -1,24 +1,38 @@
-"""Explains a stretch of instances: who missed what, why, and why the values are safe."""
+"""Explains a stretch of instances: who missed what, why, and whether the values are safe."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from paxos_engine.trace.view.absences import NETWORK, Absence, AbsenceCause
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.coverage import NO_OP
+from paxos_engine.trace.view.incidents.incident import (
+    BARRIERS,
+    NODE_FAULTS,
+    OUTAGES,
+    Incident,
+    IncidentKind,
+)
+from paxos_engine.trace.view.incidents.summary import (
+    MIN_NOTABLE_WAIT,
+    consequences,
+    describe,
+    headlines,
+)
+from paxos_engine.trace.view.misses import Miss
 from paxos_engine.trace.view.nodeview import NodeView
-from paxos_engine.trace.view.stretch import Stretch, count_missed, count_stretch, describe_counts
+from paxos_engine.trace.view.stretch import Stretch, causes_of, count_stretch, describe_counts
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.reason import Explanation, Reason, because
 
 MAX_LISTED_ORIGINS: Final = 8
+MAX_LISTED_INCIDENTS: Final = 12
 
 _KINDS: Final = {
-    AbsenceCause.WIPED: "lost with the disk",
-    AbsenceCause.SILENT: "missed while silent",
+    IncidentKind.WIPED: "lost with the disk",
+    IncidentKind.SILENT: "missed while silent",
 }
 
 
@@ -29,7 +43,9 @@ def explain_stretch(
     stretch = count_stretch(view, first, last)
     title = because("stretch", span=_span(first, last), counts=describe_counts(stretch))
     reasons = (
+        *_delays(view, stretch),
         *_misses(view, stretch),
+        *_caught_up(view, stretch),
         *_not_missed(view, stretch),
         *_safety(view, stretch, has_wrong_rule=has_wrong_rule),
         *_origins(view, stretch),
@@ -37,43 +53,91 @@ def explain_stretch(
     return Explanation(title, reasons)
 
 
+def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
+    """Yield the outages of a stretch with their causes, and what else held up its commands."""
+    outages = [it for it in stretch.incidents if it.kind in OUTAGES]
+    others = [it for it in stretch.incidents if _has_delayed(it, stretch, outages)]
+    told = sorted([*outages, *headlines(others)], key=lambda it: it.id)
+    for incident in told[-MAX_LISTED_INCIDENTS:]:
+        # An outage speaks for its causes, which may have had other effects in other stretches.
+        effects = [] if incident.lost_quorum else consequences(incident)
+        what = "; ".join([describe(incident), *effects])
+        yield _citing("incident" if incident.is_over else "lasting incident", incident, what=what)
+    if len(told) > MAX_LISTED_INCIDENTS:
+        yield because("more incidents")
+    if stretch.first <= view.incidents.dropped.last:
+        yield because("incidents dropped", instance=view.incidents.dropped.last)
+
+
+def _has_delayed(incident: Incident, stretch: Stretch, outages: list[Incident]) -> bool:
+    if incident.lost_quorum:
+        return any(incident.overlaps(outage) for outage in outages)
+    if incident.longest_wait < MIN_NOTABLE_WAIT or incident.kind is IncidentKind.WIPED:
+        return False
+    is_lasting = incident.kind in (IncidentKind.BAD_NETWORK, IncidentKind.SLOW_DISK)
+    return is_lasting or incident.first >= stretch.first
+
+
 def _misses(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
-    """Yield a sentence for each absence, and then the misses that none of them explains."""
-    totals = Counter({name: share.missed for name, share in stretch.shares.items()})
-    explained: Counter[str] = Counter()
-    absences = sorted(view.absences.between(stretch.first, stretch.last), key=lambda it: it.seq)
-    for absence in absences:
-        if absence.node == NETWORK or absence.cause is AbsenceCause.UNSEEN:
+    """Yield what was missed in each incident, and then the misses that none of them covers."""
+    unexplained = Counter({name: share.missed for name, share in stretch.shares.items()})
+    by_incident: dict[Incident, list[Miss]] = {}
+    for name in stretch.shares:
+        for miss in causes_of(view, stretch, name):
+            by_incident.setdefault(miss.incident, []).append(miss)
+            unexplained[name] -= miss.amount
+    incidents = sorted(by_incident, key=lambda it: it.id)
+    earlier: Counter[str] = Counter()
+    for incident in incidents[:-MAX_LISTED_INCIDENTS]:
+        earlier.update({miss.node: miss.amount for miss in by_incident[incident]})
+    if earlier:
+        yield because("missed earlier", counts=_amounts(view, earlier))
+    for incident in incidents[-MAX_LISTED_INCIDENTS:]:
+        yield from _missed_in(view, incident, by_incident[incident])
+    if counts := _amounts(view, unexplained):
+        yield because(
+            "missed otherwise" if view.tells_messages else "perhaps unasked", counts=counts
+        )
+
+
+def _missed_in(view: ClusterView, incident: Incident, misses: list[Miss]) -> Iterator[Reason]:
+    if incident.kind is IncidentKind.BAD_NETWORK:
+        counts = _amounts(view, {miss.node: miss.amount for miss in misses})
+        span = _span(min(miss.first for miss in misses), max(miss.last for miss in misses))
+        yield _citing("missed on a bad network", incident, counts=counts, span=span)
+        return
+    kind = _KINDS.get(incident.kind, "missed while absent")
+    for miss in misses:
+        amount = _amount(view.nodes[miss.node], miss.amount)
+        span = _span(miss.first, miss.last)
+        yield _citing(kind, incident, node=miss.node, missed=amount, span=span)
+
+
+def _caught_up(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
+    """Yield the nodes that have all that was chosen while they were away."""
+    absences = [it for it in stretch.incidents if it.kind in NODE_FAULTS | BARRIERS and it.is_over]
+    for incident in absences[-MAX_LISTED_INCIDENTS:]:
+        first = max(incident.first, stretch.first)
+        last = min(incident.last_chosen, stretch.last)
+        if first > last:
             continue
-        node = view.nodes[absence.node]
-        first = max(absence.first, stretch.first)
-        last = min(absence.last, stretch.last)
-        explained[node.name] += count_missed(view, node, first, last)
-        yield from _absence(view, absence, count_stretch(view, first, last))
-    if others := totals - explained:
-        counts = [f"{_amount(view.nodes[name], count)} by {name}" for name, count in others.items()]
-        besides = " besides" if explained.total() else ""
-        yield because("missed otherwise", counts=counts, besides=besides)
-        if unreliable := next((it for it in absences if it.node == NETWORK), None):
-            yield _citing("unreliable network", unreliable)
-
-
-def _absence(view: ClusterView, absence: Absence, during: Stretch) -> Iterator[Reason]:
-    node = view.nodes[absence.node]
-    share = during.shares[node.name]
-    if share.missed:
-        first = max(during.first, node.applied_up_to + 1, node.floor + 1)
-        bounds = view.matrix.coverage.lacking[node.name].bounds(first, during.last)
-        assert bounds is not None, "what is missed is lacking"
-        kind = _KINDS.get(absence.cause, "missed while absent")
-        yield _citing(kind, absence, missed=_amount(node, share.missed), span=_span(*bounds))
-    elif share.held == during.chosen > 0:
-        yield _citing("made up for", absence, span=_span(during.first, during.last))
+        for name, share in count_stretch(view, first, last).shares.items():
+            if name in incident.nodes and share.held == last - first + 1:
+                yield _citing("made up for", incident, node=name, span=_span(first, last))
 
 
 def _not_missed(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
     shares = stretch.shares
-    if stretch.chosen and all(share.held == stretch.chosen for share in shares.values()):
+    for name, share in shares.items():
+        if share.outvoted:
+            yield because("voted otherwise", node=name, amount=counted(share.outvoted, "instance"))
+    if counts := _amounts(view, {name: share.unasked for name, share in shares.items()}):
+        yield because("votes not asked for", counts=counts)
+    if waiting := [name for name, share in shares.items() if share.pending]:
+        yield because("on their way", nodes=waiting)
+    if stretch.unseen:
+        yield because("stretch unseen", amount=stretch.unseen)
+    elif stretch.chosen and all(share.held == stretch.chosen for share in shares.values()):
         yield because("stretch complete")
     for node in view.acceptors:
         if shares[node.name].compacted:
@@ -91,20 +155,49 @@ def _safety(view: ClusterView, stretch: Stretch, *, has_wrong_rule: bool) -> Ite
     if not stretch.chosen:
         return
     quorums_meet = promises + votes > len(acceptors)
-    if has_wrong_rule or view.absences.has_unsafe_restart or not quorums_meet:
+    is_broken = view.has_wrong_rule or view.violation or view.matrix.coverage.disputed
+    if has_wrong_rule or is_broken or view.incidents.has_unsafe_restart or not quorums_meet:
         yield because("stretch unsafe")
         return
-    if any(share.missed or share.compacted for share in stretch.shares.values()):
-        yield because("stretch safe", votes=votes, promises=promises, acceptors=len(acceptors))
-    if any(node.has_lost_its_disk for node in acceptors):
+    disks = sum(not node.has_lost_its_disk for node in acceptors)
+    if disks < promises:
+        yield because("too few disks", count=disks, acceptors=len(acceptors), promises=promises)
+        yield from _copies_left(view, stretch)
+        return
+    dropped = max(max(node.compacted, node.floor) for node in acceptors)
+    if dropped >= stretch.first:
+        yield from _snapshots(view, dropped)
+    first = max(stretch.first, dropped + 1)
+    has_holes = any(it.missed or it.outvoted or it.unasked for it in stretch.shares.values())
+    is_certain = all(node.admission_seen for node in acceptors)
+    if has_holes and is_certain and view.matrix.coverage.chosen.count(first, stretch.last):
+        which = "chosen values" if first == stretch.first else f"values chosen from #{first} on"
+        sizes = {"votes": votes, "promises": promises, "acceptors": len(acceptors)}
+        yield because("stretch safe", which=which, **sizes)
+    if disks < len(acceptors):
         yield because("lost disks wait")
     elif any(stretch.shares[node.name].missed for node in acceptors):
         yield because("votes stay missed")
     if any(stretch.shares[node.name].missed for node in view.leaders):
         yield because("leaders fetch")
-    dropped = max(node.compacted for node in acceptors)
-    if dropped >= stretch.first:
+
+
+def _copies_left(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
+    if stretch.unseen:
+        return
+    voters = [stretch.shares[node.name] for node in view.acceptors]
+    if not any(share.held or share.unseen for share in voters):
+        yield because("no voter left")
+    if names := [it.name for it in view.leaders if stretch.shares[it.name].held == stretch.chosen]:
+        yield because("leaders hold it", leaders=names)
+
+
+def _snapshots(view: ClusterView, dropped: int) -> Iterator[Reason]:
+    """Say whether any leader has the instances that acceptors no longer report."""
+    if any(node.applied_up_to >= dropped for node in view.leaders):
         yield because("stretch dropped", instance=dropped)
+    elif not view.skipped:
+        yield because("snapshots lost", instance=dropped)
 
 
 def _origins(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
@@ -116,10 +209,17 @@ def _origins(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
             yield because("stretch found", span=_span(first, last), leader=origin)
 
 
-def _citing(kind: str, absence: Absence, **fields: Any) -> Reason:
-    """Return a sentence about an absence, which leads to the event that began it."""
-    given = {"node": absence.node, "cause": absence.cause.value, "t": float(absence.t), **fields}
-    return Reason(kind, given, (absence.seq,))
+def _citing(kind: str, incident: Incident, **fields: Any) -> Reason:
+    """Return a sentence about an incident, which leads to the event that began it."""
+    until = "on" if incident.end is None else f"to {incident.end:.3f} s"
+    given = {"cause": incident.state, "t": float(incident.start), "until": until, **fields}
+    return Reason(kind, given, (incident.seq,))
+
+
+def _amounts(view: ClusterView, counts: Mapping[str, int]) -> list[str]:
+    return [
+        f"{_amount(view.nodes[name], count)} of {name}" for name, count in counts.items() if count
+    ]
 
 
 def _amount(node: NodeView, count: int) -> str:

@@ -15,7 +15,12 @@ from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView, PendingCommand
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
-from paxos_engine.trace.view.reachability import LOSSY, Reachability, required_quorum
+from paxos_engine.trace.view.reachability import (
+    LOSSY,
+    Reachability,
+    required_quorum,
+    smallest_quorum,
+)
 from paxos_engine.why.admission_causes import admission_cause, never_admitted
 from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
 from paxos_engine.why.reason import Reason, because
@@ -51,7 +56,7 @@ class WaitContext:
         self.seconds = view.now - pending.since
         self.reachability = Reachability(view)
         self.up = [node for node in view.leaders if node.takes_part]
-        self.candidates = [node for node in self.up if self.reachability.can_lead(node)]
+        self.candidates = self.reachability.able_leaders()
         leading = [node for node in self.candidates if node.is_primary]
         self.leader = max(leading, key=lambda node: node.number or ZERO, default=None)
 
@@ -69,7 +74,7 @@ def few_acceptors(wait: WaitContext) -> Cause | None:
     unavailable = [node for node in view.acceptors if not node.takes_part]
     leader = next((node for node in wait.up if node.is_primary), None)
     total = len(view.acceptors)
-    enough = required_quorum(view, leader)
+    enough = smallest_quorum(view)
     count = total - len(unavailable)
     if count >= enough:
         return None

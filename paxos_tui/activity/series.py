@@ -7,10 +7,15 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Final, Literal, TypeAlias
 
+from paxos_engine import ClusterView
+from paxos_engine.faults.rules import CALM
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.level import TraceLevel
-from paxos_tui.activity.faults import FAULT_EVENTS, FaultTracker
+from paxos_engine.trace.view.incidents.incident import IncidentKind
+from paxos_engine.trace.view.incidents.record import INCIDENT_EVENTS
+from paxos_tui.activity.causes import describe_obstacle, describe_obstacles
 from paxos_tui.activity.intervals import MAX_MARKS, Interval, IntervalStore, Mark
+from paxos_tui.activity.marks import mark_of
 
 MIN_OUTAGE_SECONDS: Final = 0.25
 """An outage is a time of at least this length in which commands wait and none is answered."""
@@ -52,9 +57,10 @@ class ActivitySeries:
 
     Args:
         header: the run's header.
+        view: the source of incidents. It must have applied each entry before the series does.
     """
 
-    def __init__(self, header: ev.Header) -> None:
+    def __init__(self, header: ev.Header, view: ClusterView) -> None:
         self.header = header
         self.end = 0.0  # the time of the latest event
         self._is_in_hole = False  # the latest event says that events are missing
@@ -62,7 +68,10 @@ class ActivitySeries:
         self.store = IntervalStore()
         self._has_no_events = header.level == TraceLevel.COUNTERS
         self.store.last.is_incomplete = self._has_no_events
-        self._faults = FaultTracker(header)
+        self.view = view
+        self._plan = CALM  # as of the last fault, like `_obstacles`
+        self._obstacles: list[str] = []
+        self._misdirected: tuple[float, str] | None = None  # the last retry to a failed leader
         self._pending: OrderedDict[_CommandKey, float] = OrderedDict()  # oldest first
         self._outages: list[Outage] = []
         self._stall: Outage | None = None  # since the last answer, while commands wait
@@ -131,11 +140,23 @@ class ActivitySeries:
     # --- outages -------------------------------------------------------------------------
 
     def _causes(self, stall: Outage) -> list[str]:
-        return list(dict.fromkeys([*stall.causes, *self._faults.obstacles()]))[:MAX_CAUSES]
+        return list(dict.fromkeys([*stall.causes, *self._obstacles]))[:MAX_CAUSES]
 
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
-        causes = self._causes(stall) or [self._faults.fallback_cause(stall.start)]
-        return replace(stall, end=end, ending=ending, causes=causes)
+        recent = self.view.incidents.obstacles(since=stall.start + MIN_OUTAGE_SECONDS)
+        standstills = [it for it in recent if it.kind is IncidentKind.STANDSTILL]
+        causes = [describe_obstacle(self.view, it) for it in standstills[:1]] + self._causes(stall)
+        return replace(stall, end=end, ending=ending, causes=causes or [self._other_cause(stall)])
+
+    def _other_cause(self, stall: Outage) -> str:
+        """Return what the events show about an outage without obstacles."""
+        if self._misdirected is not None and self._misdirected[0] > stall.start:
+            return f"The client asked {self._misdirected[1]}, which was down."
+        if self._hole_at is not None:
+            return "The cause may be among the missing events."
+        if self.view.incidents.current or self._last_fault_at >= stall.start:
+            return "Its cause is not known."  # a fault may have had effects that are not modelled
+        return "No recorded fault explains it."
 
     def _end_stall(self, ending: OutageEnd) -> None:
         stall = self._stall
@@ -173,7 +194,9 @@ class ActivitySeries:
             self._add_pending((entry.node, event.client, event.sequence))
 
     def _on_retried(self, entry: ev.Entry, event: ev.Retried) -> None:
-        self._faults.note_retry(event.to, self.end)
+        leader = self.view.nodes.get(event.to)
+        if leader is not None and leader.status_seen and leader.status != "up":
+            self._misdirected = self.end, event.to
         key = (entry.node, event.client, event.sequence)
         if event.sequence and key not in self._pending and len(self._pending) < MAX_PENDING:
             self._current().is_incomplete = True
@@ -193,7 +216,7 @@ class ActivitySeries:
             interval.given_up += 1
             self._abandon([key] if is_pending else [], "given up")
             return
-        primary = self._faults.primary
+        primary = self.view.incidents.primary
         interval.answers[primary] = interval.answers.get(primary, 0) + 1
         interval.latencies.add(seconds)
         self._end_stall("answered")
@@ -208,33 +231,31 @@ class ActivitySeries:
         if stall is not None and self.end > max(stall.start, self._last_fault_at):
             stall.causes = self._causes(stall)  # of the state that ends here, if it lasted
         self._last_fault_at = self.end
-        if (mark := self._faults.apply(entry, self.end)) is not None:
+        mark = mark_of(entry, self.end, self.view, self._plan)
+        self._plan = self.view.fault_rules
+        self._obstacles = describe_obstacles(self.view)
+        if mark is not None:
             interval.add_mark(mark)
             if stall is not None:
                 stall.marks[MAX_MARKS - 1 :] = [mark]  # the last one has probably ended it
         if isinstance(event, ev.Crashed) and entry.node not in self.header.acceptors:
             self._abandon([key for key in self._pending if key[0] == entry.node], "given up")
 
-    def _on_heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
-        if not self._faults.primary and self._hole_at is not None:  # the takeover was missed
-            self._faults.primary = event.from_
-
     def _on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         if not event.count:
             return
         self._current().is_incomplete = True
         self._abandon(list(self._pending), "events missing")
-        self._faults.forget()
+        self._obstacles = describe_obstacles(self.view)
         self._hole_at = self.end
         self._is_in_hole = True
         clients = set(self.header.ports or ()) - {*self.header.leaders, *self.header.acceptors}
         self._unseen_clients |= clients.intersection(event.nodes)
 
     _handlers: ClassVar[Mapping[type[ev.Event], Callable[[Any, ev.Entry, Any], None]]] = {
-        **dict.fromkeys(FAULT_EVENTS, _on_fault),
+        **dict.fromkeys(INCIDENT_EVENTS, _on_fault),
         ev.Submitted: _on_submitted,
         ev.Retried: _on_retried,
         ev.Answered: _on_answered,
-        ev.HeartbeatHeard: _on_heartbeat,
         ev.Skipped: _on_skipped,
     }

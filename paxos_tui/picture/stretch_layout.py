@@ -7,15 +7,19 @@ rows of the story stay until something new happens.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
-from itertools import pairwise
+from itertools import islice, pairwise
+from math import ceil
 from typing import Final, NamedTuple
 
 from paxos_engine import ClusterView
-from paxos_engine.trace.view.absences import NETWORK, Absence, AbsenceCause
 from paxos_engine.trace.view.coverage import NO_OP
-from paxos_engine.trace.view.stretch import count_missed, first_certain, first_seen
+from paxos_engine.trace.view.incidents.incident import ABSENCES, OUTAGES, Incident, IncidentKind
+from paxos_engine.trace.view.incidents.summary import MIN_NOTABLE_WAIT
+from paxos_engine.trace.view.misses import first_needed, first_seen
+from paxos_engine.trace.view.stretch import first_certain
 
 RARE: Final = -3
+SEVERE: Final = -2
 MAJOR: Final = 0
 MINOR: Final = 2
 SLIGHT: Final = 4
@@ -26,6 +30,12 @@ MIN_MAJOR_INSTANCES: Final = 8
 
 MIN_MENDED_INSTANCES: Final = 3
 """A shorter absence gets no row once the node has made up for it."""
+
+INCIDENTS_PER_ROW: Final = 4
+"""Recent incidents that are examined for each row, since several often share one."""
+
+MAX_PARTS: Final = 16
+"""The rows into which a stretch opens. If it has joined more, those open in turn."""
 
 
 class _Episode(NamedTuple):
@@ -55,15 +65,31 @@ def divide(
     second_values = sum(map(len, view.matrix.conflicts.values()))  # each has a row too
     max_cuts = rows - second_values + 1
     undecided = list(_open_episodes(view))
-    overdue_up_to = max([view.absences.overdue_up_to, *(gap.instance for gap in view.open_gaps)])
+    overdue_up_to = max(
+        [view.incidents.progress.overdue_up_to, *(gap.instance for gap in view.open_gaps)]
+    )
     overdue = [episode for episode in undecided if episode.start <= overdue_up_to]
-    story = _ranked(_story(view, typed, max_each=rows + SLIGHT))
+    max_each = rows + SLIGHT
+    recent = islice(reversed(view.incidents), INCIDENTS_PER_ROW * max_each)
+    story = _ranked(_story(view, typed, {*recent, *view.incidents.current}, max_each))
     latest = [_Episode(instance, instance) for instance in range(newest, newest - rows, -1)]
     for episode in (*overdue, *story, *undecided, *latest):
         wanted = cuts | {cut for cut in (episode.start, episode.stop) if 1 < cut < newest}
         if len(wanted) <= max_cuts:
             cuts = wanted
     return [range(start, stop) for start, stop in pairwise(sorted(cuts))]
+
+
+def subdivide(view: ClusterView, stretch: range, typed: Iterable[int] = ()) -> list[range]:
+    """Return the stretches that `stretch` has joined; none if it is all of one kind."""
+    incidents = view.incidents.between(stretch[0], stretch[-1])
+    episodes = (*_story(view, typed, incidents, view.highest_instance), *_open_episodes(view))
+    bounds = {cut for episode in episodes for cut in (episode.start, episode.stop)}
+    starts = sorted({stretch.start, *(cut for cut in bounds if cut in stretch)})
+    if len(starts) == 1:
+        return []
+    cuts = [*starts[:: ceil(len(starts) / MAX_PARTS)], stretch.stop]
+    return [range(start, stop) for start, stop in pairwise(cuts)]
 
 
 def _ranked(episodes: Iterable[_Episode]) -> list[_Episode]:
@@ -74,8 +100,10 @@ def _ranked(episodes: Iterable[_Episode]) -> list[_Episode]:
     return sorted(newest_first, key=lambda episode: ages[episode.start] + episode.handicap)
 
 
-def _story(view: ClusterView, typed: Iterable[int], max_each: int) -> Iterator[_Episode]:
-    """Yield the newest episodes of each kind."""
+def _story(
+    view: ClusterView, typed: Iterable[int], incidents: Iterable[Incident], max_each: int
+) -> Iterator[_Episode]:
+    """Yield the episodes of `incidents`, and the newest of each other kind."""
     coverage = view.matrix.coverage
     for instance in typed:
         yield _Episode(instance, instance + 1)
@@ -89,27 +117,41 @@ def _story(view: ClusterView, typed: Iterable[int], max_each: int) -> Iterator[_
             yield _Episode(older.last + 1, newer.first, MINOR)
     for start in (first_seen(view), *(node.floor + 1 for node in view.acceptors)):
         yield _Episode(start, start)
-    for absence in (*view.absences.ended[-2 * max_each :], *view.absences.current.values()):
-        if episode := _absence_episode(view, absence):
-            yield episode
+    for incident in incidents:
+        if incident.first <= min(incident.last, view.highest_instance):
+            yield from _incident_episodes(view, incident)
 
 
-def _absence_episode(view: ClusterView, absence: Absence) -> _Episode | None:
-    if absence.node == NETWORK or absence.first > view.matrix.highest_chosen:
+def _incident_episodes(view: ClusterView, incident: Incident) -> Iterator[_Episode]:
+    if incident.kind in OUTAGES:
+        yield _Episode(incident.first, incident.last + 1, SEVERE)
+    elif incident.kind is IncidentKind.BAD_NETWORK:
+        yield _Episode(incident.first, incident.last + 1)
+    elif incident.kind in ABSENCES:
+        members = (name for name in incident.nodes if name in view.matrix.coverage.lacking)
+        yield from filter(None, (_absence_episode(view, incident, name) for name in members))
+    elif incident.kind is IncidentKind.SLOW_DISK and incident.longest_wait >= MIN_NOTABLE_WAIT:
+        yield _Episode(incident.first, incident.last + 1, MINOR)
+
+
+def _absence_episode(view: ClusterView, incident: Incident, name: str) -> _Episode | None:
+    node = view.nodes[name]
+    first = max(incident.first, node.floor + 1)
+    last = incident.last_chosen if incident.lost_quorum else incident.last  # the outage has a row
+    if first > min(last, view.matrix.highest_chosen):
         return None
-    node = view.nodes[absence.node]
-    first = max(absence.first, node.floor + 1)
-    last = absence.last
-    if not count_missed(view, node, first, last):
+    if incident.kind is IncidentKind.UNSEEN:
+        return None if incident.is_over else _Episode(first, last + 1, SLIGHT)
+    holes = view.matrix.coverage.lacking[name].bounds(max(first, first_needed(node)), last)
+    if holes is None:
         is_brief = last - first + 1 < MIN_MENDED_INSTANCES
-        if is_brief or (absence.cause is AbsenceCause.UNSEEN and node.status_seen):
+        if is_brief or incident.kind is IncidentKind.SILENT:
             return None
         return _Episode(first, last + 1, SLIGHT)
-    bounds = view.matrix.coverage.lacking[node.name].bounds(first, last)
-    if bounds is not None and node.role == "acceptor":  # a leader's would move as it catches up
-        first = bounds[0]
-        if absence != view.absences.current.get(node.name):
-            last = bounds[1]
+    if node.role == "acceptor":  # a leader's holes would move as it catches up
+        first = holes[0]
+        if incident.is_over:
+            last = holes[1]
     is_brief = last - first + 1 < MIN_MAJOR_INSTANCES
     return _Episode(first, last + 1, SLIGHT if is_brief else MAJOR)
 

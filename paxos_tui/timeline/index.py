@@ -118,7 +118,7 @@ class TraceIndex:
         self.view.messages = MessageLog(MESSAGES_KEPT)
         self.ladder = Ladder()
         assert isinstance(start.entry.event, Header), "a trace begins with its header"
-        self.activity = ActivitySeries(start.entry.event)  # of the whole run: in no checkpoint
+        self.activity = ActivitySeries(start.entry.event, view)  # in no checkpoint
         self.checkpoints = PackedCheckpoints[ViewCheckpoint](
             CHECKPOINT_SPACING, MAX_UNPACKED, packing_time_ratio
         )

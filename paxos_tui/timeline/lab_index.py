@@ -133,6 +133,7 @@ class LabIndex(TraceIndex):
         self.place = usable[-1].place
         (view, ladder) = usable[-1].load()
         self.view = view.copy()
+        self.activity.view = self.view
         self.ladder = ladder.copy(branch=True)
         self._t = view.now
         last = self.place.line

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Self
 
+from paxos_engine import ClusterView
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.activity.series import ActivitySeries
@@ -52,8 +53,10 @@ class RunBuilder:
 def series_of(entries: Sequence[ev.Entry]) -> ActivitySeries:
     """Return the series of a trace."""
     assert isinstance(entries[0].event, ev.Header)
-    series = ActivitySeries(entries[0].event)
+    view = ClusterView()
+    series = ActivitySeries(entries[0].event, view)
     for entry in entries:
+        view.apply(entry)
         series.apply(entry)
     return series
 

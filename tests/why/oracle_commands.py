@@ -375,7 +375,8 @@ def _can_choose(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("cannot choose")
 def _cannot_choose(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
-    return len(set(given["nodes"]) & set(header.acceptors)) < header.quorum[1]
+    needed = max(header.quorum) if header.mode == "classic" else header.quorum[1]
+    return len(set(given["nodes"]) & set(header.acceptors)) < needed
 
 
 @confirms("cannot elect")

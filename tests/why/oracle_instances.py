@@ -218,7 +218,7 @@ def _chosen_since(moment: TracePrefix, given: SentenceFields) -> bool:
     return right and _chosen(moment, given)
 
 
-@confirms("for ever")
+@confirms("for ever", "for ever, compacted")
 def _for_ever(moment: TracePrefix, given: SentenceFields) -> bool:
     proposals = moment.end.about(ev.Proposed, given["instance"])
     later = [event.value for _, event in proposals if event.number > given["number"]]

@@ -12,9 +12,10 @@ from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.messages import Admit
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.why.admission_causes import why_joining
-from paxos_tui.activity.faults import FAULT_EVENTS, FaultTracker
+from paxos_tui.activity.causes import describe_obstacles
 from paxos_tui.picture.status import status_sentences
 from paxos_tui.picture.wipe_warnings import wipe_outlook
+from tests.tui.activity_runs import series_of
 from tests.why.oracle import unconfirmed
 from tests.why.simulated import SimulatedCluster
 from tests.why.trace_prefix import TracePrefix
@@ -141,11 +142,10 @@ def test_after_missing_events_only_a_rejoin_shows_that_a_node_still_waits() -> N
 
 def test_the_chart_counts_a_joining_node_as_missing() -> None:
     entries = replaced("A1", ("fail", "A2")).entries
-    assert isinstance(entries[0].event, ev.Header)
-    tracker = FaultTracker(entries[0].event)
-    marks = [tracker.apply(e, e.t) for e in entries if isinstance(e.event, FAULT_EVENTS)]
-    assert not any(mark and mark.kind == "recovery" for mark in marks)
-    assert tracker.obstacles()[0].endswith("(A2 down, A1 joining).")
+    series = series_of(entries)
+    marks = [mark for interval in reversed(series.store) for mark in interval.marks]
+    assert not any(mark.kind == "recovery" for mark in marks)
+    assert describe_obstacles(series.view)[0].endswith("(A2 down, A1 joining).")
 
 
 def test_a_long_wait_adds_no_rows_to_the_ladder() -> None:

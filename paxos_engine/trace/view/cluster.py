@@ -15,6 +15,8 @@ from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.messages import (
+    Accept,
+    Accepts,
     Admit,
     Heartbeat,
     Prepare,
@@ -26,7 +28,6 @@ from paxos_engine.roles.values import commands_of
 from paxos_engine.trace.holes import HoleTracker, count_instances
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand, PendingCommands
-from paxos_engine.trace.view.absences import REVIEW_EVENTS, AbsenceLog
 from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.gaplog import GapLine, GapLog
 from paxos_engine.trace.view.historyview import HistoryView
@@ -100,7 +101,6 @@ class ClusterView(HistoryView):
         self._gaps = GapLog()
         self._holes = HoleTracker()
         self.takeovers = Takeovers()
-        self.absences = AbsenceLog()
         self.incidents = IncidentRecord()
         self.pending = PendingCommands()
         self.answered = 0
@@ -141,8 +141,6 @@ class ClusterView(HistoryView):
             handler(self, entry, entry.event)
         if type(entry.event) in INCIDENT_EVENTS:
             incidents.apply(entry, self)
-        if entry.t >= self.absences.sample_due or type(entry.event) in REVIEW_EVENTS:
-            self.absences.review(entry, self.nodes, self.fault_rules, self.matrix)
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
@@ -163,7 +161,6 @@ class ClusterView(HistoryView):
         clone._gaps = self._gaps.copy()
         clone._holes = self._holes.copy()
         clone.takeovers = self.takeovers.copy()
-        clone.absences = self.absences.copy()
         clone.incidents = self.incidents.copy()
         clone.pending = self.pending.copy()
         clone.latencies = self.latencies.copy()
@@ -257,7 +254,7 @@ class ClusterView(HistoryView):
             self.nodes.setdefault(name, NodeView(name, "client", ports[name]))
         for node in self.leaders:
             node.phase = "following"
-        self.matrix.begin(tuple(self.nodes), event.quorum[1], (*event.leaders, *event.acceptors))
+        self.matrix.begin(tuple(self.nodes), event.quorum[1], event.leaders, event.acceptors)
         self._holes.on_header(entry, event)
         self.faults = event.faults
         self.fault_rules = FaultRules.from_trace(event.faults)
@@ -267,7 +264,12 @@ class ClusterView(HistoryView):
         receiver = self.nodes.get(event.to)
         if receiver is not None:
             receiver.counters["addressed"] += 1
-            if type(event.body) is SnapshotChunk:
+            if type(event.body) is Accept and receiver.role == "acceptor":
+                self.matrix.asked(event.to, event.body.instance)
+            elif type(event.body) is Accepts and receiver.role == "acceptor":
+                for instance in range(event.body.first, event.body.last + 1):
+                    self.matrix.asked(event.to, instance)
+            elif type(event.body) is SnapshotChunk:
                 chunk = event.body
                 sent = (chunk.offset + len(chunk.data)) / max(1, chunk.size)
                 # A lost chunk is sent again after later ones.

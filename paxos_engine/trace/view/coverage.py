@@ -17,7 +17,7 @@ NO_OP: Final = "no-op"
 
 
 class Coverage:
-    """The part of the matrix that is never evicted: at most a bit for each node and instance.
+    """The part of the matrix that is never evicted: at most three bits for each node and instance.
 
     Args:
         members: the names of the leaders and acceptors.
@@ -29,6 +29,9 @@ class Coverage:
         self.disputed: set[int] = set()  # more than one value is chosen
         # The chosen instances whose value a node was not seen to accept or learn, or has lost.
         self.lacking = {name: InstanceBitmap() for name in members}
+        # Two parts of those: it has voted for another value, or no accept was sent to it.
+        self.outvoted = {name: InstanceBitmap() for name in self.lacking}
+        self.unasked = {name: InstanceBitmap() for name in self.lacking}
 
     def copy(self) -> Coverage:
         """Return an independent copy."""
@@ -37,6 +40,8 @@ class Coverage:
         clone.origins = self.origins.copy()
         clone.disputed = self.disputed.copy()
         clone.lacking = {name: instances.copy() for name, instances in self.lacking.items()}
+        clone.outvoted = {name: instances.copy() for name, instances in self.outvoted.items()}
+        clone.unasked = {name: instances.copy() for name, instances in self.unasked.items()}
         return clone
 
     def choose(self, instance: int, number: ProposalNumber, value: Value) -> None:
@@ -52,8 +57,8 @@ class Coverage:
         self.origins.add(instance, origin)
         del self.origins.spans[:-MAX_SPANS]
 
-    def mark(self, node: str, instance: int, *, is_held: bool) -> None:
-        """Record whether `node` has the value of a chosen instance."""
+    def mark(self, node: str, instance: int, *, is_held: bool, is_outvoted: bool = False) -> None:
+        """Record whether `node` has the value of a chosen instance, or a vote for another."""
         lacking = self.lacking.get(node)
         if lacking is None:
             return
@@ -61,10 +66,18 @@ class Coverage:
             lacking.discard(instance)
         else:
             lacking.add(instance)
+        if is_held or is_outvoted:
+            self.unasked[node].discard(instance)
+        if is_outvoted:
+            self.outvoted[node].add(instance)
+        else:
+            self.outvoted[node].discard(instance)
 
     def wipe(self, node: str) -> None:
         """Record that `node` has lost everything."""
         if node in self.lacking:
+            self.outvoted[node] = InstanceBitmap()
+            self.unasked[node] = InstanceBitmap()
             for span in self.chosen.spans:
                 self.lacking[node].add_range(span.first, span.last)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
 from operator import attrgetter
 from typing import Final, Generic, NamedTuple, TypeVar
 
@@ -53,6 +54,8 @@ class InstanceBitmap:
 
     def discard(self, instance: int) -> None:
         """Remove an instance, if present."""
+        if not self._starts:
+            return
         offset = instance % PAGE_SIZE
         at = bisect_right(self._starts, instance) - 1
         bit = 1 << offset
@@ -71,6 +74,10 @@ class InstanceBitmap:
         inner = sum(self._counts[pages[0] + 1 : pages[-1]])
         ends = {pages[0], pages[-1]}
         return inner + sum(self._masked(at, first, last).bit_count() for at in ends)
+
+    def count_in(self, ranges: Iterable[range]) -> int:
+        """Return how many members lie in `ranges`, which must not overlap."""
+        return sum(self.count(it.start, it.stop - 1) for it in ranges) if self._starts else 0
 
     def bounds(self, first: int, last: int) -> tuple[int, int] | None:
         """Return the lowest and the highest member from `first` to `last`; None without any."""

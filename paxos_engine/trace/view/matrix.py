@@ -124,6 +124,8 @@ class Matrix:
         self._votes: dict[tuple[int, ProposalNumber, Value], set[str]] = {}
         self._unsynced: dict[str, deque[_UnsyncedWrite]] = {}
         self._dirty: dict[str, dict[int, int]] = {}  # node -> instance -> unsynced writes
+        self._asked: dict[int, tuple[str, ...]] = {}  # open instance -> receivers of its accepts
+        self._acceptors: tuple[str, ...] = ()
         self._oldest = 0
         self._kept = MIN_INSTANCES_KEPT if kept is None else kept
 
@@ -140,6 +142,7 @@ class Matrix:
         clone._unsynced_ranges = {node: new.copy() for node, new in self._unsynced_ranges.items()}
         clone._votes = {key: voters.copy() for key, voters in self._votes.items()}
         clone._unsynced = {node: writes.copy() for node, writes in self._unsynced.items()}
+        clone._asked = self._asked.copy()
         clone._dirty = {node: dirty.copy() for node, dirty in self._dirty.items()}
         return clone
 
@@ -148,9 +151,16 @@ class Matrix:
         """The oldest instance that is kept."""
         return max(1, self._oldest)
 
-    def begin(self, nodes: tuple[str, ...], quorum: int, members: Iterable[str] = ()) -> None:
+    def begin(
+        self,
+        nodes: tuple[str, ...],
+        quorum: int,
+        leaders: tuple[str, ...] = (),
+        acceptors: tuple[str, ...] = (),
+    ) -> None:
         """Set the node names, the phase 2 quorum size, and the nodes that `coverage` follows."""
-        self.coverage = Coverage(members)
+        self.coverage = Coverage((*leaders, *acceptors))
+        self._acceptors = acceptors
         self.quorum = quorum
         for name in nodes:
             self._reset_node(name)
@@ -282,6 +292,13 @@ class Matrix:
         """Record a leader's proposal."""
         self._put(node, event.instance, Cell(CellState.PROPOSED, event.number, event.value))
 
+    def asked(self, acceptor: str, instance: int) -> None:
+        """Record that an accept was sent to an acceptor."""
+        if instance <= self.highest_chosen and self.coverage.chosen.span_of(instance):
+            self.coverage.unasked[acceptor].discard(instance)
+        elif acceptor not in (asked := self._asked.get(instance, ())):
+            self._asked[instance] = (*asked, acceptor)
+
     def learned(self, node: str, event: Learned) -> None:
         """Record a learned value, which a power cut can undo until it is synced."""
         if event.mark:
@@ -382,15 +399,24 @@ class Matrix:
     def _choose(self, instance: int, number: ProposalNumber, value: Value) -> None:
         self.chosen.put(instance, (number, value))
         self.coverage.choose(instance, number, value)
+        asked = self._asked.pop(instance, self._acceptors)  # not every trace has messages
         for node, lacking in self.coverage.lacking.items():
-            if not _holds(self._cells[node].get(instance), value):
-                lacking.add(instance)
+            cell = self._cells[node].get(instance)
+            if _holds(cell, value):
+                continue
+            lacking.add(instance)
+            if _is_vote(cell):
+                self.coverage.outvoted[node].add(instance)
+            elif node not in asked and node in self._acceptors:
+                self.coverage.unasked[node].add(instance)
 
     def _cover(self, node: str, instance: int, cell: Cell | None) -> None:
         """Tell the coverage of a changed cell, if its instance is chosen."""
         decision = self.chosen.get(instance)
         if decision is not None:
-            self.coverage.mark(node, instance, is_held=_holds(cell, decision[1]))
+            is_held = _holds(cell, decision[1])
+            is_outvoted = not is_held and _is_vote(cell)
+            self.coverage.mark(node, instance, is_held=is_held, is_outvoted=is_outvoted)
 
     def _put(self, node: str, instance: int, cell: Cell) -> None:
         self._cells[node].put(instance, cell)
@@ -407,7 +433,7 @@ class Matrix:
         self.chosen.drop_before(instance)
         for cells in self._cells.values():
             cells.drop_before(instance)
-        tables: list[dict[int, Any]] = [self.duplicates, self.conflicts]
+        tables: list[dict[int, Any]] = [self.duplicates, self.conflicts, self._asked]
         for table in tables:
             for old in [number for number in table if number < instance]:
                 del table[old]
@@ -423,6 +449,10 @@ def decided_cell(number: ProposalNumber | None, value: Value) -> Cell:
 def _holds(cell: Cell | None, value: Value) -> bool:
     """Return whether a node with this cell has accepted or learned `value`."""
     return cell is not None and cell.state is not CellState.PROPOSED and cell.value == value
+
+
+def _is_vote(cell: Cell | None) -> bool:
+    return cell is not None and cell.state is CellState.ACCEPTED
 
 
 def _decided(value: Value) -> CellState:

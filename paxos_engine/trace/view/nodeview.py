@@ -153,6 +153,11 @@ class NodeView:
         return self.status == "up" and not self.is_joining
 
     @property
+    def may_take_part(self) -> bool:
+        """Whether the node takes part, or missing events may have brought it back."""
+        return self.takes_part or not self.status_seen
+
+    @property
     def leads(self) -> bool:
         """Whether the node is up and considers itself the primary."""
         return self.is_primary and self.status == "up"

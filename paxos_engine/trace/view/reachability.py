@@ -8,7 +8,7 @@ from typing import Final
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.nodeview import NodeView
-from paxos_engine.trace.view.state import ClusterState
+from paxos_engine.trace.view.state import Topology
 
 LOSSY: Final = 0.05
 """The loss rate from which a link counts as bad."""
@@ -25,7 +25,7 @@ class Reachability:
         only_good: whether to treat lossy or slow links as cut.
     """
 
-    def __init__(self, view: ClusterState, *, only_good: bool = False) -> None:
+    def __init__(self, view: Topology, *, only_good: bool = False) -> None:
         self._view = view
         self._rules = view.fault_rules
         self._only_good = only_good
@@ -50,9 +50,13 @@ class Reachability:
         enough = len(self.acceptors(leader)) >= required_quorum(self._view, leader)
         return enough and not leader.is_joining
 
+    def able_leaders(self) -> list[NodeView]:
+        """Return the leaders that are up and connected to a quorum."""
+        return [node for node in self._view.leaders if node.takes_part and self.can_lead(node)]
+
     def working_leader(self) -> NodeView | None:
         """Return the newest primary that reaches a quorum, or else a leader that can take over."""
-        able = [node for node in self._view.leaders if node.takes_part and self.can_lead(node)]
+        able = self.able_leaders()
         if primaries := [node for node in able if node.is_primary]:
             return max(primaries, key=lambda node: node.number or ZERO)
         return able[-1] if able else None
@@ -95,13 +99,24 @@ class Reachability:
         )
 
 
-def required_quorum(view: ClusterState, leader: NodeView | None) -> int:
+def required_quorum(view: Topology, leader: NodeView | None) -> int:
     """Return the quorum size for `leader`: the larger of both, unless phase 1 is behind it."""
     if view.header is None:
         return 1
     phase1, phase2 = view.header.quorum
     may_be_primary = leader is not None and (leader.is_primary or not leader.role_seen)
     return phase2 if may_be_primary and view.header.mode != "classic" else max(phase1, phase2)
+
+
+def smallest_quorum(view: Topology) -> int:
+    """Return the quorum size for the live leader that needs the fewest acceptors."""
+    leaders = [node for node in view.leaders if node.may_take_part]
+    return min(required_quorum(view, leader) for leader in (None, *leaders))
+
+
+def count_live_acceptors(view: Topology) -> int:
+    """Return how many acceptors are not known to be down or joining."""
+    return sum(node.may_take_part for node in view.acceptors)
 
 
 def _is_bad(link: LinkFaults) -> bool:

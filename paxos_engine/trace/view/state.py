@@ -1,4 +1,4 @@
-"""`ClusterState`: what the parts of a view may read of the whole."""
+"""Protocols for what the parts of a view may read of the whole."""
 
 from __future__ import annotations
 
@@ -11,15 +11,12 @@ from paxos_engine.trace.view.matrix import Matrix
 from paxos_engine.trace.view.nodeview import NodeView
 
 
-class ClusterState(Protocol):
-    """The nodes, faults, instances and commands of a `ClusterView`."""
+class Topology(Protocol):
+    """The nodes of a cluster, and the network between them."""
 
     header: Header | None
     nodes: dict[str, NodeView]
     fault_rules: FaultRules
-    matrix: Matrix
-    pending: PendingCommands
-    before_trace: int
 
     @property
     def leaders(self) -> list[NodeView]:
@@ -28,3 +25,15 @@ class ClusterState(Protocol):
     @property
     def acceptors(self) -> list[NodeView]:
         """The acceptors."""
+
+
+class ClusterState(Topology, Protocol):
+    """The topology, instances and commands of a `ClusterView`."""
+
+    matrix: Matrix
+    pending: PendingCommands
+    before_trace: int
+
+    @property
+    def tells_messages(self) -> bool:
+        """Whether the trace has messages."""

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.view.absences import AbsenceCause
 from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.trace.view.incidents.incident import Incident
+from paxos_engine.trace.view.misses import Holes, Miss, first_needed, first_seen
 from paxos_engine.trace.view.nodeview import NodeView
 
 MAX_LISTED_NUMBERS: Final = 2
@@ -19,6 +20,9 @@ class Share(NamedTuple):
     missed: int = 0
     compacted: int = 0  # by an acceptor whose new disk was admitted with a floor
     unseen: int = 0
+    outvoted: int = 0  # it has voted for another value
+    unasked: int = 0  # a trace without messages counts these as missed
+    pending: int = 0  # may still be on their way
 
 
 class Stretch(NamedTuple):
@@ -31,6 +35,12 @@ class Stretch(NamedTuple):
     unseen: int  # whether they are chosen was not seen
     numbers: tuple[ProposalNumber, ...]  # of the decisions, ascending; empty if some are forgotten
     shares: dict[str, Share]
+    incidents: list[Incident]  # those that touch it
+
+    @property
+    def instances(self) -> range:
+        """The instances from `first` to `last`."""
+        return range(self.first, self.last + 1)
 
 
 def count_stretch(view: ClusterView, first: int, last: int) -> Stretch:
@@ -43,24 +53,15 @@ def count_stretch(view: ClusterView, first: int, last: int) -> Stretch:
     unseen = last - first + 1 - chosen - still_open
     labels = {span.label for span in spans}
     numbers = () if None in labels else tuple(sorted(filter(None, labels)))
-    shares = {
-        name: _share(view, view.nodes[name], first, last, chosen) for name in coverage.lacking
-    }
-    return Stretch(first, last, chosen, still_open, unseen, numbers, shares)
+    incidents = view.incidents.between(first, last)
+    stretch = Stretch(first, last, chosen, still_open, unseen, numbers, {}, incidents)
+    shares = {name: _share(view, view.nodes[name], stretch) for name in coverage.lacking}
+    return stretch._replace(shares=shares)
 
 
-def count_missed(view: ClusterView, node: NodeView, first: int, last: int) -> int:
-    """Return how many chosen instances from `first` to `last` a node is known to lack."""
-    lacking = view.matrix.coverage.lacking[node.name]
-    if node.role == "acceptor" and node.has_lost_its_disk:
-        return lacking.count(first, last)
-    first = max(first, _first_needed(node), first_seen(view))
-    missed = lacking.count(first, last)
-    if missed and view.skipped:
-        for absence in view.absences.between(first, last):
-            if absence.node == node.name and absence.cause is AbsenceCause.UNSEEN:
-                missed -= lacking.count(max(first, absence.first), min(last, absence.last))
-    return missed
+def causes_of(view: ClusterView, stretch: Stretch, name: str) -> list[Miss]:
+    """Return what a node has missed of a stretch, as far as incidents cover it."""
+    return list(Holes(view, view.nodes[name], stretch.instances, stretch.incidents).causes())
 
 
 def describe_counts(stretch: Stretch, *, with_numbers: bool = True) -> str:
@@ -75,24 +76,21 @@ def describe_counts(stretch: Stretch, *, with_numbers: bool = True) -> str:
     return ", ".join(f"{count:,} {state}" for state, count in counts.items() if count)
 
 
-def first_seen(view: ClusterView) -> int:
-    """Return the instance from which on no events are missing."""
-    return max(view.before_trace + 1, view.matrix.complete_from)
-
-
 def first_certain(view: ClusterView) -> int:
     """Return the instance from which on a decision cannot have escaped the view."""
     return max(first_seen(view), view.matrix.oldest)
 
 
-def _first_needed(node: NodeView) -> int:
-    """Return the first instance that neither a leader's state nor an acceptor's floor covers."""
-    return max(node.floor, node.applied_up_to) + 1
-
-
-def _share(view: ClusterView, node: NodeView, first: int, last: int, chosen: int) -> Share:
+def _share(view: ClusterView, node: NodeView, stretch: Stretch) -> Share:
     coverage = view.matrix.coverage
-    compacted = coverage.chosen.count(first, min(last, node.floor))
-    lacking = coverage.lacking[node.name].count(max(first, _first_needed(node)), last)
-    missed = count_missed(view, node, first, last) if lacking else 0
-    return Share(chosen - compacted - lacking, missed, compacted, unseen=lacking - missed)
+    compacted = coverage.chosen.count(stretch.first, min(stretch.last, node.floor))
+    first = max(stretch.first, first_needed(node))
+    lacking = coverage.lacking[node.name].count(first, stretch.last)
+    share = Share(held=stretch.chosen - compacted - lacking, compacted=compacted)
+    if not lacking:
+        return share
+    holes = Holes(view, node, stretch.instances, stretch.incidents)
+    share = share._replace(
+        missed=holes.missed, outvoted=holes.outvoted, unasked=holes.unasked, pending=holes.pending
+    )
+    return share._replace(unseen=stretch.chosen - sum(share))

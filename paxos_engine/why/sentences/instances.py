@@ -68,6 +68,10 @@ SENTENCES: Final = {
         "Every {quorum} includes one of them, so any leader with a higher number finds {value} and"
         " has to propose it again."
     ),
+    "for ever, compacted": (
+        "Every {quorum} includes one of them, which reports {value} or calls the instance"
+        " compacted. So no leader with a higher number can propose another value."
+    ),
     "so did": "{leader} did that under {number}, after {acceptors} reported {value}.",
     "never enough": (
         "{acceptors} accepted {value} under {number}. That was {count} of the {needed} votes that"

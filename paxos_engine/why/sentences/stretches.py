@@ -7,12 +7,26 @@ from typing import Final
 SENTENCES: Final = {
     "stretch": "{span}: {counts}.",
     "stretch complete": "Every node has all that is chosen here.",
-    "missed while absent": "{node} missed {missed} in {span}: it was {cause} from {t} on.",
+    "missed while absent": "{node} missed {missed} in {span}: it was {cause} from {t} {until}.",
     "missed while silent": "{node} missed {missed} in {span}. No recorded fault explains it.",
     "lost with the disk": "{node} lacks {missed} in {span}: its disk was wiped at {t}.",
     "made up for": "{node} was {cause} at {t}, but has what is chosen in {span} by now.",
-    "missed otherwise": "Missed{besides}: {counts}.",
-    "unreliable network": "From {t} on, the network could lose or delay messages.",
+    "missed on a bad network": (
+        "Missed in {span}, while the network was bad from {t} {until}: {counts}."
+    ),
+    "missed earlier": "Missed in earlier incidents: {counts}.",
+    "missed otherwise": "Missed for no known cause: {counts}.",
+    "perhaps unasked": (
+        "Lacking: {counts}. This trace has no messages, so it does not show who was asked."
+    ),
+    "voted otherwise": "In {amount}, {node} voted for another value.",
+    "votes not asked for": "Never asked for: {counts}. A thrifty primary asks only a quorum.",
+    "on their way": "The newest values may still be on their way to {nodes}.",
+    "incident": "From {t} on, {what}.",
+    "lasting incident": "Since {t}, {what}.",
+    "more incidents": "There were more incidents before these. Open the stretch to find them.",
+    "incidents dropped": "Some incidents up to #{instance} are too old to be kept.",
+    "stretch unseen": "This trace does not show what is chosen in {amount} of them, or who has it.",
     "votes stay missed": "A leader stops asking once a quorum has voted, so a vote may never come.",
     "leaders fetch": "A leader fetches what it has missed once it hears of later values.",
     "stretch compacted": (
@@ -25,9 +39,16 @@ SENTENCES: Final = {
     "stretch of no-ops": "{span}: a no-op, which a primary proposes to fill a gap.",
     "stretch found": "{span}: found by {leader} in a promise, and proposed again.",
     "stretch safe": (
-        "The values are safe all the same: each got at least {votes} of {acceptors} votes. A new"
+        "The {which} are safe all the same: each got at least {votes} of {acceptors} votes. A new"
         " primary needs promises from {promises}, so it hears from a voter, and keeps the value."
     ),
+    "too few disks": (
+        "Only {count} of {acceptors} acceptors have a disk that counts, and a new primary needs"
+        " promises from {promises}. So no leader can take over and find these values."
+    ),
+    "no voter left": "No acceptor has a vote for them any more.",
+    "leaders hold it": "They are still known to {leaders}.",
+    "snapshots lost": "Acceptors have dropped all up to #{instance}, and no leader has it all.",
     "lost disks wait": "An acceptor that has lost its disk promises nothing until it is admitted.",
     "stretch unsafe": "This run departs from the rules, so a chosen value may be lost.",
 }

@@ -48,6 +48,10 @@ SENTENCES: Final = {
         "$Under_rules instances are applied in order: without a value[ for #{instance}], later ones"
         " would wait."
     ),
+    "for ever, compacted": (
+        "$Under_rules every {quorum} includes one of them, which reports {value} or calls the"
+        " instance compacted."
+    ),
     "for ever": (
         "$Under_rules every {quorum} includes one of them, so any leader with a higher number"
         " would find {value} and propose it again."

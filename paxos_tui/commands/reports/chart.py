@@ -12,6 +12,7 @@ from typing import Any, Final
 
 import click
 
+from paxos_engine import ClusterView
 from paxos_tui.activity.intervals import Interval
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.activity.window import ActivityWindow
@@ -27,6 +28,9 @@ DEFAULT_WIDTH = 120
 MIN_WIDTH = 40
 MAX_WIDTH = 500
 HEIGHT: Final = 19
+INSTANCES_KEPT = 1_000
+"""The chart reads only the incidents of its view, so that needs few cells."""
+
 MAX_JSON_INTERVALS: Final = 1_000
 MAX_LISTED_OUTAGES: Final = 10
 
@@ -45,8 +49,10 @@ def show_chart(file: Path, *, as_json: bool, width: int | None, plain: bool) -> 
         OSError: it cannot be read.
     """
     with read_with_progress(file) as recording:
-        series = ActivitySeries(recording.header)
+        view = ClusterView(kept=INSTANCES_KEPT)
+        series = ActivitySeries(recording.header, view)
         for entry in recording.with_skips():
+            view.apply(entry)
             series.apply(entry)
     width = width or shutil.get_terminal_size((DEFAULT_WIDTH, 0)).columns
     width = min(max(width, MIN_WIDTH), MAX_WIDTH)

@@ -14,7 +14,6 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.activity import series as series_module
 from paxos_tui.activity.intervals import MAX_MARKS
-from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.activity.window import ActivityWindow
 from tests.tui.activity_runs import HEADER, RunBuilder, failover, series_of
 from tests.tui.driving import TRACES, recorded
@@ -168,12 +167,15 @@ def test_a_failover_is_one_outage_with_its_cause() -> None:
         ("C1", {}, "The client C1 was down."),
         ("A1", {"disk_delay": 0.5}, "Every disk took 0.5 s to sync."),
         ("", {"groups": [["L2"]]}, "A partition cut off L2 from the other nodes."),
-        ("", {"groups": [["L2"], ["A1"]]}, "A partition split the nodes into 3 groups."),
-        ("", {"cuts": [["L2", "A1"]]}, "L2 could not reach A1."),
-        ("", {"cuts": [["L2", "A1"], ["A1", "L2"]]}, "The link between A1 and L2 was cut."),
+        ("", {"groups": [["L2"], ["A1"]]}, "A partition cut off L2 and A1 from the other nodes."),
+        ("", {"cuts": [["L2", "L1"]]}, "The link from L2 to L1 was cut."),
+        ("", {"cuts": [["L2", "L1"], ["L1", "L2"]]}, "The link between L1 and L2 was cut."),
         ("", {"cuts": [["L2", "A1"], ["L2", "A2"]]}, "2 links were cut."),
-        ("", {"disk_delays": {"A1": 2, "A2": 0}}, "The disk of A1 took 2 s to sync."),
-        ("A1", {}, "No recorded fault explains it."),
+        ("A3", {"disk_delays": {"A1": 2, "A2": 0}}, "The disk of A1 took 2 s to sync."),
+        # A quorum is left that these do not touch.
+        ("", {"cuts": [["L2", "A1"]]}, "Its cause is not known."),
+        ("", {"disk_delays": {"A1": 2}}, "Its cause is not known."),
+        ("A1", {}, "Its cause is not known."),
     ],
 )
 def test_an_outage_names_the_faults_in_force(
@@ -185,13 +187,18 @@ def test_an_outage_names_the_faults_in_force(
     assert [outage.causes for outage in by_second(run).outages] == [[cause]]
 
 
+def test_an_outage_without_any_fault_says_so() -> None:
+    (outage,) = by_second(RunBuilder().leads(0.1, "L2").command(1, 2)).outages
+    assert outage.causes == ["No recorded fault explains it."]
+
+
 def test_a_failed_leader_is_blamed_only_if_the_client_asked_it() -> None:
     run = RunBuilder().add(0.1, "L2", ev.Failed()).leads(0.5, "L1")
     run.command(1, 0.5).add(1.3, "C1", ev.Retried("C1", 3, "L2", "no answer"))
     run.command(3, 0.5).add(3.3, "C1", ev.Retried("C1", 6, "L1", "no answer"))
     assert [outage.causes for outage in by_second(run).outages] == [
         ["The client asked L2, which was down."],
-        ["No recorded fault explains it."],
+        ["Its cause is not known."],
     ]
 
 
@@ -233,5 +240,7 @@ def test_the_time_in_which_a_client_is_unreachable_is_incomplete() -> None:
 
 
 def test_a_trace_of_counters_does_not_look_idle() -> None:
-    window = ActivityWindow.recent(ActivitySeries(replace(HEADER, level="counters")), 3, 10)
+    window = ActivityWindow.recent(
+        series_of([ev.Entry(0, 0.0, "cluster", replace(HEADER, level="counters"))]), 3, 10
+    )
     assert [interval.is_incomplete for interval in window.intervals] == [True] * 3

@@ -52,12 +52,15 @@ class Recount:
     def share(self, node: str, chosen: list[int]) -> Share:
         values = {record.instance: record.value for record in self.records[node]}
         compacted = sum(instance <= self.floor[node] for instance in chosen)
-        missed = sum(
-            values.get(instance) != self.proposed[instance, self.chosen[instance]]
+        lacking = [
+            instance
             for instance in chosen
             if instance > max(self.floor[node], self.applied[node])
-        )
-        return Share(len(chosen) - compacted - missed, missed, compacted)
+            if values.get(instance) != self.proposed[instance, self.chosen[instance]]
+        ]
+        outvoted = len(values.keys() & lacking)
+        held = len(chosen) - compacted - len(lacking)
+        return Share(held, len(lacking) - outvoted, compacted, outvoted=outvoted)
 
     def check(self, view: ClusterView, row: range) -> None:
         stretch = count_stretch(view, row[0], row[-1])
@@ -66,7 +69,10 @@ class Recount:
         assert stretch.open == len(row) - len(chosen)
         assert list(stretch.numbers) == sorted({self.chosen[instance] for instance in chosen})
         members = [node.name for node in (*view.leaders, *view.acceptors)]
-        assert stretch.shares == {name: self.share(name, chosen) for name in members}
+        assert list(stretch.shares) == members
+        for name, share in stretch.shares.items():
+            undelivered = share.missed + share.pending
+            assert share._replace(missed=undelivered, pending=0) == self.share(name, chosen)
         told = 0
         for reason in explain_stretch(view, row[0], row[-1]).reasons:
             assert reason.text

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from paxos_engine import ClusterView, Command, Entry, ProposalNumber
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP
+from paxos_engine.trace.view import coverage
 from paxos_engine.trace.view.stretch import Share, count_stretch
 from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.picture.stretch_layout import divide
+from paxos_tui.picture.stretch_remarks import stretch_remarks
 from paxos_tui.picture.stretches import share_cell
-from tests.tui.folding.runs import loaded_run, turn_hostile
+from tests.tui.folding.runs import loaded_run
 from tests.tui.folding.stretches import outage_run, stretch_texts, view_of, wipe_run
 
 VALUE = Command("C1", 1, "work-1")
@@ -24,11 +28,13 @@ def emit(view: ClusterView, node: str, event: ev.Event) -> None:
     view.apply(Entry(view.version, view.now, node, event))
 
 
-def choose(view: ClusterView, instances, number=FIRST, value=VALUE) -> None:
+def choose(view: ClusterView, instances, number=FIRST, value=VALUE, without="") -> None:
     """Have every node accept or learn `value`, in ten instances a second."""
     for instance in instances:
         view.advance(view.now + 0.1)
         for node in view.acceptors:
+            if node.name == without:
+                continue
             emit(view, node.name, ev.AcceptedValue(instance, number, value, view.version))
             emit(view, node.name, ev.Synced(view.version, 1, 1))
         for node in view.leaders:
@@ -55,7 +61,6 @@ def test_a_merged_row_still_says_who_missed_how_much() -> None:
     [
         (lambda faults: faults.partition([["A1"]]), "cut off"),
         (lambda faults: faults.cut("L2", "A1"), "cut off"),
-        (lambda faults: faults.set_link("L2", "A1", LinkFaults(loss=1.0)), "silent"),
     ],
 )
 def test_a_node_that_is_up_and_stops_voting_gets_a_row(fault, cause: str) -> None:
@@ -65,11 +70,66 @@ def test_a_node_that_is_up_and_stops_voting_gets_a_row(fault, cause: str) -> Non
     assert texts[2].endswith("under 1.L2")
 
 
-def test_a_hostile_network_makes_no_rows() -> None:
-    actions = {1: turn_hostile, 4: lambda cluster: cluster.faults.clear()}
-    (text,) = stretch_texts(view_of(loaded_run(6, 20, actions)))
-    assert text.count("%") == 3
-    assert text.endswith("on a bad network")
+def test_a_silence_gets_a_row_only_if_it_leaves_holes() -> None:
+    view = view_of(outage_run()[:1])
+    choose(view, range(1, 11))
+    choose(view, range(11, 51), without="A1")
+    choose(view, range(51, 91))
+    assert stretch_texts(view, rows=4)[1] == "#11… ■ ■ · □ □ 40 chosen under 1.L2 A1 was silent"
+    choose(view, range(11, 51))
+    assert stretch_texts(view, rows=4) == ["#1… ■ ■ □ □ □ 87 chosen under 1.L2"]
+
+
+def test_a_bad_network_has_a_row_and_mixed_causes_only_a_count() -> None:
+    actions = {
+        0: lambda cluster: cluster.fail("A1"),
+        1: lambda cluster: cluster.recover("A1"),
+        2: lambda cluster: cluster.faults.set_link("L2", "A1", LinkFaults(loss=0.5)),
+        4: lambda cluster: cluster.faults.clear(),
+    }
+    view = view_of(loaded_run(7, 10, actions))
+    (text,) = [text for text in stretch_texts(view) if "network" in text]
+    assert re.fullmatch(r"#22… .* 20 chosen under 1.L2 on a bad network", text)
+    assert re.search(r"L2 A1 missed \d+$", stretch_texts(view, rows=2)[0])
+
+
+def test_a_lost_quorum_has_a_row() -> None:
+    actions = {
+        1: lambda cluster: [cluster.fail(node) for node in ("A1", "A2")],
+        2: lambda cluster: [cluster.recover(node) for node in ("A1", "A2")],
+    }
+    texts = stretch_texts(view_of(loaded_run(4, 10, actions)))
+    assert re.fullmatch("#12… .* 10 chosen under 1.L2 no quorum for 1.0 s", texts[1])
+
+
+def test_a_vote_for_another_value_is_not_missed() -> None:
+    view = view_of(outage_run()[:1])
+    for instance in (1, 2):
+        emit(view, "A1", ev.AcceptedValue(instance, FIRST, NOOP, 1))
+    choose(view, [1, 2, 3], SECOND, without="A1")
+    assert stretch_texts(view, 2) == ["#1… ■ ■ △ □ □ 2 chosen under 2.L1 A1 voted for other values"]
+
+
+@pytest.mark.parametrize("thrifty", [False, True])
+def test_nothing_is_missed_at_any_moment_of_a_calm_run(thrifty: bool) -> None:
+    view = ClusterView()
+    remarks = set()
+    for entry in loaded_run(3, 20, thrifty=thrifty):
+        view.apply(entry)
+        if type(entry.event) is ev.Synced and view.matrix.highest_chosen > 3:
+            stretch = count_stretch(view, 1, view.matrix.highest_chosen)
+            assert not any(share.missed for share in stretch.shares.values())
+            remarks |= {remark.text for remark in stretch_remarks(view, stretch)[:1]}
+    assert remarks == ({"not every acceptor was asked"} if thrifty else set())
+
+
+def test_forgetting_old_numbers_chooses_no_open_instance(monkeypatch) -> None:
+    monkeypatch.setattr(coverage, "MAX_SPANS", 8)
+    view = view_of(outage_run()[:1])
+    for instance in (1, *range(3, 20)):
+        choose(view, [instance], ProposalNumber(instance, 1))
+    assert len(view.matrix.coverage.chosen.spans) == 8
+    assert count_stretch(view, 1, 19).open == 1
 
 
 def test_what_a_new_disk_calls_compacted_is_not_missed() -> None:

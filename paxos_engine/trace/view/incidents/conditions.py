@@ -14,7 +14,12 @@ from paxos_engine.trace.view.incidents.incident import (
     IncidentKind,
 )
 from paxos_engine.trace.view.nodeview import NodeView
-from paxos_engine.trace.view.reachability import Reachability, required_quorum
+from paxos_engine.trace.view.reachability import (
+    Reachability,
+    count_live_acceptors,
+    required_quorum,
+    smallest_quorum,
+)
 from paxos_engine.trace.view.state import ClusterState
 
 
@@ -33,7 +38,7 @@ class Diagnosis:
         self._primary = view.nodes.get(primary)
         self._leader = self._reachability.working_leader()
         self._members = [node.name for node in (*view.leaders, *view.acceptors)]
-        self._live_leaders = [node for node in view.leaders if _may_take_part(node)]
+        self._live_leaders = [node for node in view.leaders if node.may_take_part]
         self._has_few_acceptors = count_live_acceptors(view) < smallest_quorum(view)
         is_certain = all(node.status_seen or node.takes_part for node in view.nodes.values())
         reaches_too_few = is_certain and bool(self._live_leaders) and self._leader is None
@@ -151,21 +156,6 @@ class Diagnosis:
         for seconds, names in by_delay.items():
             nodes = () if names == self._members else tuple(names)
             yield Condition(IncidentKind.SLOW_DISK, nodes, f"{seconds:g} s")
-
-
-def count_live_acceptors(view: ClusterState) -> int:
-    """Return how many acceptors are not known to be down or joining."""
-    return sum(map(_may_take_part, view.acceptors))
-
-
-def smallest_quorum(view: ClusterState) -> int:
-    """Return how many acceptors the leader needs that needs the fewest."""
-    leaders = (None, *filter(_may_take_part, view.leaders))
-    return min(required_quorum(view, leader) for leader in leaders)
-
-
-def _may_take_part(node: NodeView) -> bool:
-    return node.takes_part or not node.status_seen
 
 
 def _fault_of(node: NodeView) -> IncidentKind | None:

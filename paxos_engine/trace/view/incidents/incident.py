@@ -68,6 +68,7 @@ class Incident(NamedTuple):
     end_seq: int | None = None
     end: float | None = None
     last: int = MAX_INSTANCE  # less than `first` if it ended without any instance
+    last_chosen: int = MAX_INSTANCE  # the highest that was chosen by its end
     is_partial: bool = False  # its real start or end may be among missing events
     lost_quorum: bool = False
     takeover: PrimaryChange | None = None  # the first
@@ -80,6 +81,11 @@ class Incident(NamedTuple):
         return self.end is not None
 
     @property
+    def instances(self) -> range:
+        """The instances from `first` to `last`."""
+        return range(self.first, self.last + 1)
+
+    @property
     def state(self) -> str:
         """The words that complete "A1 was ...", for one of the `ABSENCES`."""
         return "cut off" if self.kind in BARRIERS else self.kind.value
@@ -87,6 +93,11 @@ class Incident(NamedTuple):
     def seconds(self, now: float) -> float:
         """Return the duration, up to `now` if the incident is not over."""
         return max(0.0, (now if self.end is None else self.end) - self.start)
+
+    def overlaps(self, other: Incident) -> bool:
+        """Return whether both incidents lasted at some moment."""
+        later_start = max(self.seq, other.seq)
+        return all(it.end_seq is None or later_start < it.end_seq for it in (self, other))
 
     def can_cost(self, node: str) -> bool:
         """Return whether the incident can keep votes or values from `node`."""

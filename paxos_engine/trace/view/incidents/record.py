@@ -63,6 +63,7 @@ class IncidentRecord:
         self.version = 0  # changes whenever an incident does
         self.dropped = DroppedIncidents()
         self.primary = ""  # the last leader that took over; empty if none is known
+        self.takeover_seq: int | None = None  # of its takeover; None once it has stepped down
         self.has_unsafe_restart = False  # a node came back without all that it had synced
         self.progress = RecentProgress()
         self.sample_due = 0.0
@@ -134,10 +135,14 @@ class IncidentRecord:
 
     def apply(self, entry: ev.Entry, view: ClusterState) -> None:
         """Follow one of `INCIDENT_EVENTS`, which the view has applied."""
+        if entry.node == self.primary and isinstance(entry.event, ev.Yielded | ev.Restarted):
+            self.takeover_seq = None
         match entry.event:
             case ev.BecamePrimary():
                 if self.primary not in ("", entry.node):
                     self._note_takeover(entry, view)
+                if self.primary != entry.node or self.takeover_seq is None:
+                    self.takeover_seq = entry.seq
                 self.primary = entry.node
             case ev.Restarted(note=note):
                 self.has_unsafe_restart |= note.startswith("UNSAFE")
@@ -235,7 +240,13 @@ class IncidentRecord:
         if incident.kind in OUTAGES and view.pending:  # they wait for the next instance
             last = max(last, incident.first)
         is_partial = incident.is_partial or _is_inferred(incident.kind, entry)
-        ended = incident._replace(end_seq=entry.seq, end=entry.t, last=last, is_partial=is_partial)
+        ended = incident._replace(
+            end_seq=entry.seq,
+            end=entry.t,
+            last=last,
+            last_chosen=view.matrix.highest_chosen,
+            is_partial=is_partial,
+        )
         self._store(ended)
 
     def _store(self, incident: Incident) -> None:
@@ -255,6 +266,8 @@ class IncidentRecord:
             return 1
         if condition.kind not in ABSENCES or not condition.nodes:
             return _next_undecided(view)
+        if not view.tells_messages and condition.kind is not IncidentKind.SILENT:
+            return _next_undecided(view)  # the node may not have been asked for earlier ones
         first = min(self._first_lacking(name, view) for name in condition.nodes)
         if condition.kind is IncidentKind.SILENT or type(entry.event) is ev.Crashed:
             return first  # a silence is noticed late, and a power cut takes older votes back
@@ -268,7 +281,9 @@ class IncidentRecord:
             return first
         explained = max((it.last for it in self if it.can_cost(name)), default=0)
         not_missed = max(explained, view.before_trace, view.nodes[name].applied_up_to)
-        return min(first, max(not_missed + 1, lacking.run_start(first - 1)))
+        start = max(not_missed + 1, lacking.run_start(first - 1))
+        unasked = view.matrix.coverage.unasked[name].bounds(start, first)
+        return min(first, start if unasked is None else unasked[1] + 1)
 
 
 def _next_undecided(view: ClusterState) -> int:

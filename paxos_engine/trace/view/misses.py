@@ -1,0 +1,146 @@
+"""Counts the chosen instances that a node has missed, and says which incident covers which."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.trace.view.incidents.incident import ABSENCES, Incident, IncidentKind
+from paxos_engine.trace.view.nodeview import NodeView
+
+_PRECEDENCE: Final = (
+    IncidentKind.WIPED, IncidentKind.DOWN, IncidentKind.SPLIT, IncidentKind.CUT,
+    IncidentKind.PAUSED, IncidentKind.BAD_NETWORK, IncidentKind.SILENT,
+)  # fmt: skip
+"""Where incidents overlap, a miss belongs to the kind that comes first here."""
+
+
+class Miss(NamedTuple):
+    """What a node has missed in one incident: `amount` of the instances from `first` to `last`."""
+
+    node: str
+    incident: Incident
+    amount: int
+    first: int
+    last: int
+
+
+class Holes:
+    """The chosen instances of a stretch whose value one node is known to lack.
+
+    Args:
+        view: the cluster.
+        node: a leader or an acceptor.
+        instances: the stretch.
+        incidents: those that touch it.
+    """
+
+    def __init__(
+        self, view: ClusterView, node: NodeView, instances: range, incidents: Iterable[Incident]
+    ) -> None:
+        self._view = view
+        self._node = node
+        self._coverage = view.matrix.coverage
+        self._incidents = [it for it in incidents if it.can_cost(node.name)]
+        self._seen = [instances]
+        if not (node.role == "acceptor" and node.has_lost_its_disk):
+            first = max(instances.start, first_needed(node), first_seen(view))
+            unseen = (it for it in self._incidents if it.kind is IncidentKind.UNSEEN)
+            self._seen = _without([range(first, instances.stop)], (it.instances for it in unseen))
+        recent = range(self._first_under_way(), instances.stop)
+        absences = (it.instances for it in self._incidents if it.kind in ABSENCES)
+        self._under_way = _without(_within(self._seen, recent), absences)
+        self._settled = _without(self._seen, self._under_way)
+
+    @property
+    def outvoted(self) -> int:
+        """In how many the node has voted for another value."""
+        return self._coverage.outvoted[self._node.name].count_in(self._seen)
+
+    @property
+    def unasked(self) -> int:
+        """In how many no leader has asked for its vote."""
+        return self._coverage.unasked[self._node.name].count_in(self._seen)
+
+    @property
+    def pending(self) -> int:
+        """How many may still be on their way."""
+        return self._count_undelivered(self._under_way)
+
+    @property
+    def missed(self) -> int:
+        """How many remain."""
+        return self._count_undelivered(self._settled)
+
+    def causes(self) -> Iterator[Miss]:
+        """Yield the missed instances by incident, each at most once. Some may have no cause."""
+        left = self._settled
+        incidents = sorted(filter(self._is_cause, self._incidents), key=_precedence)
+        # What was still open at the end of one incident may have been lost in the next.
+        claims = [(it, range(it.first, it.last_chosen + 1)) for it in incidents]
+        claims += [(it, it.instances) for it in incidents]
+        by_incident: defaultdict[Incident, list[range]] = defaultdict(list)
+        for incident, instances in claims:
+            by_incident[incident] += _within(left, instances)
+            left = _without(left, [instances])
+        lacking = self._coverage.lacking[self._node.name]
+        for incident, covered in by_incident.items():
+            if amount := self._count_undelivered(covered):
+                bounds = lacking.bounds(covered[0][0], covered[-1][-1])
+                assert bounds is not None, "what is missed is lacking"
+                yield Miss(self._node.name, incident, amount, *bounds)
+
+    def _is_cause(self, incident: Incident) -> bool:
+        if incident.kind is IncidentKind.BAD_NETWORK and self._node.role == "acceptor":
+            return self._view.tells_messages  # otherwise it may not have been asked
+        return incident.kind in _PRECEDENCE
+
+    def _count_undelivered(self, ranges: list[range]) -> int:
+        name = self._node.name
+        coverage = self._coverage
+        excused = coverage.outvoted[name].count_in(ranges) + coverage.unasked[name].count_in(ranges)
+        return coverage.lacking[name].count_in(ranges) - excused
+
+    def _first_under_way(self) -> int:
+        progress = self._view.incidents.progress
+        first = progress.settled_up_to + 1
+        if not progress.has_advanced(self._node):
+            return first
+        # A node that works through a long queue has not missed what is still in it.
+        lacking = self._coverage.lacking[self._node.name]
+        return min(first, lacking.run_start(self._view.matrix.highest_chosen))
+
+
+def first_seen(view: ClusterView) -> int:
+    """Return the instance from which on no events are missing."""
+    return max(view.before_trace + 1, view.matrix.complete_from)
+
+
+def first_needed(node: NodeView) -> int:
+    """Return the first instance that neither a leader's state nor an acceptor's floor covers."""
+    return max(node.floor, node.applied_up_to) + 1
+
+
+def _precedence(incident: Incident) -> tuple[int, int]:
+    if incident.kind is IncidentKind.PAUSED and incident.is_over:  # its messages have only waited
+        return len(_PRECEDENCE), incident.id
+    is_wipe = incident.kind is IncidentKind.WIPED  # the last one has taken everything
+    return _PRECEDENCE.index(incident.kind), -incident.id if is_wipe else incident.id
+
+
+def _within(ranges: Iterable[range], bounds: range) -> list[range]:
+    parts = (range(max(it.start, bounds.start), min(it.stop, bounds.stop)) for it in ranges)
+    return list(filter(None, parts))
+
+
+def _without(ranges: list[range], others: Iterable[range]) -> list[range]:
+    """Return the parts of ascending `ranges` that lie in none of `others`."""
+    for other in filter(None, others):
+        if not ranges:
+            break
+        if other.stop > ranges[0].start:
+            before = _within(ranges, range(other.start))
+            ranges = before + _within(ranges, range(other.stop, ranges[-1].stop))
+    return ranges

@@ -1,0 +1,175 @@
+"""In random runs, every stated cause is an injected fault, and every costly fault can be found."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from math import inf
+
+import pytest
+
+from paxos_engine import ClusterView
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Accept, Accepts
+from paxos_engine.why.stretch import explain_stretch
+from paxos_tui.picture.columns import lay_out_overview
+from paxos_tui.picture.parts import text_of
+from paxos_tui.picture.stretch_layout import divide, subdivide
+from paxos_tui.picture.stretches import stretch_row
+from tests.tui.activity_runs import series_of
+from tests.tui.folding.injected import Fault, InjectedRun
+
+SLACK = 0.02
+"""Seconds in which an operation takes effect, or a message crosses a calm network."""
+
+NAMES = r"((?:[AL]\d ?)+)"
+
+
+class Truth:
+    """What each node has missed according to the raw events, and the faults at that time."""
+
+    def __init__(self, run: InjectedRun) -> None:
+        self.run = run
+        self.has_messages = run.config.trace_level == "everything"
+        self.proposed_at = {}
+        self.chosen_at = {}
+        self.chosen_by = {}
+        self.asked = defaultdict(set)
+        self.voted = defaultdict(set)
+        for entry in run.entries:
+            match entry.event:
+                case ev.Proposed(instance) | ev.Prepared(from_instance=instance, reason="classic"):
+                    self.proposed_at.setdefault(instance, entry.t)
+                case ev.ValueChosen(instance, number):
+                    self.chosen_at.setdefault(instance, entry.t)
+                    self.chosen_by.setdefault(instance, number.leader)
+                case ev.Sent(to=to, body=Accept() | Accepts() as body):
+                    self.asked[to] |= {accept.instance for accept in body.each()}
+                case ev.AcceptedValue(instance) | ev.Learned(instance):
+                    self.voted[entry.node].add(instance)
+                case ev.SnapshotMade(applied=applied):
+                    self.voted[entry.node] |= {*range(applied + 1)}
+
+    def missed(self, node: str, instances: range) -> set[int]:
+        lacking = {at for at in instances if at in self.chosen_at} - self.voted[node]
+        return lacking & self.asked[node] if self.has_messages else lacking
+
+    def faults(self, state: str, node: str = "") -> list[Fault]:
+        return [it for it in self.run.faults if it.state == state and node in {"", *it.nodes}]
+
+    def during(self, faults: list[Fault], instances) -> set[int]:
+        """Return the chosen instances that were under way during any of the faults."""
+        return {
+            at
+            for at in self.chosen_at.keys() & instances
+            if any(
+                it.touches(self.proposed_at[at] - SLACK, self.chosen_at[at] + SLACK)
+                for it in faults
+            )
+        }
+
+    def cost(self, fault: Fault, node: str, instances: range) -> set[int]:
+        """Return the misses that lie wholly within a fault, and that it is enough to explain."""
+        return {
+            at
+            for at in self.missed(node, instances)
+            if fault.start < self.proposed_at[at] and self.chosen_at[at] < fault.end
+            if not fault.links or (self.chosen_by[at], node) in fault.links
+        }
+
+
+def all_rows(view: ClusterView, rows: list[range]) -> Iterator[range]:
+    """Yield these rows, and all that they open into."""
+    for row in rows:
+        yield row
+        parts = subdivide(view, row)
+        assert not parts or [at for part in parts for at in part] == list(row)
+        yield from all_rows(view, parts)
+
+
+def check_remark(truth: Truth, row: range, text: str) -> None:
+    assert not re.search(r"silent|wiped|slow|A\d[^;]*caught up", text)
+    for names, state in re.findall(NAMES + r" (?:was|were) (down|paused|cut off)", text):
+        for node in names.split():
+            covered = truth.during(truth.faults(state, node), row)
+            assert covered, text
+            assert truth.missed(node, row) <= covered, text
+    for node, count in re.findall(r"(A\d)(?: was [a-z ]+,)? missed (\d+)", text):
+        assert int(count) == len(truth.missed(node, row)), text
+    if found := re.search(r"(?:(\d+) chosen )?on a bad network", text):
+        claimed = int(found[1] or len(truth.chosen_at.keys() & row))
+        assert claimed <= len(truth.during(truth.faults("bad network"), row)), text
+    assert truth.run.config.thrifty or "asked" not in text
+
+
+def check_explanation(truth: Truth, view: ClusterView, row: range) -> None:
+    for reason in explain_stretch(view, row[0], row[-1]).reasons:
+        amounts = re.findall(r"(\d+) \w+ of ([AL]\d)", reason.text)
+        given = reason.given
+        if reason.kind == "missed while absent":
+            amounts = [(given["missed"].split()[0], given["node"])]
+        assert reason.kind not in ("missed while silent", "lost with the disk", "stretch unsafe")
+        for amount, node in amounts:
+            possible = truth.missed(node, row)
+            if "cause" in given:
+                faults = truth.faults(given["cause"], node)
+                named = [it for it in faults if it.touches(given["t"] - SLACK, given["t"] + SLACK)]
+                possible = truth.during(named, possible)
+            elif reason.kind == "votes not asked for":
+                possible = {*row} - truth.asked[node]
+            else:  # no cause is given, so no fault may have been enough
+                states = ["down", "cut off", *(["bad network"] if truth.has_messages else [])]
+                for fault in (it for state in states for it in truth.faults(state, node)):
+                    possible -= truth.cost(fault, node, row)
+            assert int(amount) <= len(possible), reason.text
+
+
+def check_record(truth: Truth, view: ClusterView, texts: list[str]) -> None:
+    outages = [it for it in view.incidents if it.kind in ("no quorum", "no leader")]
+    for t, has_quorum in truth.run.quorums:
+        assert has_quorum != any(it.start <= t < (it.end or inf) for it in outages), t
+    for outage in outages:
+        if outage.longest_wait and outage.first <= view.highest_instance:
+            assert any(outage.kind in text for text in texts)
+    for incident in view.incidents:
+        if incident not in outages and incident.kind != "takeover":
+            faults = truth.faults(incident.state, *incident.nodes[:1])
+            end = incident.end or inf
+            assert any(
+                it.start - SLACK <= incident.start and end <= it.end + SLACK for it in faults
+            )
+    for fault in truth.run.faults:
+        begun = [it.state for it in view.incidents if abs(it.start - fault.start) <= SLACK]
+        assert fault.state in begun
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        *range(4),
+        *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 30)),
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(30, 200)),
+    ],
+)
+def test_stated_causes_are_the_injected_faults(seed: int, tmp_path) -> None:
+    truth = Truth(InjectedRun(seed, tmp_path / "disks"))
+    series = series_of(truth.run.entries)
+    view = series.view
+    columns = lay_out_overview(list(view.nodes), 400)
+    texts = []
+    for row in {row for room in (2, 4, 9) for row in all_rows(view, divide(view, room))}:
+        texts.append(text_of(stretch_row(view, row, columns)))
+        check_remark(truth, row, texts[-1])
+        check_explanation(truth, view, row)
+    check_record(truth, view, texts)
+    for outage in series.outages(series.end):
+        causes = " ".join(outage.causes)
+        faults = [it for it in truth.run.faults if it.touches(outage.start, outage.end)]
+        states = {fault.state for fault in faults}
+        assert not re.search("partition|link", causes) or "cut off" in states
+        assert "network" not in causes or "bad network" in states
+        assert "down" not in causes or states & {"down", "paused"}
+        assert "No recorded fault" not in causes or not faults
+        if not all(has for t, has in truth.run.quorums if outage.start < t < outage.end):
+            assert re.search("no quorum|Every leader", causes), causes
