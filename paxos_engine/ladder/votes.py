@@ -13,6 +13,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, Promise
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.decisions import VoteCounter
+from paxos_engine.trace.level import TraceLevel
 
 MAX_CHOSEN_TRACKED: Final = 500
 """The number of chosen instances whose votes are remembered."""
@@ -55,6 +56,8 @@ class VoteRows:
     def on_skipped(self, entry: ev.Entry, event: ev.Skipped) -> None:
         """Tell the counter that events are missing."""
         self._votes.observe(entry.node, event)
+        # The votes may have been sent meanwhile. A second value must get its row all the same.
+        self._unshown_choices = {at: it for at, it in self._unshown_choices.items() if it.second}
 
     def will_show_second_value(self, entry: ev.Entry) -> bool:
         """Return whether the vote at `entry` chose a second value that no row shows yet."""
@@ -90,7 +93,9 @@ class VoteRows:
                 tally = VoteTally((*tally.votes, entry.seq))
                 self._tallies.put(proposal, tally)
             if vote.chooses:
-                self._unshown_choices[vote.instance] = _Choice(entry, vote.number, vote.conflicts)
+                if self._has_messages:  # otherwise nothing shows whether the vote was sent
+                    choice = _Choice(entry, vote.number, vote.conflicts)
+                    self._unshown_choices[vote.instance] = choice
                 if not vote.conflicts:
                     self._table.totals.add_chosen(vote.instance)
             self._table.version += 1
@@ -104,6 +109,11 @@ class VoteRows:
             self._table.add_event_row(
                 entry, "chosen", instances=((instance, instance),), second=second, event=None
             )
+
+    @property
+    def _has_messages(self) -> bool:
+        header = self._table.header
+        return header is None or header.level == TraceLevel.EVERYTHING
 
     def _tally(self, instance: int, number: ProposalNumber) -> VoteTally:
         """Return the tally of a proposal's votes; promises use the negated first instance."""

@@ -9,7 +9,7 @@ from operator import attrgetter
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Ladder, read_trace
+from paxos_engine import ClusterView, Entry, Ladder, TraceLevel, read_trace
 from paxos_engine.ladder.labels import message_label
 from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
 from paxos_engine.roles import events as ev
@@ -20,6 +20,7 @@ from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.ladder.reading import label_text, ladder_of, row_contents
 from tests.ladder.runs import storm
 from tests.recorded_traces import TRACES
+from tests.tui.folding.runs import loaded_run
 from tests.work_budget import seeds
 
 
@@ -282,3 +283,11 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
         "accepted #1 to #2 [1 instance CHOSEN] L1 heard A2",
         "accepted #1 already chosen L1 heard A3",
     ]
+
+
+def test_a_trace_without_messages_does_not_say_that_votes_were_never_sent() -> None:
+    actions = {1: lambda cluster: [cluster.fail(node) for node in cluster.acceptors]}
+    ladder = ladder_of(loaded_run(2, 5, actions, trace_level=TraceLevel.PROTOCOL))
+    labels = [label_text(row) for row in ladder.rows]
+    assert "A3 fails" in labels
+    assert not any("tell anybody" in label for label in labels)
