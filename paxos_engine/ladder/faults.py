@@ -21,11 +21,13 @@ class FaultRows:
         self._table = table
         self._plan = CALM
         self._plan_before = CALM  # the plan before the last network row
+        self._primary = ""
 
     def copy_from(self, source: FaultRows) -> None:
         """Take over the state of `source`."""
         self._plan = source._plan
         self._plan_before = source._plan_before
+        self._primary = source._primary
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Start from the fault plan of the run."""
@@ -87,12 +89,15 @@ class FaultRows:
         else:
             self._plan_before = self._plan
         self._plan = FaultRules.from_trace(event.plan)
-        self._update_fault_state(
-            cut_off=frozenset(cut_off(self._plan, nodes, self._table.header.acceptors))
-        )
+        self._update_cut_off()
         if text := describe_change(self._plan_before, self._plan, nodes, split="network splits  "):
             short = describe_change(self._plan_before, self._plan, nodes, split="split: ")
             self._table.add_event_row(entry, "network", subject=text, short=short)
+
+    def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
+        """Note the primary: with flexible quorums, it decides which side of a split can work."""
+        self._primary = entry.node
+        self._update_cut_off()
 
     def on_overflow(self, entry: ev.Entry, event: ev.Overflowed) -> None:
         """Add a row for a full receive buffer."""
@@ -105,6 +110,11 @@ class FaultRows:
         self._update_fault_state(down=frozenset())  # recoveries may be among them
         self._table.add_event_row(entry, "missing", count=event.count, why=event.reason)
         self._table.totals.skips += 1
+
+    def _update_cut_off(self) -> None:
+        if header := self._table.header:
+            down = self._table.fault_state.down
+            self._update_fault_state(cut_off=cut_off(header, self._plan, self._primary, down))
 
     def _update_fault_state(self, **changes: frozenset[str]) -> None:
         self._table.fault_state = replace(self._table.fault_state, **changes)

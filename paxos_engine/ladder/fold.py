@@ -151,7 +151,7 @@ class Ladder:
             ev.HeartbeatHeard: (leaders.on_heartbeat,),
             ev.Suspected: (leaders.on_suspected,),
             ev.Prepared: (leaders.on_prepared,),
-            ev.BecamePrimary: (leaders.on_primary,),
+            ev.BecamePrimary: (faults.on_primary, leaders.on_primary),
             ev.Yielded: (leaders.on_yielded,),
             ev.FellSilent: (leaders.on_fell_silent,),
             ev.SnapshotMade: (leaders.on_snapshot,),

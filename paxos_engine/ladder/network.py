@@ -2,26 +2,46 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from typing import Final
 
 from paxos_engine.faults.rules import FaultRules, Link, count_links
+from paxos_engine.roles.events import Header
+from paxos_engine.trace.view.nodeview import NodeView
+from paxos_engine.trace.view.reachability import Reachability
 
 SUMMARIZE_LINKS_FROM: Final = 3
 """From this many changed links on, a row gives their count instead of their names."""
 
 
-def cut_off(rules: FaultRules, nodes: Sequence[str], acceptors: Sequence[str]) -> set[str]:
-    """Return the nodes that a partition separates from the side with most acceptors.
+class _Topology:
+    """What a ladder knows of the nodes, in the form that `Reachability` reads."""
+
+    def __init__(self, header: Header, rules: FaultRules) -> None:
+        self.header: Header | None = header
+        self.fault_rules = rules
+        self.leaders = [NodeView(name, "leader") for name in header.leaders]
+        self.acceptors = [NodeView(name, "acceptor") for name in header.acceptors]
+        self.nodes = {node.name: node for node in (*self.leaders, *self.acceptors)}
+
+
+def cut_off(header: Header, rules: FaultRules, primary: str, down: Set[str]) -> frozenset[str]:
+    """Return the nodes that a partition separates from the side that can work.
 
     Args:
+        header: the run's header.
         rules: the faults.
-        nodes: leaders and acceptors.
-        acceptors: whose majority counts.
+        primary: the last leader that took over.
+        down: the nodes that are not up.
     """
-    sides = map(set, rules.sides(nodes))
-    main = max(sides, key=lambda side: len(side & set(acceptors)), default=set(nodes))
-    return set(nodes) - main
+    topology = _Topology(header, rules)
+    for node in topology.nodes.values():
+        node.is_primary = node.name == primary
+        node.status = "failed" if node.name in down else "up"
+    sides = rules.sides(list(topology.nodes))
+    if not sides:
+        return frozenset()
+    return frozenset(topology.nodes).difference(Reachability(topology).main_side(sides))
 
 
 def describe_change(before: FaultRules, after: FaultRules, nodes: Sequence[str], split: str) -> str:

@@ -20,7 +20,7 @@ LEGEND: Final = {
     "lost": ("lost", "the message was lost on the way"),
     "alive": ("dim", "the node is up"),
     "down": ("down", "the node is down"),
-    "cut_off": ("dim", "the node is cut off from the side with most acceptors"),
+    "cut_off": ("dim", "the node is cut off from the side that can work, or the largest"),
     "fails": ("down", "a node fails, crashes or is paused here"),
     "other": ("primary", "something else happens to a node here"),
     "leads": ("primary", "a leader is primary, or believes so"),
@@ -70,7 +70,7 @@ STATUS: Final = {
     "JOINING": "it has a new disk, and neither votes nor leads until it is admitted",
     "BROKEN": "it stopped because of an error, which Enter explains",
     "quorum": "it is on the side of a partition that has a quorum of acceptors",
-    "cut off": "a partition keeps it from the side with most acceptors",
+    "cut off": "a partition keeps it from the side that can work, or the largest",
 }
 """The meaning of each status label in the column headers."""
 

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.view.incidents import record
 from paxos_engine.trace.view.incidents.summary import consequences, describe, headlines
+from tests.ladder.reading import ladder_of
 from tests.tui.activity_runs import RunBuilder, failover
 from tests.tui.folding.stretches import outage_run, view_of
 
@@ -51,6 +52,12 @@ def test_nodes_that_fail_together_are_one_incident() -> None:
 )
 def test_the_side_that_cannot_work_is_cut_off(side, header, expected) -> None:
     assert told(led().plan(1, groups=[side.split()]).entries, **header) == [expected]
+
+
+def test_the_log_draws_the_same_side_as_cut_off() -> None:
+    first, *others = led().plan(1, groups=[["L1", "L2", "A1"]]).entries
+    ladder = ladder_of([replace(first, event=replace(first.event, quorum=(3, 1))), *others])
+    assert ladder.rows[-1].setting.cut_off == {"A2", "A3"}
 
 
 def test_a_takeover_without_a_cause_is_blamed_on_nothing() -> None:
