@@ -61,9 +61,9 @@ def instances_text(gap: GapRange) -> str:
 
 
 def share_text(gap: GapRange) -> str:
-    """Return how many instances of a range were gaps: "all 112" or "7 of 112"."""
+    """Return how many instances of a range were gaps: "all 112" or "7 gaps, all"."""
     if gap.count < gap.length:
-        return f"{gap.count:,} of {gap.length:,}"
+        return f"{gap.count:,} gaps, {'both' if gap.count == 2 else 'all'}"
     return "both" if gap.count == 2 else f"all {gap.count:,}"
 
 

@@ -32,6 +32,7 @@ def instance_row(
     *,
     note: str = "",
     finder: str = "",
+    outage: str = "",
 ) -> list[Part]:
     """Render the row of one instance.
 
@@ -43,6 +44,7 @@ def instance_row(
         which: the index of the chosen value; there are several only after a safety violation.
         note: stands in place of the value, unless it is empty.
         finder: the leader that found the value in a promise, which the cells may not show.
+        outage: a remark on an outage that has held the instance up.
     """
     canvas = numbered_canvas(view, instance, columns)
     width = columns.width - columns.label_x
@@ -58,7 +60,9 @@ def instance_row(
         if len(number) + 2 <= min(columns.step, columns.label_x - x):
             canvas.write(x + 1, number, "dim")
     label = (
-        [Part(fit(note, width), "dim")] if note else _label(view, instance, which, width, finder)
+        [Part(fit(note, width), "dim")]
+        if note
+        else _label(view, instance, which, width, finder, outage)
     )
     return [*canvas.parts(), *label]
 
@@ -113,8 +117,10 @@ def instance_legend(used: Container[str], glyphs: Glyphs, width: int, *, verbose
     short |= {glyphs.knows: "chosen", glyphs.accepted: "accepted", glyphs.differs: "another value"}
     if SHARE in used and glyphs.differs not in used:  # in ASCII, both have a percent sign
         del short[glyphs.differs]
-        short[SHARE] = "has a part"
+        short[SHARE] = "of the values"
     full = short | {glyphs.knows: "knows it is chosen", glyphs.accepted: "has accepted it"}
+    if SHARE in short:
+        full[SHARE] = "has that share of the values"
     needed = [(glyph, text) for glyph, text in short.items() if glyph in used]
     truncated = [needed[:count] for count in range(len(needed), 0, -1)]
     for entries in ((full if verbose else short).items(), short.items(), *truncated):
@@ -165,7 +171,9 @@ def _row_value(view: ClusterView, instance: int, which: int) -> Value | None:
     return chosen[which][1] if chosen else view.candidate(instance)
 
 
-def _label(view: ClusterView, instance: int, which: int, width: int, finder: str) -> list[Part]:
+def _label(
+    view: ClusterView, instance: int, which: int, width: int, finder: str, outage: str
+) -> list[Part]:
     value = view.chosen_value(instance)
     remark = ""
     paint = "dim"
@@ -182,6 +190,9 @@ def _label(view: ClusterView, instance: int, which: int, width: int, finder: str
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
+        paint = "fault"
+    elif outage:
+        remark = outage
         paint = "fault"
     elif found := _found_by(view, instance) or finder:
         remark = f"found by {found}"

@@ -67,7 +67,7 @@ def test_a_catch_up_under_way_has_a_closed_and_an_open_range():
 def test_scattered_gaps_are_counted_and_a_pause_begins_a_new_range():
     events = [*learned(50), *fetched(1, 9, 5), *PAUSE, *fetched(20, 51)]
     assert ranges(*events) == [(1, 9, 3, "catch-up"), (20, 20, 1, "catch-up")]
-    assert "#1 to #9 3 of 9 fetched" in pane(events, 120, 3)[1]
+    assert "#1 to #9 3 gaps, all fetched" in pane(events, 120, 3)[1]
     assert "#1 to #9 L1 fetched 3 " in pane(events, 80, 1)[0]
 
 

@@ -12,6 +12,7 @@ class InstanceRow(NamedTuple):
 
     instances: range
     which: int = 0
+    depth: int = 0  # the number of open stretches around a stretch
 
     @property
     def is_stretch(self) -> bool:
@@ -33,9 +34,9 @@ class InstanceRows:
         self._blocks: list[InstanceRow] = []
         self._positions: list[int] = []
 
-    def add_stretch(self, instances: range) -> None:
+    def add_stretch(self, instances: range, depth: int = 0) -> None:
         """Add one row for all of `instances`."""
-        self._add(InstanceRow(instances), 1)
+        self._add(InstanceRow(instances, depth=depth), 1)
 
     def add_each(self, instances: range) -> None:
         """Add a row for each of `instances`."""

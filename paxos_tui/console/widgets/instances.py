@@ -25,7 +25,8 @@ from paxos_tui.picture.instances import (
     row_glyphs,
 )
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part, width_of
-from paxos_tui.picture.stretch_layout import divide
+from paxos_tui.picture.stretch_layout import divide, subdivide
+from paxos_tui.picture.stretch_remarks import outage_remark
 from paxos_tui.picture.stretches import stretch_row
 from paxos_tui.text import fit, visible
 from paxos_tui.timeline.notable_commands import NotableCommands
@@ -40,6 +41,10 @@ PROPOSALS_PER_ROW: Final = 4
 def value_text(value: Value | None, width: int) -> str:
     """Return `value` escaped and truncated for display, or "" for None."""
     return "" if value is None else visible(words(value), width)
+
+
+def _contains(outer: range, inner: range) -> bool:
+    return outer.start <= inner.start and inner.stop <= outer.stop
 
 
 class InstanceTable(LineTable):
@@ -106,7 +111,7 @@ class Instances(InstanceTable):
         self._violated: list[int] = []
         self._typed: dict[int, Value] = {}
         self._stretches: list[range] = []  # empty while each instance has a row
-        self._opened: list[range] = []
+        self._opened: dict[range, list[range]] = {}  # the parts of each; none for instances
         self._rows = InstanceRows({})
 
     # --- the rows ------------------------------------------------------------------------
@@ -135,23 +140,33 @@ class Instances(InstanceTable):
         self._rows = InstanceRows(view.matrix.conflicts)
         if not self._stretches:
             self._rows.add_each(range(1, view.highest_instance + 1))
-        for stretch in self._stretches:
+        self._add_rows(self._stretches, depth=0)
+
+    def _add_rows(self, stretches: list[range], depth: int) -> None:
+        for stretch in stretches:
             if len(stretch) > 1:
-                self._rows.add_stretch(stretch)
-            if len(stretch) == 1 or stretch in self._opened:
+                self._rows.add_stretch(stretch, depth)
+            if parts := self._opened.get(stretch):
+                self._add_rows(parts, depth + 1)
+            elif len(stretch) == 1 or stretch in self._opened:
                 self._rows.add_each(stretch)
 
     def _divide(self, view: ClusterView) -> list[range]:
         room = self.size.height - 1
         if self._commands is None or not 0 < room < view.highest_instance:
             return []
-        self._typed = {}
-        proposals = self._commands.latest_proposals(view.highest_instance, PROPOSALS_PER_ROW * room)
-        for instance, number, value in proposals:
+        self._typed = self._typed_values(view, view.highest_instance, PROPOSALS_PER_ROW * room)
+        return divide(view, room, self._typed, self._violated)
+
+    def _typed_values(self, view: ClusterView, last: int, max_count: int) -> dict[int, Value]:
+        """Return the chosen values that are no load, of the newest proposals up to `last`."""
+        assert self._commands is not None
+        values = {}
+        for instance, number, value in self._commands.latest_proposals(last, max_count):
             decision = view.matrix.coverage.chosen.span_of(instance)
             if decision is not None and decision.label == number:
-                self._typed[instance] = value
-        return divide(view, room, self._typed, self._violated)
+                values[instance] = value
+        return values
 
     def row_count(self) -> int:
         """Return how many rows there are: an instance with two chosen values has two."""
@@ -173,6 +188,8 @@ class Instances(InstanceTable):
         return (
             view.matrix.version,
             [(node.applied_up_to, node.floor, node.status) for node in view.nodes.values()],
+            view.incidents.version,
+            view.incidents.progress.settled_up_to,
             self._stretches,
             self._rows.count,
             self.columns,
@@ -194,35 +211,41 @@ class Instances(InstanceTable):
         return row.instances if row is not None and row.is_stretch else None
 
     def open_stretch(self) -> bool:
-        """List the instances of the stretch at the cursor below it; return whether that is new."""
+        """Open the stretch at the cursor by one level; return whether it was closed."""
         stretch = self.stretch_at_cursor
-        if stretch is None or stretch in self._opened:
+        if self.view is None or stretch is None or stretch in self._opened:
             return False
-        self._opened.append(stretch)
+        self._typed |= self._typed_values(self.view, stretch[-1], PROPOSALS_PER_ROW * len(stretch))
+        parts = subdivide(self.view, stretch, self._typed)
+        self._opened[stretch] = parts
         self._update()
-        self.action_move(1)  # brings the first of them into view
-        self.action_move(-1)
+        shown = max(1, min(len(parts), self.size.height - 2))
+        self.action_move(shown)  # brings the first rows into view
+        self.action_move(-shown)
         return True
 
     @property
     def has_open_stretch(self) -> bool:
-        """Whether the instances of any stretch are listed."""
+        """Whether any stretch is open."""
         return bool(self._opened)
 
     def close_stretch(self) -> None:
-        """Close the stretch at the cursor, or else the one that was opened last."""
-        here = self.instance_at_cursor
-        stretch = next((opened for opened in self._opened if here in opened), self._opened[-1])
-        self._opened.remove(stretch)
+        """Close the innermost stretch around the cursor, or else the one that was opened last."""
+        here = self._rows.row(self.cursor).instances
+        around = [opened for opened in self._opened if _contains(opened, here)]
+        stretch = min(around, key=len) if around else next(reversed(self._opened))
+        for opened in [it for it in self._opened if _contains(stretch, it)]:
+            del self._opened[opened]
         self._update()
         self.scroll_home(animate=False, immediate=True, force=True)
         self.action_move(self.cursor - self._rows.number_of(stretch.start))
 
     def reveal(self, instance: int) -> int:
-        """Return the number of the row of `instance`, after opening its stretch."""
+        """Return the number of the row of `instance`, after opening the stretches around it."""
         self.go_to_newest()
         self.action_move(-self._rows.number_of(instance))
-        self.open_stretch()
+        while self.open_stretch():
+            self.action_move(self.cursor - self._rows.number_of(instance))
         return self._rows.number_of(instance)
 
     # --- moving --------------------------------------------------------------------------
@@ -284,12 +307,21 @@ class Instances(InstanceTable):
         while len("  ".join(hints)) > room and hints:
             del hints[0]
         room -= sum(len(hint) + 2 for hint in hints)
-        used = self._glyphs_in(self.rows_on_screen())
-        if self._stretches:
-            used.add(SHARE)
+        used = self._legend_glyphs()
         legend = instance_legend(used, self.glyphs, room, verbose=width >= 100)
         right = "  ".join(filter(None, (legend, *hints)))
         return pane_heading(TITLE, width, right, inline, active=self.has_focus)
+
+    def _legend_glyphs(self) -> set[str]:
+        """Return the glyphs to explain. Under a load, those that only flash by are left out."""
+        assert self.view is not None
+        numbers = self.rows_on_screen()
+        used = {SHARE} if self._stretches else set()
+        if self._commands is not None and self.follow and self._rows.count:
+            last = self.view.incidents.progress.overdue_up_to
+            numbers = [number for number in numbers if self.instance_of_row(number) <= last]
+            used |= {self.glyphs.knows, self.glyphs.accepted}
+        return used | self._glyphs_in(numbers)
 
     def _hints(self) -> list[str]:
         if not self._stretches:
@@ -318,6 +350,9 @@ class Instances(InstanceTable):
                 used |= {self.glyphs.knows, self.glyphs.accepted}
                 if any(instance <= node.floor for node in view.acceptors):
                     used.add(self.glyphs.compacted)
+                outvoted = view.matrix.coverage.outvoted.values()
+                if any(it.count_in([row.instances]) == len(row.instances) for it in outvoted):
+                    used.add(self.glyphs.differs)
             elif view.is_kept(instance):
                 drawn = row_glyphs(view, instance, self.columns, self.glyphs, row.which)
                 used |= {glyph for _, glyph, _ in drawn}
@@ -342,12 +377,14 @@ class Instances(InstanceTable):
         columns = replace(self.columns, width=width)
         if self._is_counted(row):
             value = None if row.is_stretch else self._typed.get(instance)
-            return stretch_row(view, row.instances, columns, self.glyphs, value)
+            prefix = f"{self.glyphs.alive * row.depth} ".lstrip()
+            return stretch_row(view, row.instances, columns, self.glyphs, value, prefix=prefix)
         note = "used at startup" if instance == self.startup_instance else ""
         origin = view.matrix.coverage.origins.span_of(instance) if self._stretches else None
         finder = origin.label if origin is not None and origin.label != NO_OP else ""
+        outage = outage_remark(view, instance) if self._stretches else ""
         return instance_row(
-            view, instance, columns, self.glyphs, row.which, note=note, finder=finder
+            view, instance, columns, self.glyphs, row.which, note=note, finder=finder, outage=outage
         )
 
 

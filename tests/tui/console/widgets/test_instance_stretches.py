@@ -38,7 +38,7 @@ async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
     async with open_trace(outage_run()) as console:
         assert names(console) == STORY
         assert lines_of(console.pane("instances"))[4].endswith("set x 1")
-        assert "n% has a part" in heading(console)
+        assert "of the values" in heading(console)
         await console.press("tab", "up", "up", "up", "up")
         assert "enter opens" in heading(console)
         await console.press("enter")
@@ -48,6 +48,34 @@ async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
         await console.press("escape", "pagedown", "escape")
         assert names(console) == STORY
         assert console.pane("instances").stretch_at_cursor == range(12, 22)
+
+
+async def test_a_merged_stretch_opens_and_closes_one_level_at_a_time() -> None:
+    async with open_trace(outage_run(), (80, 24)) as console:
+        table = console.pane("instances")
+        closed = names(console)
+        await console.press("tab", "up", "up", "up", "enter")
+        assert table.stretch_at_cursor == range(1, 32)
+        assert names(console) == ["#1…", "#1…", "#12…", "#22…"]
+        await console.press("down", "down", "enter", "down")
+        assert (table.stretch_at_cursor, table.instance_at_cursor) == (None, 12)
+        await console.press("escape")
+        assert table.stretch_at_cursor == range(12, 22)
+        await console.press("escape")
+        assert names(console) == closed
+        table.select(17)
+        assert (table.stretch_at_cursor, table.instance_at_cursor) == (None, 17)
+
+
+async def test_the_legend_stands_still_while_values_are_under_way() -> None:
+    async with open_console((120, 24), ClusterConfig(seed=3, profile="jittery")) as console:
+        await console.press("w")
+        await console.wait_for_text("of the values")
+        headings = set()
+        for _ in range(15):
+            await asyncio.sleep(0.07)
+            headings.add(heading(console))
+        assert len(headings) == 1
 
 
 async def test_the_mouse_opens_a_stretch_and_any_instance_can_be_reached() -> None:
