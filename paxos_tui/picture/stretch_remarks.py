@@ -32,7 +32,7 @@ class _Clause(NamedTuple):
 
 def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
     """Return ways to say what went wrong in a stretch, the fullest first."""
-    clauses = [*_outages(stretch.incidents)]
+    clauses = list(_outages(stretch.incidents))
     if not any(it.kind in OUTAGES and _spans(it, stretch) for it in stretch.incidents):
         clauses += _faults(view, stretch)
     if clauses:

@@ -22,7 +22,7 @@ from paxos_engine.trace.view.incidents.incident import (
 from paxos_engine.trace.view.incidents.progress import SAMPLE_SECONDS, RecentProgress, is_standstill
 from paxos_engine.trace.view.state import ClusterState
 
-INCIDENT_EVENTS: Final = frozenset((
+INCIDENT_EVENTS: Final[frozenset[type[ev.Event]]] = frozenset((
     *DOWN_OR_UP, ev.Header, ev.NewDisk, ev.Admitted, ev.FaultsChanged,
     ev.BecamePrimary, ev.Yielded, ev.Skipped,
 ))  # fmt: skip
