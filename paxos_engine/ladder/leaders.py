@@ -57,7 +57,6 @@ class LeaderRows:
                 why = f"it wants to replace {heard[1]}"
                 duration = ""
         self._table.add_event_row(entry, "tries to lead", why=why + duration, short_why=why)
-        self._table.totals.elections += 1
 
     def on_prepared(self, entry: ev.Entry, event: ev.Prepared) -> None:
         """Recognise the textbook case: only there does a takeover begin without an election."""
@@ -106,7 +105,6 @@ class LeaderRows:
         last = self._table.last
         if last is None or (last.what, last.node) != ("misses", entry.node):
             self._table.add_event_row(entry, "misses", instances=span)
-            self._table.totals.gaps += 1
         else:
             last.add(span)
             self._table.version += 1

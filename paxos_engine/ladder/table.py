@@ -75,8 +75,7 @@ class RowTable:
         """Append a row, evict the oldest if there are too many, and return the new one."""
         row.single = bool(self.is_single)
         row.totals = copy(self.totals)
-        self.totals.rows += 1
-        self.totals.last_row_at = row.t
+        self.totals.add_row(row.t)
         self.rows.append(row)
         self.open.add(row)
         self.version += 1
@@ -91,6 +90,7 @@ class RowTable:
         self.open.pop(row.seq, None)
         self.totals.rows -= 1
         self.totals.last_row_at = row.totals.last_row_at
+        self.totals.busy_since = row.totals.busy_since
 
     def add_event_row(self, entry: ev.Entry, what: str, **fields: Any) -> None:
         """Add a row for an event that is not a message."""

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec import Struct
+
+SILENCE_SECONDS: Final = 3.0
+"""So long without a new row is a silence."""
 
 
 class SlowAnswer(NamedTuple):
@@ -20,13 +23,12 @@ class Totals(Struct, gc=False):
     Args:
         rows: the rows that have begun.
         last_row_at: when the last of them began, in seconds.
+        busy_since: when the first row after the last silence began.
         chosen: the instances that were chosen.
         chosen_sum: the sum of their numbers, which tells whether the latest ones form a range.
         highest_chosen: the highest of them.
         lost: the messages that the network lost, except those to a node that was down.
         retries: how often a client sent a command again.
-        elections: how often a leader tried to lead.
-        gaps: the rows in which a leader misses instances.
         failures: how often a node went down.
         skips: how often events were missing.
         waiting_since: when the oldest unanswered command was submitted.
@@ -40,12 +42,18 @@ class Totals(Struct, gc=False):
     highest_chosen: int = 0
     lost: int = 0
     retries: int = 0
-    elections: int = 0
-    gaps: int = 0
     failures: int = 0
     skips: int = 0
     waiting_since: float | None = None
     slow_answers: tuple[SlowAnswer, ...] = ()
+    busy_since: float = 0.0
+
+    def add_row(self, t: float) -> None:
+        """Count a row that begins at time `t`."""
+        if t - self.last_row_at >= SILENCE_SECONDS:
+            self.busy_since = t
+        self.rows += 1
+        self.last_row_at = t
 
     def add_chosen(self, instance: int) -> None:
         """Count an instance that is chosen for the first time."""

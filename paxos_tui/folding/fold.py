@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.totals import SILENCE_SECONDS
+from paxos_engine.trace.view.incidents.incident import Incident
+
+MIN_CHOSEN: Final = 10
+MIN_SECONDS: Final = 0.5
+MIN_STALLED_SECONDS: Final = 0.1
+"""A fold that reaches none of these has nothing to tell."""
 
 
 class Summary(NamedTuple):
     """The figures of a fold.
 
     Args:
-        seconds: the time from its first row to its last.
+        seconds: the time from its first row to its last; 0 if a silence lies between them.
         rows: the number of rows.
         chosen: the number of instances that were chosen.
         chosen_up_to: the last of them if they are known to form a range, else 0.
@@ -20,9 +28,9 @@ class Summary(NamedTuple):
         retries: how often a client sent a command again.
         longest_wait: the seconds that the slowest answer took, if it was slow.
         waiting_seconds: how long the oldest unanswered command had waited at the end.
-        elections: how often a leader tried to lead.
-        gaps: how often a leader noticed missing instances.
-        failures: how often a node went down. Only an outline that is full folds such rows.
+        failures: how often a node went down.
+        idle_seconds: the silence at its end, if no command waited during it.
+        waited_before: how long the oldest unanswered command had waited at its start.
     """
 
     seconds: float
@@ -33,9 +41,9 @@ class Summary(NamedTuple):
     retries: int = 0
     longest_wait: float = 0.0
     waiting_seconds: float = 0.0
-    elections: int = 0
-    gaps: int = 0
     failures: int = 0
+    idle_seconds: float = 0.0
+    waited_before: float = 0.0
 
 
 @dataclass(slots=True)
@@ -43,12 +51,13 @@ class Fold:
     """The rows from `first` up to, but not including, `following`.
 
     Its figures begin at `counted_from`, because the rows of a typed command just above it leave
-    out their share of the load.
+    out their share of the load. The `omitted` folds near it have no line until it is opened.
     """
 
     first: Row
     following: Row
     counted_from: Row
+    omitted: Sequence[Fold] = ()
 
     @property
     def seq(self) -> int:
@@ -60,6 +69,32 @@ class Fold:
         """When it begins, in seconds."""
         return self.first.t
 
+    @property
+    def key(self) -> tuple[int, ...]:
+        """What identifies it in a later layout, where it may have grown."""
+        return (self.seq,)
+
+    @property
+    def chosen(self) -> int:
+        """The number of instances that were chosen."""
+        return self.following.totals.chosen - self.counted_from.totals.chosen
+
+    @property
+    def stalled_seconds(self) -> float:
+        """For how much of the fold a command has waited that is unanswered at its end."""
+        return min(_waited_by(self.following), self.following.t - self.t)
+
+    @property
+    def is_worth_a_line(self) -> bool:
+        """Whether it hides more than a few routine messages."""
+        if self.chosen >= MIN_CHOSEN or self.stalled_seconds >= MIN_STALLED_SECONDS:
+            return True
+        before = self.first.totals
+        after = self.following.totals
+        if after.failures > before.failures or after.skips > before.skips:
+            return True
+        return self.chosen > 0 and self.following.t - self.t >= MIN_SECONDS
+
     def covers(self, seq: int) -> bool:
         """Return whether a row that begins with entry `seq` belongs to the fold."""
         return self.first.seq <= seq < self.following.seq
@@ -70,24 +105,52 @@ class Fold:
         after = self.following.totals
         if before.skips != after.skips:
             return None
-        chosen = after.chosen - before.chosen
+        chosen = self.chosen
         highest = after.highest_chosen
         sum_of_range = chosen * (2 * highest - chosen + 1) // 2  # any other instances sum to less
         is_range = chosen > 0 and after.chosen_sum - before.chosen_sum == sum_of_range
-        since = after.waiting_since
+        silence = self.following.t - after.last_row_at
+        is_idle = self.following.is_round and self.stalled_seconds < MIN_STALLED_SECONDS
         return Summary(
-            seconds=after.last_row_at - self.first.t,
+            seconds=after.last_row_at - self.t if after.busy_since <= self.t else 0.0,
             rows=after.rows - self.first.totals.rows,
             chosen=chosen,
             chosen_up_to=highest if is_range else 0,
             lost=after.lost - before.lost,
             retries=after.retries - before.retries,
             longest_wait=after.longest_wait_since(before),
-            waiting_seconds=0.0 if since is None else self.following.t - since,
-            elections=after.elections - before.elections,
-            gaps=after.gaps - before.gaps,
+            waiting_seconds=_waited_by(self.following),
+            waited_before=_waited_by(self.first),
             failures=after.failures - before.failures,
+            idle_seconds=silence if is_idle and silence >= SILENCE_SECONDS else 0.0,
         )
+
+
+def _waited_by(row: Row) -> float:
+    since = row.totals.waiting_since
+    return 0.0 if since is None else row.t - since
+
+
+@dataclass(slots=True)
+class IncidentFold(Fold):
+    """The rows from the start of an incident to that of a later one, or those before the first.
+
+    Args:
+        incidents: those that it names; empty if it only counts them.
+        incident_count: all that begin in it.
+        command_count: the typed commands in it.
+        overlaps: whether the incident before was not over when this one began.
+    """
+
+    incidents: Sequence[Incident] = ()
+    incident_count: int = 0
+    command_count: int = 0
+    overlaps: bool = False
+
+    @property
+    def key(self) -> tuple[int, ...]:
+        """What tells it from the first line that it opens into."""
+        return self.seq, self.following.seq
 
 
 RowOrFold: TypeAlias = Row | Fold

@@ -16,27 +16,33 @@ class Importance(IntEnum):
     """Routine rows are always folded. The others follow, if room is short."""
 
     ROUTINE = 0  # the commands of a load
-    REPEAT = 1  # late answers, retries, and whatever has been shown since the last cause
+    REPEAT = 1  # late answers and retries
     DETAIL = 2  # the messages of an election, of catching up, or of a typed command
     EVENT = 3  # a leader tries to lead, gives way or finds a gap
-    OUTCOME = 4  # a new primary, or the reply to the user; the newest is never folded
-    CAUSE = 5  # a fault, a violation, or a command that the user typed; never folded
+    OUTCOME = 4  # a new primary, or the reply to the user
+    COMMAND = 5  # a command that the user typed
+    FAULT = 6  # a fault begins or ends
+    VIOLATION = 7  # never folded
+
+
+KEY_IMPORTANCES: Final = tuple(it for it in Importance if it >= Importance.OUTCOME)
+"""`<` and `>` reach such rows even if they are folded."""
 
 
 _OF_EVENT: Final[dict[type[ev.Event] | None, Importance]] = {
-    **dict.fromkeys(DOWN_OR_UP, Importance.CAUSE),
-    ev.FaultsChanged: Importance.CAUSE,
-    ev.NewDisk: Importance.CAUSE,
-    ev.Skipped: Importance.CAUSE,
+    **dict.fromkeys(DOWN_OR_UP, Importance.FAULT),
+    ev.FaultsChanged: Importance.FAULT,
+    ev.NewDisk: Importance.FAULT,
+    ev.Skipped: Importance.FAULT,
     ev.BecamePrimary: Importance.OUTCOME,
     ev.Admitted: Importance.OUTCOME,
 }
 
-_PRE_VOTES: Final = ("pre-vote", "pre-vote-reply")
+PRE_VOTES: Final = ("pre-vote", "pre-vote-reply")
 """They say no more than the row "tries to lead" that follows."""
 
 _OF_NOTABLE_COMMAND: Final = {
-    "request": Importance.CAUSE,
+    "request": Importance.COMMAND,
     "accept": Importance.DETAIL,
     "accepted": Importance.EVENT,
     "reply": Importance.OUTCOME,
@@ -46,7 +52,7 @@ _OF_NOTABLE_COMMAND: Final = {
 def importance_of(row: Row) -> Importance:
     """Return the importance of a row whose commands, if it has any, are those of a load."""
     if row.violation is not None or row.wrong or row.second:
-        return Importance.CAUSE
+        return Importance.VIOLATION
     if not row.is_round:
         if row.what == "takes a snapshot":
             return Importance.ROUTINE
@@ -55,7 +61,7 @@ def importance_of(row: Row) -> Importance:
         return Importance.REPEAT if row.again else Importance.DETAIL
     if row.kind in MERGEABLE_KINDS or _is_classic_phase_one(row):
         return Importance.ROUTINE
-    if row.again or row.what == "arrival" or row.what in _PRE_VOTES:
+    if row.again or row.what == "arrival" or row.what in PRE_VOTES:
         return Importance.REPEAT
     return Importance.DETAIL
 
@@ -66,6 +72,13 @@ def importance_of_notable(row: Row) -> Importance:
     if row.again or is_forwarded:
         return Importance.REPEAT
     return _OF_NOTABLE_COMMAND[row.what]
+
+
+def is_catch_up(row: Row) -> bool:
+    """Return whether a row is about instances that a leader has missed."""
+    if row.is_round:
+        return row.what.startswith(("catch-up", "snapshot"))
+    return row.event in (ev.GapFound, ev.SnapshotMade)
 
 
 def _is_classic_phase_one(row: Row) -> bool:

@@ -1,117 +1,163 @@
-"""Decides which rows of an outline are folded too, so that it fits the screen."""
+"""Lays out a run in a given number of lines: earlier incidents take one each, or share one."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from itertools import islice, pairwise
 from typing import Final
 
+from paxos_engine.ladder.rows import Row
+from paxos_tui.folding.detail import Detail, Rank
+from paxos_tui.folding.fold import IncidentFold, RowOrFold
+from paxos_tui.folding.headlines import Headlines
 from paxos_tui.folding.importance import Importance
-from paxos_tui.folding.lines import Line, extend
+from paxos_tui.folding.lines import SEQ
+from paxos_tui.folding.outline import Outline
 
-RECENT_CAUSE_SECONDS: Final = 6.0
-"""Causes this close before the newest one are kept on the screen with it, if they fit."""
+MIN_DETAIL_LINES: Final = 4
+"""Enough for a failure, the wait, the new primary and the time since."""
 
+MIN_EARLIER_LINES: Final = 4
+"""Three incidents before the newest, and one line for all older ones."""
 
-def fit(lines: Sequence[Line], room: int, *, last_page_only: bool = False) -> list[Line]:
-    """Fold the least important lines, until each cause and what follows it take `room` lines.
+EXCERPT_LINES: Final = 30
+"""Of a long incident, a page considers this many lines at each end, and of each important kind."""
 
-    Args:
-        lines: an outline, whose routine rows are folded already.
-        room: the lines of a page.
-        last_page_only: whether earlier lines may be left out.
-    """
-    fitted: list[Line] = []
-    for page in _pages(lines, room):
-        fitted[:0] = page
-        if last_page_only and len(fitted) > room:
-            break
-    return fitted
+MAX_OPENED_LINES: Final = 100
+"""The lines into which one line of incidents opens."""
 
 
-def thin(lines: Sequence[Line], max_lines: int) -> list[Line]:
-    """Fold the least important and oldest lines: commands before faults, and never a violation."""
-    causes = [at for at in _causes(lines) if not (lines[at].row.wrong or lines[at].row.second)]
-    causes.sort(key=lambda at: not lines[at].row.is_round)
-    return _fold_to_fit(lines, max_lines, [*_folding_order(lines), *causes])
+class Layout:
+    """Divides an outline into sections, each from the start of one incident to that of the next."""
+
+    def __init__(self, outline: Outline, headlines: Headlines) -> None:
+        self._outline = outline
+        self._incidents = headlines.incidents
+        self._dropped = headlines.dropped
+
+    def fit(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
+        """Return `room` lines from row `first` up to `following`. Violations can make them more."""
+        starts = self._section_starts(first, following, room + 1)
+        newest = self._detail(starts[-1], following)
+        violations = self._key_rows(Importance.VIOLATION, first, starts[-1])
+        room = max(2, room - len(violations))
+        if len(starts) > 1 and newest.min_height() > room - _min_earlier_lines(starts, room):
+            # Its sentence says more than some of its faults would.
+            starts.append(self._row_after_faults(starts[-1], following))
+            newest = self._detail(starts[-1], following)
+        wanted = min(newest.height(Rank.STEP), max(newest.min_height(), room // 2))
+        starts = _with_oldest_joined(starts, max(_min_earlier_lines(starts, room), room - wanted))
+
+        spare = room - (len(starts) - 1) - newest.height(Rank.STEP)
+        commands = self._key_rows(Importance.COMMAND, first, starts[-1], max(0, spare))
+        if spare > len(commands):
+            starts = self._without_newest_that_fit(starts, spare - len(commands))
+            commands = [row for row in commands if row.seq < starts[-1].seq]
+            newest = self._detail(starts[-1], following)
+        earlier = self._sentences(starts, commands)
+        return [*earlier, *newest.fit(room + len(violations) - len(earlier))]
+
+    def fit_after_cursor(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
+        """Return the rest of the section that row `first` is in, and then a page for all others."""
+        later = self._incidents_between(first, following)
+        start = self._first_row_of(later[0], following) if later else following
+        rest = self._detail(first, start).fit(room)
+        return rest if start is following else [*rest, *self.fit(start, following, room)]
+
+    def open(self, fold: IncidentFold) -> list[RowOrFold]:
+        """Return the next level: the incidents that share a line, or the rows of one incident."""
+        starts = self._section_starts(fold.first, fold.following, MAX_OPENED_LINES)
+        if len(starts) == 1:
+            return self._detail(fold.first, fold.following, MAX_OPENED_LINES).fit(MAX_OPENED_LINES)
+        commands = self._key_rows(Importance.COMMAND, fold.first, fold.following, MAX_OPENED_LINES)
+        return self._sentences([*starts, fold.following], commands)
+
+    def _without_newest_that_fit(self, starts: list[Row], spare: int) -> list[Row]:
+        """Drop the starts of the newest sections, as long as `spare` lines hold their detail."""
+        starts = starts.copy()
+        while len(starts) > 1:
+            spare -= self._detail(starts[-2], starts[-1]).height(Rank.STEP) - 1
+            if spare < 0:
+                break
+            starts.pop()
+        return starts
+
+    def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
+        return Detail(self._outline.excerpt(first, following, max_each), following)
+
+    def _sentences(self, starts: Sequence[Row], commands: Sequence[Row]) -> list[RowOrFold]:
+        """Return a line from each start to the next, with `commands` and all violations."""
+        folds = [self._fold(*pair) for pair in pairwise(starts)]
+        violations = self._key_rows(Importance.VIOLATION, starts[0], starts[-1])
+        lines: list[RowOrFold] = [*commands, *violations, *folds]
+        return sorted(lines, key=SEQ)
+
+    def _fold(self, first: Row, following: Row) -> IncidentFold:
+        numbers = self._incidents_between(first, following)
+        count = len(numbers) if first.totals.rows else len(numbers) + self._dropped
+        commands = self._outline.positions(Importance.COMMAND, self._outline.span(first, following))
+        fold = IncidentFold(
+            first, following, first, incident_count=count, command_count=len(commands)
+        )
+        is_complete = count == len(numbers) and first.seq >= self._outline.faults_from
+        begin_together = len(self._section_starts(first, following, 1)) == 1
+        if numbers and is_complete and (count == 1 or begin_together):
+            fold.incidents = self._incidents[numbers.start : numbers.stop]
+            fold.overlaps = self._overlaps_previous(numbers.start)
+        return fold
+
+    def _overlaps_previous(self, number: int) -> bool:
+        if not number:
+            return False
+        end = self._incidents[number - 1].end
+        return end is None or end > self._incidents[number].start
+
+    def _section_starts(self, first: Row, following: Row, max_count: int) -> list[Row]:
+        """Return `first`, and the first rows of up to `max_count` of the newest sections."""
+        newest = list(islice(self._starts_newest_first(first, following), max_count))
+        return [first, *reversed(newest)]
+
+    def _starts_newest_first(self, first: Row, following: Row) -> Iterator[Row]:
+        for number in reversed(self._incidents_between(first, following)):
+            if self._incidents[number].seq < self._outline.faults_from:
+                return
+            row = self._first_row_of(number, following)
+            if first.seq < row.seq < following.seq:
+                yield row
+                following = row
+
+    def _first_row_of(self, number: int, default: Row) -> Row:
+        at = self._outline.position_of(self._incidents[number].seq)
+        return self._outline.lines[at].row if at < len(self._outline.lines) else default
+
+    def _incidents_between(self, first: Row, following: Row) -> range:
+        """Return the numbers of the incidents whose first line is between two rows."""
+        span = self._outline.span(first, following)
+        return range(self._incidents_before(span.start), self._incidents_before(span.stop))
+
+    def _incidents_before(self, position: int) -> int:
+        if not position:
+            return 0
+        return bisect_left(self._incidents, self._outline.lines[position - 1].seq + 1, key=SEQ)
+
+    def _row_after_faults(self, first: Row, following: Row) -> Row:
+        span = self._outline.span(first, following)
+        at = max(self._outline.positions(Importance.FAULT, span), default=span.start) + 1
+        return self._outline.lines[at].row if at in span else following
+
+    def _key_rows(
+        self, importance: Importance, first: Row, following: Row, max_count: int | None = None
+    ) -> list[Row]:
+        """Return the newest rows of an importance between two rows, newest first."""
+        positions = self._outline.positions(importance, self._outline.span(first, following))
+        return [self._outline.lines[at].shown_row for at in islice(reversed(positions), max_count)]
 
 
-def _pages(lines: Sequence[Line], room: int) -> Iterator[Sequence[Line]]:
-    """Yield the lines from each cause to the next, newest first. Recent causes share a page."""
-    causes = _causes(lines)
-    end = len(lines)
-    for start in _recent(lines, causes[-room:]):
-        page = _page(lines[start:], room)
-        if len(page) <= room:
-            yield page
-            end = start
-            break
-    for start in reversed([0, *causes]):
-        if start < end:
-            yield _page(lines[start:end], room)
-            end = start
+def _min_earlier_lines(starts: Sequence[Row], room: int) -> int:
+    return min(len(starts) - 1, MIN_EARLIER_LINES, max(1, room - MIN_DETAIL_LINES))
 
 
-def _page(lines: Sequence[Line], room: int) -> Sequence[Line]:
-    """Return the lines folded to fit `room`, unless there is no load among them."""
-    if len(lines) <= room or not any(line.is_folded for line in lines):
-        return lines
-    return _fold_to_fit(lines, room, _folding_order(lines))
-
-
-def _causes(lines: Sequence[Line]) -> list[int]:
-    return [at for at, line in enumerate(lines) if line.importance is Importance.CAUSE]
-
-
-def _recent(lines: Sequence[Line], causes: Sequence[int]) -> list[int]:
-    """Return the positions of the newest cause and of those shortly before it, oldest first."""
-    if not causes:
-        return []
-    earliest = lines[causes[-1]].row.t - RECENT_CAUSE_SECONDS
-    return [at for at in causes if lines[at].row.t >= earliest]
-
-
-def _fold_to_fit(lines: Sequence[Line], room: int, order: Iterable[int]) -> list[Line]:
-    """Fold the lines at these positions, one by one, until `room` lines are left."""
-    is_folded = [line.is_folded for line in lines]
-    count = len(lines)
-    for at in order:
-        if count <= room:
-            break
-        is_folded[at] = True
-        count -= _folded_neighbours(is_folded, at)  # it joins each of them, which saves a line
-    marked = (
-        Line.folded(line.row) if is_folded[at] and _folded_neighbours(is_folded, at) else line
-        for at, line in enumerate(lines)
-    )
-    return extend([], marked)
-
-
-def _folded_neighbours(is_folded: Sequence[bool], at: int) -> int:
-    above = at > 0 and is_folded[at - 1]
-    below = at + 1 < len(is_folded) and is_folded[at + 1]
-    return above + below
-
-
-def _folding_order(lines: Sequence[Line]) -> list[int]:
-    """Return the positions of the lines that may be folded: the least important and oldest first.
-
-    A kind of row that has occurred since the last cause counts as a repeat. So the gaps of a
-    hostile network give way before the steps of a takeover do.
-    """
-    ranks: dict[int, Importance] = {}
-    newest_outcomes: dict[str, int] = {}
-    seen: set[tuple[str, Importance]] = set()
-    for at, line in enumerate(lines):
-        if line.importance is Importance.CAUSE:
-            seen.clear()
-        elif not line.is_folded:
-            kind = (line.row.what, line.importance)
-            if line.importance is Importance.OUTCOME:
-                newest_outcomes[line.row.what] = at
-                ranks[at] = Importance.EVENT
-            else:
-                ranks[at] = Importance.REPEAT if kind in seen else line.importance
-            seen.add(kind)
-    for at in newest_outcomes.values():
-        del ranks[at]
-    return sorted(ranks, key=ranks.__getitem__)
+def _with_oldest_joined(starts: list[Row], max_earlier: int) -> list[Row]:
+    """Return the starts that leave up to `max_earlier` sections before the newest."""
+    return [starts[0], *starts[1:][-max_earlier:]]

@@ -9,10 +9,11 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.totals import SILENCE_SECONDS
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.importance import Importance
 
-_SEQ: Final = attrgetter("seq")
+SEQ: Final = attrgetter("seq")
 
 
 class Line(NamedTuple):
@@ -22,11 +23,13 @@ class Line(NamedTuple):
         row: the row, or for a routine line perhaps only a ladder's `end_marker`.
         importance: how much the row matters.
         narrowed: the row with only its notable commands, if it also has others.
+        is_typed: whether the row is about a notable command.
     """
 
     row: Row
     importance: Importance
     narrowed: Row | None = None
+    is_typed: bool = False
 
     @classmethod
     def folded(cls, row: Row) -> Line:
@@ -44,6 +47,16 @@ class Line(NamedTuple):
         return self.row.seq
 
     @property
+    def shown_row(self) -> Row:
+        """The row as the outline shows it."""
+        return self.narrowed or self.row
+
+    @property
+    def ends_silence(self) -> bool:
+        """Whether no row has begun for a long time before this one."""
+        return self.row.t - self.row.totals.last_row_at >= SILENCE_SECONDS
+
+    @property
     def is_folded(self) -> bool:
         """Whether a fold begins with it."""
         return self.importance is Importance.ROUTINE
@@ -51,15 +64,16 @@ class Line(NamedTuple):
 
 def row_at(rows: Sequence[RowOrFold | Line], seq: int) -> int:
     """Return the index of the last row that begins at or before `seq`, or -1."""
-    return bisect_right(rows, seq, key=_SEQ) - 1
+    return bisect_right(rows, seq, key=SEQ) - 1
 
 
-def extend(lines: list[Line], later: Iterable[Line]) -> list[Line]:
-    """Append to `lines` and return them. A fold that follows a fold becomes part of it."""
-    for line in later:
-        if not (line.is_folded and lines and lines[-1].is_folded):
-            lines.append(line)
-    return lines
+def join_folds(lines: Iterable[Line]) -> list[Line]:
+    """Return the lines without each fold that follows a fold, and so is part of that one."""
+    joined: list[Line] = []
+    for line in lines:
+        if not (line.is_folded and joined and joined[-1].is_folded):
+            joined.append(line)
+    return joined
 
 
 def merge(lines: Iterable[Line]) -> list[Line]:
@@ -69,7 +83,7 @@ def merge(lines: Iterable[Line]) -> list[Line]:
         key = (line.row.seq, line.row.what)  # a replay makes the same rows as other objects
         if key not in by_row or by_row[key].is_folded:
             by_row[key] = line
-    return extend([], sorted(by_row.values(), key=_position))
+    return join_folds(sorted(by_row.values(), key=_position))
 
 
 def _position(line: Line) -> tuple[int, bool, int]:
@@ -80,14 +94,12 @@ def _position(line: Line) -> tuple[int, bool, int]:
 def shown(lines: Sequence[Line], end: Row) -> list[RowOrFold]:
     """Return what the lines show, up to the row `end`. A fold of one row is that row."""
     result: list[RowOrFold] = []
-    first_narrowed: Row | None = None
     for line, next_line in zip_longest(lines, lines[1:]):
         row = line.row
         following = next_line.row if next_line else end
         count = following.totals.rows - row.totals.rows
         if not line.is_folded or (count == 1 and row.what):
-            result.append(line.narrowed or row)
+            result.append(row)
         elif count and row.seq < following.seq:
-            result.append(Fold(row, following, counted_from=first_narrowed or row))
-        first_narrowed = (first_narrowed or row) if line.narrowed else None
+            result.append(Fold(row, following, counted_from=row))
     return result

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from bisect import insort_left
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
 from paxos_engine import Ladder
 from paxos_engine.ladder.rows import Row
-from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.folding.importance import Importance
-from paxos_tui.folding.layout import fit
-from paxos_tui.folding.lines import Line, extend, merge, row_at, shown
-from paxos_tui.folding.outline import RunOutline
+from paxos_engine.trace.view.incidents.record import IncidentRecord
+from paxos_tui.folding.fold import Fold, IncidentFold, RowOrFold
+from paxos_tui.folding.headlines import HeadlineCache, Headlines
+from paxos_tui.folding.importance import KEY_IMPORTANCES, Importance
+from paxos_tui.folding.layout import MIN_EARLIER_LINES, Layout
+from paxos_tui.folding.lines import SEQ, Line, merge, row_at, shown
+from paxos_tui.folding.notices import NOTICE
+from paxos_tui.folding.outline import Outline, RunOutline
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows are never folded. They get about a quarter of the pane, up to this many."""
@@ -26,18 +30,20 @@ class Anchor:
     Args:
         seq: its entry.
         outline: the lines that have begun by then.
+        headlines: the incidents as they were then.
         newest: the last rows that have begun by then.
         following: the row after those, or an end marker.
     """
 
     seq: int
-    outline: list[Line]
+    outline: Outline
+    headlines: Headlines
     newest: list[Row]
     following: Row
 
 
 class FoldedLog:
-    """Lays out an outline as somebody saw it at the anchor, followed by the rest of it.
+    """Lays out a run as somebody saw it at the anchor, followed by the rest of it.
 
     Args:
         outline: the outline of the run.
@@ -47,71 +53,105 @@ class FoldedLog:
     def __init__(self, outline: RunOutline, latest: Ladder) -> None:
         self._outline = outline
         self._latest = latest
-        self.anchor = Anchor(-1, [], [], latest.end_marker())
+        self.anchor = Anchor(-1, Outline(), Headlines([]), [], latest.end_marker())
         self.height = 20  # of the pane
-        self.opened: list[Fold] = []
-        self._cleared_seq = 0
+        self.opened: list[Fold] = []  # each comes after those that it lies in
         self._first: Row | None = None  # all rows before this one are cleared
-        self._fitted: tuple[object, list[Line]] = (None, [])
+        self._headlines_at_anchor = HeadlineCache()
+        self._latest_headlines = HeadlineCache()
+        self._page: tuple[object, list[RowOrFold]] = (None, [])
         self._lines: tuple[object, list[RowOrFold]] = (None, [])
         self._older: tuple[object, list[RowOrFold]] = (None, [])
+        self._contents: dict[tuple[int, ...], list[RowOrFold]] = {}  # of opened incidents, by key
 
-    def move_anchor(self, seq: int, near: Ladder) -> None:
-        """Lay the log out for entry `seq`; `near` has the rows around it."""
+    def move_anchor(self, seq: int, near: Ladder, incidents: IncidentRecord) -> None:
+        """Lay the log out for entry `seq`, from the rows around it and the record as of then."""
         if seq == self.anchor.seq:
             return
-        outline = self._outline.lines_until(seq)
+        outline = self._outline.until(seq)
         end = row_at(near.rows, seq) + 1
         newest = [near.rows[at] for at in range(max(0, end - MAX_MOVING_ROWS), end)]
-        self.anchor = Anchor(seq, outline, newest, _row_after(near, seq))
+        for line in outline.lines[-MAX_MOVING_ROWS:]:
+            if line.row.kind == NOTICE and newest and line.seq >= newest[0].seq:
+                insort_left(newest, line.row, key=SEQ)
+        headlines = self._headlines_at_anchor.read(incidents)
+        self.anchor = Anchor(seq, outline, headlines, newest, _row_after(near, seq))
+        self.opened.clear()
+        self._contents.clear()
 
-    def reveal(self, seq: int, near: Ladder) -> None:
-        """Move the anchor to the row at entry `seq`, if a fold hides that row."""
+    def hides(self, seq: int, near: Ladder) -> bool:
+        """Return whether the row at entry `seq` has no line of its own."""
         lines = self.lines(near)
         at = row_at(lines, seq)
-        if at >= 0 and isinstance(lines[at], Fold):
-            self.move_anchor(seq, near)
+        if at < 0:
+            return False
+        return isinstance(lines[at], Fold) or _row_after(near, lines[at].seq).seq <= seq
 
     def clear(self, seq: int, near: Ladder) -> None:
         """Begin the log after entry `seq`, or with 0 at the start again."""
-        if seq != self._cleared_seq:
-            self._cleared_seq = seq
-            self._first = _row_after(near, seq) if seq else None
+        self._first = _row_after(near, seq) if seq else None
 
     def open_fold_at(self, seq: int) -> Fold | None:
-        """Return the opened fold that a line belongs to, if there is one."""
-        return next((fold for fold in self.opened if fold.covers(seq)), None)
+        """Return the innermost opened fold that a line belongs to, if there is one."""
+        return next((fold for fold in reversed(self.opened) if fold.covers(seq)), None)
 
     def is_unread(self, line: RowOrFold) -> bool:
         """Return whether a line stands for rows of an opened fold that are not in memory."""
-        return isinstance(line, Fold) and self.open_fold_at(line.seq) is not None
+        return isinstance(line, Fold) and type(self.open_fold_at(line.seq)) is Fold
 
     def is_notable(self, line: RowOrFold) -> bool:
         """Return whether `<` and `>` stop at a line."""
-        return isinstance(line, Row) and self._outline.line_of(line).importance >= Importance.EVENT
+        if isinstance(line, Fold):
+            return isinstance(line, IncidentFold) and line.incident_count > 0
+        return self._outline.line_of(line).importance >= Importance.EVENT
 
-    def last_page(self, near: Ladder) -> list[RowOrFold]:
-        """Return enough of the lines up to the anchor to fill the pane."""
-        lines = self._with_opened(self._up_to_anchor(last_page_only=True), near)
-        return shown(lines[: row_at(lines, self.anchor.seq) + 1], self.anchor.following)
+    def is_load(self, row: Row) -> bool:
+        """Return whether a row has only commands of the load."""
+        return self._outline.line_of(row).is_folded
+
+    def next_key_row(self, seq: int, step: int) -> Row | None:
+        """Return the nearest row with a key importance after entry `seq`, or before it."""
+        outline = self._outline.whole()
+        if step > 0:
+            span = range(outline.position_of(seq + 1), len(outline.lines))
+        else:
+            span = range(outline.position_of(seq))
+        found = [at for key in KEY_IMPORTANCES for at in outline.positions(key, span)]
+        if not found:
+            return None
+        return outline.lines[min(found) if step > 0 else max(found)].shown_row
+
+    def last_page(self) -> list[RowOrFold]:
+        """Return the lines up to the anchor, with no fold opened."""
+        key = (self.anchor, self.height, self._first)
+        if key != self._page[0]:
+            self._page = key, self._up_to_anchor()
+        return self._page[1]
 
     def lines(self, near: Ladder) -> list[RowOrFold]:
         """Return all lines, before and after the anchor."""
-        layout = (self.anchor, self.height, self._first)
-        if layout != self._fitted[0]:
-            self._fitted = layout, self._up_to_anchor()
-        key = (layout, self._latest.version, near, near.version, self.opened.copy())
+        page = self.last_page()
+        record = self._outline.incidents
+        versions = (self._latest.version, near.version, record.version)
+        key = (self._page[0], near, versions, [fold.key for fold in self.opened])
         if key != self._lines[0]:
-            later = _starting_at(self.anchor.following, self._outline.lines())
-            fitted = fit(self._uncleared(later), self._room)
-            lines = self._with_opened([*self._fitted[1], *fitted], near)
-            self._lines = key, shown(lines, self._latest.end_marker())
+            at_anchor = Layout(self.anchor.outline, self.anchor.headlines)
+            latest = Layout(self._outline.whole(), self._latest_headlines.read(record))
+            first = max(self.anchor.following, self._first or self.anchor.following, key=SEQ)
+            later = latest.fit_after_cursor(first, self._latest.end_marker(), self._room)
+            unused = {fold.key: fold for fold in self.opened}
+            lines = [
+                *self._with_opened(page, at_anchor, near, unused),
+                *self._with_opened(later, latest, near, unused),
+            ]
+            self.opened[:] = [fold for fold in self.opened if fold.key not in unused]
+            self._lines = key, sorted(lines, key=SEQ)
         return self._lines[1]
 
     def page_top(self, lines: Sequence[RowOrFold]) -> int:
         """Return where in `lines` the page begins that ends at the anchor when no fold is open."""
-        page = shown(self._fitted[1], self.anchor.following)[-self.height :]
-        return row_at(lines, page[0].seq) if page else 0
+        page = self.last_page()[-self.height :]
+        return row_at(lines, page[0].seq - 1) + 1 if page else 0
 
     def unfolded(
         self, near: Ladder, narrows: Callable[[Row], bool] = lambda row: False
@@ -120,11 +160,14 @@ class FoldedLog:
 
         A row that a typed command shares with the load is whole, unless `narrows` wants that part.
         """
-        outline = self._outline.lines()
+        outline = self._outline.whole().lines
         lines = [*self._evicted(outline, near), *self._latest.rows]
+        evicted_until = self._latest.rows[0].seq if self._latest.dropped else 0
         for line in outline:
             if line.narrowed and narrows(line.narrowed):
                 lines[row_at(lines, line.seq)] = line.narrowed
+            elif line.row.kind == NOTICE and line.seq >= evicted_until:
+                insort_left(lines, line.row, key=SEQ)
         return lines
 
     def _evicted(self, outline: list[Line], near: Ladder) -> list[RowOrFold]:
@@ -134,8 +177,7 @@ class FoldedLog:
         end = self._latest.rows[0]
         key = (end.seq, near, near.version)
         if key != self._older[0]:
-            older = outline[: row_at(outline, end.seq - 1) + 1]
-            lines = [line._replace(narrowed=None) if line.narrowed else line for line in older]
+            lines = outline[: row_at(outline, end.seq - 1) + 1]
             if near is not self._latest:
                 lines = merge([*lines, *_lines_between(near, 0, end.seq)])
             self._older = key, shown(lines, end)
@@ -143,37 +185,56 @@ class FoldedLog:
 
     @property
     def _moving_rows(self) -> int:
-        return max(1, min((self.height + 1) // 4, MAX_MOVING_ROWS))
+        is_crowded = len(self.anchor.headlines.incidents) >= MIN_EARLIER_LINES - 1
+        rows = self.height // 4 if is_crowded else (self.height + 1) // 4
+        return max(1, min(rows, MAX_MOVING_ROWS))
 
     @property
     def _room(self) -> int:
         return max(1, self.height - self._moving_rows)
 
-    def _up_to_anchor(self, *, last_page_only: bool = False) -> list[Line]:
+    def _up_to_anchor(self) -> list[RowOrFold]:
         anchor = self.anchor
-        moving = anchor.newest[-self._moving_rows :]
-        if self._first is not None:
-            moving = [row for row in moving if row.seq >= self._first.seq]
+        if not anchor.outline.lines:
+            return []
+        first = self._first or anchor.outline.lines[0].row
+        moving = [row for row in anchor.newest[-self._moving_rows :] if row.seq >= first.seq]
         if not moving:
             return []
-        outline = self._uncleared(anchor.outline[: row_at(anchor.outline, moving[0].seq - 1) + 1])
-        fitted = fit(outline, self._room, last_page_only=last_page_only)
-        return [*fitted, *map(Line.unfolded, moving)]
+        layout = Layout(anchor.outline, anchor.headlines)
+        return [*layout.fit(first, moving[0], self._room), *moving]
 
-    def _uncleared(self, lines: list[Line]) -> list[Line]:
-        if self._first is None or not lines or lines[0].seq >= self._first.seq:
-            return lines
-        return _starting_at(self._first, lines)
+    def _with_opened(
+        self,
+        lines: Iterable[RowOrFold],
+        layout: Layout,
+        near: Ladder,
+        unused: dict[tuple[int, ...], Fold],
+    ) -> Iterator[RowOrFold]:
+        """Yield the lines, with the contents of each opened fold, which is taken from `unused`."""
+        replaced_until = 0  # the rows that stood below an incident's line are among its contents
+        for line in lines:
+            opened = unused.pop(line.key, None) if isinstance(line, Fold) else None
+            if opened is None or isinstance(line, Row):
+                if line.seq >= replaced_until:
+                    yield line
+            elif isinstance(line, IncidentFold):
+                if line.key not in self._contents:
+                    self._contents[line.key] = layout.open(line)
+                yield from self._with_opened(self._contents[line.key], layout, near, unused)
+                replaced_until = line.following.seq
+            else:
+                end = min(opened.following, line.following, key=SEQ)  # it may have grown since
+                yield from self._rows_between(line.first, end, near)
+                rest = shown([Line.folded(end)], line.following)
+                yield from self._with_opened([*rest, *line.omitted], layout, near, unused)
 
-    def _with_opened(self, lines: list[Line], near: Ladder) -> list[Line]:
-        """Add the rows of the opened folds. Those that are not in memory stay folded."""
-        if not (self.opened and lines):
-            return lines
-        added = [Line.folded(fold.following) for fold in self.opened]
-        for fold in self.opened:
-            for ladder in dict.fromkeys((self._latest, near)):
-                added += _lines_between(ladder, fold.seq, fold.following.seq)
-        return merge([*lines, *(line for line in added if line.seq >= lines[0].seq)])
+    def _rows_between(self, first: Row, following: Row, near: Ladder) -> list[RowOrFold]:
+        """Return the rows of an opened fold. Those that are not in memory stay folded."""
+        lines = [Line.folded(first)]
+        for ladder in dict.fromkeys((self._latest, near)):
+            lines += _lines_between(ladder, first.seq, following.seq)
+        return shown(merge(lines), following)
 
 
 def _lines_between(ladder: Ladder, start: int, stop: int) -> Iterator[Line]:
@@ -191,11 +252,3 @@ def _row_after(ladder: Ladder, seq: int) -> Row:
     """Return the first row that begins after entry `seq`, or else the ladder's end marker."""
     at = row_at(ladder.rows, seq) + 1
     return ladder.rows[at] if at < len(ladder.rows) else ladder.end_marker()
-
-
-def _starting_at(row: Row, lines: list[Line]) -> list[Line]:
-    """Return the lines from `row` on, which may lie within a fold."""
-    later = lines[row_at(lines, row.seq - 1) + 1 :]
-    if later and later[0].row.totals.rows == row.totals.rows:
-        return later
-    return extend([Line.folded(row)], later)

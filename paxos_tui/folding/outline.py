@@ -2,20 +2,93 @@
 
 from __future__ import annotations
 
-from itertools import islice
+from bisect import bisect_left, insort_left
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from itertools import islice, takewhile
 from typing import Final
 
 from paxos_engine import Ladder
 from paxos_engine.ladder.order import MAX_OPEN_ROWS
 from paxos_engine.ladder.rows import NOW, Row
-from paxos_tui.folding.importance import Importance, importance_of, importance_of_notable
-from paxos_tui.folding.layout import thin
-from paxos_tui.folding.lines import Line, extend, row_at
+from paxos_engine.trace.view.incidents.record import IncidentRecord
+from paxos_tui.folding.importance import (
+    KEY_IMPORTANCES,
+    Importance,
+    importance_of,
+    importance_of_notable,
+)
+from paxos_tui.folding.lines import SEQ, Line, row_at
 from paxos_tui.folding.narrowing import narrow
+from paxos_tui.folding.notices import KINDS_WITHOUT_ROWS, notice_row
+from paxos_tui.folding.thinning import thin
 from paxos_tui.timeline.notable_commands import NotableCommands
 
 MAX_LINES: Final = 2_000
 """The lines that an outline keeps. With more, it folds the least important quarter for good."""
+
+
+@dataclass
+class Outline:
+    """Lines in order, with an index of the important ones, so that no query reads them all.
+
+    Args:
+        lines: the lines.
+        key_positions: where in `lines` those of each of the `KEY_IMPORTANCES` are.
+        faults_from: the entry before which faults were folded for good.
+    """
+
+    lines: list[Line] = field(default_factory=list)
+    key_positions: dict[Importance, list[int]] = field(
+        default_factory=lambda: {importance: [] for importance in KEY_IMPORTANCES}
+    )
+    faults_from: int = 0
+
+    def extend(self, later: Iterable[Line]) -> None:
+        """Append lines. A fold becomes part of a fold before it, unless a silence parts them."""
+        lines = self.lines
+        for line in later:
+            if line.is_folded and lines and lines[-1].is_folded and not line.ends_silence:
+                continue
+            if line.importance in self.key_positions:
+                self.key_positions[line.importance].append(len(lines))
+            lines.append(line)
+
+    def prefix(self, count: int) -> Outline:
+        """Return a copy with the first `count` lines."""
+        positions = {key: self.positions(key, range(count)) for key in KEY_IMPORTANCES}
+        return Outline(self.lines[:count], positions, self.faults_from)
+
+    def position_of(self, seq: int) -> int:
+        """Return the position of the first line that begins at or after entry `seq`."""
+        return row_at(self.lines, seq - 1) + 1
+
+    def span(self, first: Row, following: Row) -> range:
+        """Return the positions of the lines from `first` up to, but not including, `following`."""
+        return range(self.position_of(first.seq), self.position_of(following.seq))
+
+    def positions(self, importance: Importance, span: range) -> list[int]:
+        """Return the positions within `span` of the lines with one of the `KEY_IMPORTANCES`."""
+        positions = self.key_positions[importance]
+        return positions[bisect_left(positions, span.start) : bisect_left(positions, span.stop)]
+
+    def excerpt(self, first: Row, following: Row, max_each: int) -> list[Line]:
+        """Return the lines between two rows. Of many, only the first, last and key ones stay."""
+        span = self.span(first, following)
+        wanted = {*span[:max_each], *span[-max_each:]}
+        for importance in KEY_IMPORTANCES:
+            positions = self.positions(importance, span)
+            wanted.update(
+                positions if importance is Importance.VIOLATION else positions[-max_each:]
+            )
+        begins_in_fold = not span or self.lines[span.start].row.totals.rows > first.totals.rows
+        lines = [Line.folded(first)] if begins_in_fold else []
+        for at in sorted(wanted):
+            lines.append(self.lines[at])
+            if at + 1 not in wanted and at + 1 in span:
+                lines.append(Line.folded(self.lines[at + 1].row))
+        return lines
 
 
 class RunOutline:
@@ -24,50 +97,91 @@ class RunOutline:
     Args:
         ladder: the rows of the run, which has not begun yet.
         commands: tells the load from other commands.
+        incidents: the record that follows the same entries as the ladder.
     """
 
-    def __init__(self, ladder: Ladder, commands: NotableCommands) -> None:
+    def __init__(
+        self, ladder: Ladder, commands: NotableCommands, incidents: IncidentRecord
+    ) -> None:
+        self.incidents = incidents
         self._ladder = ladder
         self._commands = commands
-        self._settled: list[Line] = []
+        self._settled = Outline()
         self._settled_rows = 0
+        self._max_lines = MAX_LINES
+        self._notices: deque[Line] = deque()  # those among the rows that are still open
+        self._incidents_version = incidents.version
+        self._newest_incident_id = -1
 
     def update(self) -> None:
         """Take in the rows that have closed. Call this after every entry."""
+        if self.incidents.version != self._incidents_version:
+            self._add_notices()
         while (open_rows := self._open_rows()) > MAX_OPEN_ROWS:
-            extend(self._settled, [self.line_of(self._ladder.rows[-open_rows])])
+            row = self._ladder.rows[-open_rows]
+            while self._notices and self._notices[0].seq <= row.seq:
+                self._settled.extend([self._notices.popleft()])
+            self._settled.extend([self.line_of(row)])
             self._settled_rows += 1
-            if len(self._settled) > MAX_LINES:
-                self._settled = thin(self._settled, 3 * MAX_LINES // 4)
+            if len(self._settled.lines) > self._max_lines:
+                self._thin()
 
-    def lines(self) -> list[Line]:
-        """Return the whole outline, oldest line first."""
+    def whole(self) -> Outline:
+        """Return the outline of the run so far."""
         newest = list(islice(reversed(self._ladder.rows), self._open_rows()))
-        return extend(self._settled.copy(), map(self.line_of, reversed(newest)))
+        open_lines = list(map(self.line_of, reversed(newest)))
+        for notice in self._notices:
+            insort_left(open_lines, notice, key=SEQ)
+        outline = self._settled.prefix(len(self._settled.lines))
+        outline.extend(open_lines)
+        return outline
 
-    def lines_until(self, seq: int) -> list[Line]:
+    def until(self, seq: int) -> Outline:
         """Return the outline as it was at entry `seq`. A typed command may join a row later."""
-        lines = self.lines()
-        del lines[row_at(lines, seq) + 1 :]
-        open_then = [
+        whole = self.whole()
+        if seq + 1 >= self._ladder.end_marker().seq:
+            return whole
+        end = whole.position_of(seq + 1)
+        start = max(0, end - MAX_OPEN_ROWS)
+        outline = whole.prefix(start)
+        outline.extend(
             line if line.is_folded or line.row.told <= seq else self.line_of(line.row, seq)
-            for line in lines[-MAX_OPEN_ROWS:]
-        ]
-        return extend(lines[:-MAX_OPEN_ROWS], open_then)
+            for line in whole.lines[start:end]
+        )
+        return outline
 
     def line_of(self, row: Row, at: int = NOW) -> Line:
         """Return the line that any row of the run has in the outline, as of entry `at`."""
         importance = importance_of(row)
         if row.seq < self._commands.load_seq:
             importance = max(importance, Importance.REPEAT)
-        narrowed = narrow(row, self._commands)
+        narrowed = narrow(row, self._commands) if self._commands.has_notable else None
         if narrowed is None or not _has_begun(narrowed, at):
             return Line(row, importance)
         importance = max(importance, importance_of_notable(narrowed))
-        return Line(row, importance, None if narrowed is row else narrowed)
+        is_whole = narrowed is row or importance is Importance.VIOLATION
+        return Line(row, importance, None if is_whole else narrowed, is_typed=True)
 
     def _open_rows(self) -> int:
         return self._ladder.dropped + len(self._ladder.rows) - self._settled_rows
+
+    def _add_notices(self) -> None:
+        self._incidents_version = self.incidents.version
+        new = list(takewhile(lambda it: it.id > self._newest_incident_id, reversed(self.incidents)))
+        if new:
+            self._newest_incident_id = new[0].id
+        if without_rows := [it for it in reversed(new) if it.kind in KINDS_WITHOUT_ROWS]:
+            self._notices.append(Line(notice_row(without_rows, self._ladder), Importance.FAULT))
+
+    def _thin(self) -> None:
+        before = self._settled
+        after = Outline(faults_from=before.faults_from)
+        after.extend(thin(before.lines, 3 * MAX_LINES // 4))
+        faults = before.key_positions[Importance.FAULT]
+        if folded_faults := len(faults) - len(after.key_positions[Importance.FAULT]):
+            after.faults_from = before.lines[faults[folded_faults - 1]].seq + 1
+        self._settled = after
+        self._max_lines = max(MAX_LINES, 4 * len(after.lines) // 3)  # violations may not fit
 
 
 def _has_begun(narrowed: Row, at: int) -> bool:

@@ -8,8 +8,9 @@ from typing import Final, NamedTuple
 
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS
 from paxos_engine.trace.value_text import format_instance_range
-from paxos_tui.folding.fold import Fold, Summary
+from paxos_tui.folding.fold import Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import Columns
+from paxos_tui.picture.incident_lines import LONG_WAIT_SECONDS, incident_label
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, text_of, width_of
 from paxos_tui.picture.rows import MARGIN, draw_lifelines, draw_time
 from paxos_tui.text import counted
@@ -27,17 +28,30 @@ class _Fact(NamedTuple):
 
 
 def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
-    """Render a fold: a break in the line of each node that is up, and what it hides."""
-    canvas = Canvas(columns.label_x)
-    draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
-    draw_time(canvas, fold.t, columns)
-    width = columns.width - columns.label_x - MARGIN
-    return [*canvas.parts(), *fold_label(fold.summary(), width)]
+    """Render a fold: a break in each node's line and what it hides, or a sentence across them."""
+    t = fold.t
+    if isinstance(fold, IncidentFold):
+        t = fold.incidents[0].start if fold.incidents else t  # it may hold the calm start too
+        label_x = columns.ends[0] + 2
+        canvas = Canvas(label_x)
+        canvas.put(columns.ends[0], glyphs.focus, "plain")
+    else:
+        label_x = columns.label_x
+        canvas = Canvas(label_x)
+        draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
+    draw_time(canvas, t, columns)
+    return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN)]
 
 
 def fold_text(fold: Fold) -> str:
     """Return all that a fold says, as plain text."""
-    return text_of(fold_label(fold.summary(), sys.maxsize))
+    return text_of(_label(fold, sys.maxsize))
+
+
+def _label(fold: Fold, width: int) -> list[Part]:
+    if isinstance(fold, IncidentFold):
+        return incident_label(fold, width)
+    return fold_label(fold.summary(), width)
 
 
 def fold_label(summary: Summary | None, width: int) -> list[Part]:
@@ -54,7 +68,7 @@ def _labels(summary: Summary) -> Iterator[list[Part]]:
     """Yield ever shorter labels. The time goes before any count, since the next row has it too."""
     first, *others = _facts(summary)
     duration = ""
-    if summary.seconds >= MIN_SHOWN_SECONDS and (summary.chosen or not _is_stalled(summary)):
+    if summary.seconds >= MIN_SHOWN_SECONDS and summary.chosen:
         duration = f" in {summary.seconds:,.1f} s"
     full = [Part(fact.text, fact.paint) for fact in others]
     short = [Part(fact.short, fact.paint) for fact in others]
@@ -63,7 +77,8 @@ def _labels(summary: Summary) -> Iterator[list[Part]]:
     yield _joined([Part(first.short + duration, first.paint), *short])
     yield _joined([Part(first.short, first.paint), *short])
     for kept in reversed(range(len(short))):
-        yield [*_joined([Part(first.short, first.paint), *short[:kept]]), Part(" …", "dim")]
+        yield _joined([Part(first.short + duration, first.paint), *short[:kept]])
+        yield _joined([Part(first.short, first.paint), *short[:kept]])
 
 
 def _facts(summary: Summary) -> Iterator[_Fact]:
@@ -72,36 +87,31 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
         yield _chosen(summary)
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
-        short = f"{'' if summary.chosen else 'commands '}wait {seconds}"
-        yield _Fact(f"commands wait for {seconds}", short, "fault")
+        yield _Fact(f"commands wait for {seconds}", f"commands wait {seconds}", "fault")
     elif not summary.chosen:
-        rows = counted(summary.rows, "row")
-        yield _Fact(f"{rows} folded", rows)
+        yield _Fact("more messages", "more messages")
     if summary.failures:
         failures = counted(summary.failures, "failure")
         yield _Fact(failures, failures, "fault")
-    if summary.lost:
-        yield _Fact(f"{counted(summary.lost, 'message')} lost", f"{summary.lost:,} lost", "lost")
-    if summary.longest_wait and not _is_stalled(summary):
+    if summary.idle_seconds:
+        seconds = f"{summary.idle_seconds:,.0f} s"
+        yield _Fact(f"then idle for {seconds}", f"idle {seconds}", "plain")
+    if _has_own_wait(summary) and not _is_stalled(summary):
         seconds = f"{summary.longest_wait:,.1f} s"
-        yield _Fact(f"waited up to {seconds}", f"wait {seconds}")
-    if summary.retries:
-        retries = counted(summary.retries, "retry", plural="retries")
-        yield _Fact(retries, retries)
-    if summary.elections:
-        elections = counted(summary.elections, "election")
-        yield _Fact(elections, elections)
-    if summary.gaps:
-        yield _Fact(counted(summary.gaps, "gap report"), counted(summary.gaps, "gap"))
+        paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "plain"
+        yield _Fact(f"longest wait {seconds}", f"wait {seconds}", paint)
+    if summary.lost:
+        lost = f"{counted(summary.lost, 'message')} lost"
+        yield _Fact(lost, lost)
 
 
 def _chosen(summary: Summary) -> _Fact:
     count = f"{summary.chosen:,} chosen"
     if not summary.chosen_up_to:  # others between them were chosen earlier, or not yet
-        return _Fact(f"{counted(summary.chosen, 'instance')} chosen", count, "chosen")
+        return _Fact(f"{counted(summary.chosen, 'instance')} chosen", count)
     first = summary.chosen_up_to - summary.chosen + 1
     instances = format_instance_range(first, summary.chosen_up_to)
-    return _Fact(f"{instances} chosen", count, "chosen")
+    return _Fact(f"{instances} chosen", count)
 
 
 def _is_stalled(summary: Summary) -> bool:
@@ -110,6 +120,13 @@ def _is_stalled(summary: Summary) -> bool:
         MIN_SHOWN_SECONDS if summary.retries and not summary.chosen else SLOW_REPLY_SECONDS
     )
     return summary.waiting_seconds >= max(min_seconds, summary.longest_wait)
+
+
+def _has_own_wait(summary: Summary) -> bool:
+    """Return whether its longest wait is more than the end of one that an earlier line tells."""
+    if summary.waited_before < SLOW_REPLY_SECONDS:
+        return summary.longest_wait > 0
+    return summary.longest_wait > summary.waited_before + SLOW_REPLY_SECONDS
 
 
 def _joined(phrases: list[Part]) -> list[Part]:

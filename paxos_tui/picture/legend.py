@@ -24,7 +24,7 @@ LEGEND: Final = {
     "fails": ("down", "a node fails, crashes or is paused here"),
     "other": ("primary", "something else happens to a node here"),
     "leads": ("primary", "a leader is primary, or believes so"),
-    "focus": ("primary", "the selected node: f, C, K, D and v act on it"),
+    "focus": ("primary", "the selected node: f, C, K, D and v act on it; in the log, an incident"),
     "across": ("fault", "the network changes here"),
     "folded": ("dim", "folded rows of a load; enter or a click opens them"),
     "knows": ("chosen", "this leader knows that the value is chosen"),

@@ -13,6 +13,7 @@ from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
 from paxos_engine.roles.events import BecamePrimary, Suspected
+from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
 from paxos_tui.text import fit, visible
@@ -40,6 +41,9 @@ TONES: Final = {
     "wrong": "fault",
 }
 
+QUIET_PAINTS: Final = {"badge": "chosen", "lost": "lost", "down": "down", "fault": "fault"}
+"""What a row of the load keeps of its paints. All else is dim."""
+
 MARGIN: Final = 1
 """Cells that stay empty at the right edge."""
 
@@ -51,7 +55,7 @@ def draw(
     row: Row, columns: Columns, acceptors: int, at: int = NOW, glyphs: Glyphs = GLYPHS
 ) -> list[Part]:
     """Render `row` as it was after event `at`."""
-    if row.what == "violation":
+    if row.what == "violation" or row.kind == NOTICE:
         return _draw_full_width(row, columns)
     canvas = Canvas(columns.label_x)
     draw_lifelines(canvas, row.setting, columns, glyphs)
@@ -70,6 +74,11 @@ def draw(
     width = columns.width - columns.label_x - MARGIN
     label, _ = _wording(row, acceptors, at, width)
     return [*canvas.parts(), *fit_label(label, width, paint)]
+
+
+def quieter(parts: Iterable[Part]) -> list[Part]:
+    """Return a drawn row of the load in paints that leave the attention to faults."""
+    return [Part(part.text, QUIET_PAINTS.get(part.paint, "dim")) for part in parts]
 
 
 def _wording(row: Row, acceptors: int, at: int, width: int) -> tuple[list[LabelPart], Brevity]:

@@ -124,7 +124,7 @@ class TraceIndex:
         )
         self.recent_views: deque[tuple[Place, ClusterView]] = deque(maxlen=RECENT_VIEWS)
         self.milestones = MilestoneFinder(is_scripted=start.entry.event.is_scripted)
-        self.outline = RunOutline(self.ladder, self.milestones.commands)  # in no checkpoint either
+        self.outline = RunOutline(self.ladder, self.milestones.commands, view.incidents)
         self.checkpoints.destinations = self.milestones.lines
         self.first_line_of = FirstLines()
         self.violation_lines: dict[str, int] = {}  # invariant -> line of its first violation

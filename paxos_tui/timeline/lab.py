@@ -100,11 +100,11 @@ class LabTimeline(Timeline):
                 progress(self._index.place.line, self._source.lines)
         self.cursor = Cursor(self._source, self._index, follows=True)
         self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
-        self.log.deselect()
         self.moves = lab.moves
         self.branch = lab.branch
         self.focus = lab.focus
         self._move_ends = [lab.begins + offset for offset in lab.offsets]
+        self.log.replace_cursor(self.cursor, self._move_ends)
         self._choices_after: dict[int, list[Choice]] = {len(lab.moves): lab.choices()}
         self._earlier: Lab | None = None
         self._acceptor_changes: dict[tuple[int, int], dict[int, list[AcceptorState]]] = {}
@@ -340,10 +340,6 @@ class LabTimeline(Timeline):
     def go_to_violation(self) -> None:
         """Go to the violation that the top line names."""
         self.cursor.go_to_violation(self.violation.rule if self.violation else "")
-
-    def end_of_move(self, seq: int) -> int:
-        """Return the last event of the move that made event `seq`."""
-        return self._move_ends[self._move_of(seq)]
 
 
 def as_lab(timeline: Timeline) -> LabTimeline | None:

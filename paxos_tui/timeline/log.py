@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from paxos_engine import Ladder
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
 from paxos_tui.folding.log import FoldedLog
 from paxos_tui.picture.row_search import RowSearch
-from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES
+from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
 from paxos_tui.timeline.selection import Selection, moment_of, stops
-
-if TYPE_CHECKING:
-    from paxos_tui.timeline.timeline import Timeline
 
 MAX_SCROLLED_LINES: Final = 3
 """A selection further below the page than this begins a new page."""
@@ -25,14 +24,16 @@ MAX_SCROLLED_LINES: Final = 3
 class TimelineLog:
     """The lines of a timeline's message log. Selecting one of them moves the timeline's cursor."""
 
-    def __init__(self, timeline: Timeline) -> None:
+    def __init__(self, cursor: Cursor, *, is_live: bool) -> None:
         self.filter_text = ""
         self.cleared_seq = 0  # rows up to this event are hidden
         self.startup_seq = 0  # a lesson leaves out the rows up to this event
         self.shows_elections = True
         self.expanded_rows: set[int] = set()  # the `seq` of each row that lists its messages
-        self._timeline = timeline
-        index = timeline.cursor.index
+        self._cursor = cursor
+        self._is_live = is_live
+        self._move_ends: Sequence[int] = ()  # only a lab has moves
+        index = cursor.index
         self._folded = FoldedLog(index.outline, index.ladder)
         self._height = self._folded.height
         self._search = RowSearch()
@@ -46,18 +47,18 @@ class TimelineLog:
     def selection(self) -> Selection | None:
         """The line that has sent the cursor where it is, if any."""
         selection = self._selection
-        is_current = selection and selection.cursor_moves == self._timeline.cursor.moves
+        is_current = selection and selection.cursor_moves == self._cursor.moves
         return selection if is_current else None
 
     @property
     def selected_seq(self) -> int:
         """A `seq` that identifies the selected line; two rows may share a cursor position."""
-        return self.selection.seq if self.selection else self._timeline.seq
+        return self.selection.seq if self.selection else self._cursor_seq
 
     @property
     def seq(self) -> int:
         """The event that the log shows. The cursor may still be on its way there."""
-        return self.selection.moment if self.selection else self._timeline.seq
+        return self.selection.moment if self.selection else self._cursor_seq
 
     def selected_row(self, lines: Sequence[RowOrFold]) -> int:
         """Return the index of the selected line, or -1 before the first."""
@@ -74,18 +75,27 @@ class TimelineLog:
         line = self.selected_line() if self.selection else None
         return line if isinstance(line, Fold) else None
 
-    def deselect(self) -> None:
-        """Forget the selection, because the timeline has a new cursor."""
+    def replace_cursor(self, cursor: Cursor, move_ends: Sequence[int]) -> None:
+        """Follow a lab that has changed. `move_ends` has the last event of each of its moves."""
+        self._cursor = cursor
+        self._move_ends = move_ends
         self._selection = None
+
+    @property
+    def _cursor_seq(self) -> int:
+        return self._cursor.place.entry.seq
+
+    @property
+    def _is_seeking(self) -> bool:
+        return self._cursor.target is not None
 
     # --- the lines -----------------------------------------------------------------------
 
     @property
     def is_folded(self) -> bool:
         """Whether a load is folded. In a lab and a scenario, it never is."""
-        timeline = self._timeline
-        is_scripted = timeline.takes_moves or timeline.header.is_scripted
-        return timeline.notable_commands.has_load and not is_scripted
+        is_scripted = bool(self._move_ends) or self._cursor.source.header.is_scripted
+        return self._cursor.index.milestones.commands.has_load and not is_scripted
 
     @property
     def opened(self) -> Sequence[Fold]:
@@ -95,16 +105,15 @@ class TimelineLog:
     @property
     def has_all_rows(self) -> bool:
         """Whether `ladder` returns the rows of the whole run."""
-        timeline = self._timeline
         ladder = self.ladder()
-        is_whole = ladder is timeline.latest_ladder and not ladder.dropped
-        return is_whole and (timeline.is_live or timeline.is_indexed)
+        is_whole = ladder is self._cursor.index.ladder and not ladder.dropped
+        return is_whole and (self._is_live or self._cursor.is_indexed)
 
     def ladder(self) -> Ladder:
         """Return a ladder with the rows before and after the cursor."""
-        if self.selection and self._timeline.is_seeking:
+        if self.selection and self._is_seeking:
             return self.selection.ladder
-        return self._timeline.cursor.rows()
+        return self._cursor.rows()
 
     def shows(self, line: RowOrFold) -> bool:
         """Return whether a line matches the filter and has not been cleared."""
@@ -121,9 +130,18 @@ class TimelineLog:
         if self.filter_text or not self.is_folded:
             return self.unfolded()
         self._update_layout()
-        if self.selection and not (self.selection.is_fold or self._timeline.is_seeking):
-            self._folded.reveal(self.selection.seq, self.ladder())
-        return self._folded.lines(self.ladder())
+        selection = self.selection
+        near = self.ladder()
+        if selection and selection.folded_row:
+            return _including(self._folded.lines(near), selection.folded_row)
+        is_at_row = selection and not (selection.is_fold or self._is_seeking)
+        if is_at_row and self._folded.hides(self.selected_seq, near):
+            self._move_anchor(self.selected_seq)
+        return self._folded.lines(near)
+
+    def is_load(self, row: Row) -> bool:
+        """Return whether a row has only commands of a load that is folded."""
+        return self.is_folded and self._folded.is_load(row)
 
     def shown_lines(self) -> list[RowOrFold]:
         """Return the lines that are shown, before and after the cursor."""
@@ -140,7 +158,7 @@ class TimelineLog:
     def last_page(self) -> list[RowOrFold]:
         """Return the lines of a folded log that fill the pane while the cursor moves by itself."""
         self._update_layout()
-        return self._folded.last_page(self.ladder())[-self._height :]
+        return self._folded.last_page()[-self._height :]
 
     def page(self) -> Sequence[RowOrFold]:
         """Return the page of a paused, folded log, scrolled only as far as the selection needs."""
@@ -149,7 +167,7 @@ class TimelineLog:
         at = self.selected_row(lines)
         layout = (self._folded.anchor, self._folded.height)
         if layout == self._top_layout and self.selection:
-            top = row_at(lines, self._top_seq)
+            top = min(row_at(lines, self._top_seq), row_at(lines, self._top_seq - 1) + 1)
         else:
             top = self._folded.page_top(lines)
         if at >= top + height + MAX_SCROLLED_LINES:
@@ -167,7 +185,7 @@ class TimelineLog:
 
     def clear(self) -> None:
         """Hide all rows up to the cursor."""
-        self.cleared_seq = self._timeline.seq
+        self.cleared_seq = self._cursor_seq
         self._folded.clear(self.cleared_seq, self.ladder())
 
     def show_all(self) -> None:
@@ -184,64 +202,82 @@ class TimelineLog:
         """Let the folds follow the cursor and the pane's height, unless a line is selected."""
         if not self.selection:
             self._folded.height = self._height
-        if self._folded.anchor.seq < 0 or not (self.selection or self._timeline.is_seeking):
-            self._folded.move_anchor(self.seq, self.ladder())
+        if self._folded.anchor.seq < 0 or not (self.selection or self._is_seeking):
+            self._move_anchor(self.seq)
+
+    def _move_anchor(self, seq: int) -> None:
+        self._folded.move_anchor(seq, self.ladder(), self._cursor.view.incidents)
 
     # --- moving --------------------------------------------------------------------------
 
     def step(self, step: int) -> bool:
         """Go one event forward, or back if `step` is negative; return whether there was one."""
-        timeline = self._timeline
-        cursor = timeline.cursor
+        cursor = self._cursor
         if self.is_folded:
             self._update_layout()
-        before = timeline.seq
+        before = self._cursor_seq
         ladder = self.ladder()
         moved = cursor.step() if step > 0 else cursor.back()
-        if timeline.is_seeking:
+        if self._is_seeking:
             self._selection = Selection(before - 1, before - 1, ladder, cursor.moves)
         elif self.is_folded and not cursor.follows:  # the lines stay where they are
-            self._selection = Selection(timeline.seq, timeline.seq, self.ladder(), cursor.moves)
+            after = self._cursor_seq
+            self._selection = Selection(after, after, self.ladder(), cursor.moves)
         return moved
 
     def move(self, rows: int) -> bool:
         """Move the selection down by `rows` lines, or up if negative; False at either end."""
-        timeline = self._timeline
         lines = self.lines()
         here = self.selected_row(lines)
-        if leaves_present := timeline.follows and rows < 0:
-            timeline.stop_following()
+        if leaves_present := self._cursor.follows and rows < 0:
+            self._cursor.stop_following()
             here += 1  # the first step is onto the last row
         passed = list(islice(stops(lines, here, rows, self.shows), abs(rows)))
         for count, at in enumerate(passed):
-            if self._folded.is_unread(lines[at]) and (count or timeline.is_seeking):
+            if self._folded.is_unread(lines[at]) and (count or self._is_seeking):
                 if count:  # the cursor reads on from here
                     self._select(lines, passed[count - 1])
                 return True
         if len(passed) < rows:  # past the last row
-            timeline.go_to_now()
-            return bool(passed) or not timeline.is_at_end
+            self.go_to_now()
+            return bool(passed) or not self._cursor.is_at_end
         if passed:
             self._select(lines, passed[-1])
         return bool(passed) or leaves_present
 
-    def go_to_notable(self, step: int) -> None:
-        """Select the next notable line, or the previous one. Under a filter, each match is one."""
-        timeline = self._timeline
+    def go_to_notable(self, step: int) -> bool:
+        """Select the next or previous notable line, or match of the filter; False if none is."""
         lines = self.lines()
-        here = len(lines) if timeline.follows else self.selected_row(lines)
-        if self.filter_text and step < 0 and not timeline.follows:
+        key_row = None
+        if not self.filter_text:
+            key_row = self._folded.next_key_row(
+                NOW if self._cursor.follows else self.selected_seq, step
+            )
+        if key_row and self.shows(key_row):
+            lines = _including(lines, key_row)
+        here = len(lines) if self._cursor.follows else self.selected_row(lines)
+        if self.filter_text and step < 0 and not self._cursor.follows:
             here = next(stops(lines, here + 1, -1, self.shows), -1)  # the line with the marker
-        is_stop = self.shows if self.filter_text else self._folded.is_notable
+
+        def is_stop(line: RowOrFold) -> bool:
+            if self.filter_text:
+                return self.shows(line)
+            return self._folded.is_notable(line) or (
+                key_row is not None and line.seq == key_row.seq
+            )
+
         at = next(stops(lines, here, step, is_stop), None)
         if at is not None:
-            self._select(lines, at)
-        elif step < 0:
-            timeline.go_to_start()
-        elif timeline.is_live or timeline.is_indexed:
-            timeline.go_to_now()
-        else:  # the run has not been read that far
-            timeline.cursor.go_to_milestone(step)
+            self._select(lines, at, folded_row=key_row if lines[at] is key_row else None)
+        return at is not None
+
+    def go_to_now(self) -> None:
+        """Go to the present, or to the end of what is recorded, and close all folds."""
+        self._folded.opened.clear()
+        if self._cursor.source.is_growing:
+            self._cursor.follow()
+        else:
+            self._cursor.go_to_end()
 
     def go_to_row(self, seq: int) -> None:
         """Select the line that begins with event `seq`."""
@@ -250,12 +286,12 @@ class TimelineLog:
             if at >= 0 and lines[at].seq == seq:
                 self._select(lines, at)
                 return
-        self._timeline.go_to_event(seq)
+        self._cursor.go_to_event(seq)
 
     def go_to_row_of_instance(self, instance: int) -> None:
         """Move from the first event of an instance to the row that proposes it, or names it."""
-        cursor = self._timeline.cursor
-        seq = self._timeline.seq
+        cursor = self._cursor
+        seq = self._cursor_seq
         cursor.index.advance(LOOKAHEAD_ENTRIES)
         rows = list(cursor.rows().rows)
         found = [
@@ -267,10 +303,10 @@ class TimelineLog:
             at = next((at for at in found if rows[at].what == "accept"), found[0])
             self._select(rows, at, earliest=seq)
             if self.is_folded:  # this is a jump, although it selects a row
-                self._folded.move_anchor(rows[at].seq, self.ladder())
+                self._move_anchor(rows[at].seq)
 
     def open_fold(self, fold: Fold) -> None:
-        """Show the rows of a fold. Those that have left the memory come with the cursor."""
+        """Open a fold by one level. Rows that have left the memory come with the cursor."""
         if not self._folded.is_unread(fold):
             self._folded.opened.append(fold)
         self.go_to_row(fold.seq)
@@ -285,17 +321,26 @@ class TimelineLog:
         if fold and self.selection:
             self._select([fold], 0)
 
-    def close_all_folds(self) -> None:
-        """Close every fold that the user has opened."""
-        self._folded.opened.clear()
-
-    def _select(self, lines: Sequence[RowOrFold], at: int, earliest: int = 0) -> None:
-        timeline = self._timeline
+    def _select(
+        self, lines: Sequence[RowOrFold], at: int, earliest: int = 0, folded_row: Row | None = None
+    ) -> None:
         line = lines[at]
-        moment = min(moment_of(lines, at), timeline.end_of_move(line.seq))
+        moment = moment_of(lines, at)
+        if ends := self._move_ends:  # stay within the row's first move, while its messages are held
+            moment = min(moment, ends[min(bisect_left(ends, line.seq), len(ends) - 1)])
         moment = max(moment, earliest)
         ladder = self.ladder()
-        timeline.stop_following()
-        timeline.cursor.go_to_event(moment, f"{line.t:.3f} s")
+        self._cursor.stop_following()
+        self._cursor.go_to_event(moment, f"{line.t:.3f} s")
         is_fold = isinstance(line, Fold)
-        self._selection = Selection(line.seq, moment, ladder, timeline.cursor.moves, is_fold)
+        self._selection = Selection(
+            line.seq, moment, ladder, self._cursor.moves, is_fold, folded_row
+        )
+
+
+def _including(lines: Sequence[RowOrFold], row: Row) -> Sequence[RowOrFold]:
+    """Return the lines with `row` in its place, unless one of them begins with it."""
+    at = row_at(lines, row.seq)
+    if at >= 0 and lines[at].seq == row.seq:
+        return lines
+    return [*lines[: at + 1], row, *lines[at + 1 :]]

@@ -76,6 +76,11 @@ class NotableCommands:
         """Whether any command so far was part of a load."""
         return self.load_seq != NOW
 
+    @property
+    def has_notable(self) -> bool:
+        """Whether any command so far may have been notable."""
+        return bool(self._is_notable)
+
     def expect_typed(self, value: str | bytes) -> None:
         """Count the next command with this value as typed by the user."""
         self._typed[value] += 1

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from paxos_engine import Ladder
+from paxos_engine.ladder.rows import Row
 from paxos_tui.folding.fold import Fold, RowOrFold
 
 
@@ -18,6 +19,7 @@ class Selection(NamedTuple):
         ladder: the rows to show until the cursor has arrived.
         cursor_moves: the cursor's count of moves. Any further move ends the selection.
         is_fold: whether the line is a fold.
+        folded_row: its row, if that has a line only while it is selected.
     """
 
     seq: int
@@ -25,6 +27,7 @@ class Selection(NamedTuple):
     ladder: Ladder
     cursor_moves: int
     is_fold: bool = False
+    folded_row: Row | None = None
 
 
 def stops(

@@ -84,7 +84,7 @@ class Timeline:
         self.cursor = Cursor(source, index, follows=follows)
         self.player = TimelinePlayer(self.cursor, narration or Narration(), speed)
         self.is_opening = not follows  # until the initial seek starts, or the user moves
-        self.log = TimelineLog(self)
+        self.log = TimelineLog(self.cursor, is_live=self.is_live)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -290,10 +290,6 @@ class Timeline:
         """The time after which the activity strip shows nothing, if it holds anything back."""
         return None
 
-    def end_of_move(self, seq: int) -> int:
-        """Return the last event of the move that made event `seq`; only the lab has moves."""
-        return NOW
-
     def describe_missing(self) -> str:
         """Return a sentence on the events that are missing at the cursor; "" if there are none."""
         if self.follows:
@@ -363,17 +359,19 @@ class Timeline:
 
     def go_to_now(self) -> None:
         """Go to the present, or to the end of what is recorded, and close all folds."""
-        self.log.close_all_folds()
-        if self.cursor.source.is_growing:
-            self.cursor.follow()
-        else:
-            self.cursor.go_to_end()
+        self.log.go_to_now()
 
     def go_to_event_of_interest(self, step: int) -> None:
         """Go to the next notable event, or the previous one if `step` is negative."""
-        if self.log.is_folded or self.log.filter_text:
-            self.log.go_to_notable(step)
-        else:
+        if not (self.log.is_folded or self.log.filter_text):
+            self.cursor.go_to_milestone(step)
+        elif self.log.go_to_notable(step):
+            return
+        elif step < 0:
+            self.go_to_start()
+        elif self.is_live or self.is_indexed:
+            self.go_to_now()
+        else:  # the run has not been read that far
             self.cursor.go_to_milestone(step)
 
     def go_to_violation(self) -> None:

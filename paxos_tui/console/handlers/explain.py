@@ -31,6 +31,7 @@ from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
 from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.state_pane import StatePane
+from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.rereading import Steps
@@ -110,6 +111,8 @@ class ExplainHandler(Handler):
             self.dialogs.show_status("Press the . key to make the first move.")
         elif not isinstance(row, Row):
             self.dialogs.warn("There is no row to explain.")
+        elif row.kind == NOTICE:
+            self.dialogs.show_status("No event says why. The trace only shows that nothing came.")
         elif row.violation is not None:
             self._seek.read(
                 self._violation(

@@ -71,7 +71,8 @@ class LadderPane(Drawn, can_focus=True):
         self._painted = timeline, columns
         ladder = log.ladder()
         display_key = self._display_key(timeline, columns)
-        key = (ladder, ladder.version, timeline.latest_ladder.version, display_key)
+        versions = (timeline.latest_ladder.version, timeline.view.incidents.version)
+        key = (ladder, ladder.version, versions, display_key)
         if key == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = key
@@ -105,6 +106,7 @@ class LadderPane(Drawn, can_focus=True):
         painter.revealed_seq = timeline.revealed_seq
         painter.opened = log.opened
         if log.is_folded and not log.filter_text:
+            painter.is_quiet = lambda row: log.is_load(row) and not log.opened
             if timeline.is_flowing:
                 return self._last(painter, reversed(log.last_page()), height)
             return _paused_page(painter, log, height)
@@ -125,6 +127,7 @@ class LadderPane(Drawn, can_focus=True):
             timeline.revealed_seq,
             at,
             timeline.is_flowing,
+            log.is_folded,
             len(log.opened),
             log.has_all_rows,
             timeline.view.tells_messages,
@@ -157,7 +160,7 @@ class LadderPane(Drawn, can_focus=True):
             if isinstance(row, Fold):
                 lines += painter.row(row)
                 continue
-            state = row.state
+            state = (row.what, row.state)
             known = before.get(row.seq)
             if known is None or known[0] != state:
                 known = state, list(painter.row(row))
@@ -261,8 +264,8 @@ def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
     """Return the keys of a folded log, in ever shorter words."""
     arrows = "↑↓" if glyphs is GLYPHS else "up, down"
     if timeline.log.opened:
-        return [f"{arrows} select  enter explains  escape closes", "enter explains  escape closes"]
-    opens = f"enter opens {glyphs.folded}"
+        return [f"{arrows} select  enter opens or explains  escape closes", "escape closes"]
+    opens = f"enter opens {glyphs.focus} {glyphs.folded}"
     return [
         f"{arrows} select  {opens} or explains  escape closes",
         f"{arrows} select  {opens}  escape closes",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
@@ -11,7 +11,7 @@ from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.folds import draw_fold
 from paxos_tui.picture.parts import CHANGED, Glyphs, Part
-from paxos_tui.picture.rows import draw, draw_message
+from paxos_tui.picture.rows import draw, draw_message, quieter
 from paxos_tui.text import counted
 
 
@@ -45,10 +45,13 @@ class RowRenderer:
         self._glyphs = glyphs
         self._expanded = expanded
         self._max_messages = max_messages
+        self.is_quiet: Callable[[Row], bool] = lambda row: False
 
     def row(self, row: RowOrFold, *, under_cursor: bool = False) -> Iterator[LadderLine]:
         """Yield the line of a row that has begun, and its messages if it is expanded."""
         first, *parts = self._draw(row, self.seq)
+        if isinstance(row, Row) and not under_cursor and self.is_quiet(row):
+            parts = quieter(parts)
         if under_cursor or self._is_new(row):
             parts = [Part(first.text[1:], first.paint), *parts]
             first = Part(">" if under_cursor else CHANGED, "primary")
@@ -66,8 +69,9 @@ class RowRenderer:
 
     def _draw(self, row: RowOrFold, at: int) -> list[Part]:
         if isinstance(row, Fold):
-            return draw_fold(row, self.columns, self._glyphs)
-        first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs)
+            first, *parts = draw_fold(row, self.columns, self._glyphs)
+        else:
+            first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs)
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]

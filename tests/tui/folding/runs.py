@@ -47,6 +47,25 @@ def turn_hostile(cluster: Cluster) -> None:
 
 
 @cache
+def six_faults() -> list[Entry]:
+    """Return a run in which A3 is down while the network is lossy, among four other faults."""
+    actions = {
+        1: fail_primary,
+        3: lambda cluster: cluster.recover("L2"),
+        4: lambda cluster: cluster.submit("set x 1"),
+        5: lambda cluster: cluster.fail("A3"),
+        6: lambda cluster: cluster.faults.set_profile("lossy"),
+        7: lambda cluster: cluster.faults.set_profile("calm"),
+        8: lambda cluster: cluster.recover("A3"),
+        9: lambda cluster: [cluster.fail(name) for name in ("A1", "A2")],
+        11: lambda cluster: [cluster.recover(name) for name in ("A1", "A2")],
+        13: lambda cluster: cluster.pause("A1"),
+        15: fail_primary,
+    }
+    return loaded_run(18, 10, actions)
+
+
+@cache
 def random_run(seed: int, seconds: int = 8) -> list[Entry]:
     """Return the trace of a load, with a random fault, repair or typed command each second."""
     rng = random.Random(seed)

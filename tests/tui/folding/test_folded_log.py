@@ -44,7 +44,8 @@ def labels(lines):
 
 
 def summaries(lines):
-    return [line.summary() for line in lines if isinstance(line, Fold)]
+    folds = [line for line in lines if isinstance(line, Fold)]
+    return [each.summary() for fold in folds for each in (fold, *fold.omitted)]
 
 
 def test_rows_and_folds_add_up_to_the_whole_run():
@@ -113,7 +114,7 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
         "accepted #251 [CHOSEN]",
         "reply #251 ok",
     ]
-    *_, before, after = summaries(lines)
+    *_, before, after = [line.summary() for line in lines if isinstance(line, Fold)]
     assert after.chosen_up_to - after.chosen == before.chosen_up_to, "its rows are counted too"
 
 
@@ -133,9 +134,9 @@ def test_every_row_is_reached_by_opening_folds_and_stepping_down():
     timeline = indexed(calm_takeover())
     reached = []
     while timeline.log.move(1) and timeline.log.selection:
-        lines = timeline.log.lines()
-        if isinstance(line := lines[timeline.log.selected_row(lines)], Fold):
-            timeline.log.open_fold(line)
+        while fold := timeline.log.selected_fold():
+            timeline.log.open_fold(fold)
+            timeline.finish_seek()
         timeline.finish_seek()
         reached.append(timeline.log.selected_seq)
     assert reached == [row.seq for row in ladder.rows]
@@ -166,5 +167,5 @@ def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
 def test_a_long_outline_is_bounded_and_keeps_its_causes(monkeypatch):
     monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", 12)
     for timeline in growing(hostile_takeover()):
-        assert len(timeline.cursor.index.outline._settled) <= 12
+        assert len(timeline.cursor.index.outline._settled.lines) <= 12
     assert {"network is hostile", "L2 fails", "L1 leads"} <= set(labels(page(timeline, HIGH)))

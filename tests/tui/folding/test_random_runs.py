@@ -10,6 +10,7 @@ from paxos_engine import Ladder
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_tui.folding.fold import Fold, Summary
+from paxos_tui.folding.notices import NOTICE
 from tests.tui.driving import timeline_of
 from tests.tui.folding.runs import growing, indexed, loaded_run, page, random_run
 
@@ -69,6 +70,13 @@ class Facts:
                     if under_way.pop(message) not in down and reason not in ("failed", "crashed"):
                         yield entry.seq
 
+    def _waited_by(self, row):
+        for command, submitted in self.submitted.items():
+            answer = self.answered.get(command)
+            if submitted.seq < row.seq and (not answer or answer.seq >= row.seq):
+                return row.t - submitted.t
+        return 0
+
     def summary(self, fold):
         during = range(fold.counted_from.seq, fold.following.seq)
         kinds = [type(entry.event) for entry in self.entries[during.start : during.stop]]
@@ -77,13 +85,10 @@ class Facts:
         highest = max((at for at, seq in self.chosen.items() if seq < during.stop), default=0)
         is_newest_range = chosen and chosen == list(range(chosen[0], highest + 1))
         waits = []
-        waiting = []
         for command, submitted in self.submitted.items():
             answer = self.answered.get(command)
             if answer and answer.seq in during:
                 waits.append(answer.t - submitted.t)
-            elif submitted.seq < during.stop and (not answer or answer.seq >= during.stop):
-                waiting.append(fold.following.t - submitted.t)
         return Summary(
             seconds=rows[-1].t - rows[0].t,
             rows=len(rows),
@@ -92,9 +97,9 @@ class Facts:
             lost=sum(seq in during for seq in self.losses),
             retries=kinds.count(ev.Retried),
             longest_wait=round(max((wait for wait in waits if wait >= 0.2), default=0), 1),
-            waiting_seconds=max(waiting, default=0),
-            elections=kinds.count(ev.Suspected),
-            gaps=sum(row.what == "misses" for row in rows),
+            waiting_seconds=self._waited_by(fold.following),
+            waited_before=self._waited_by(fold.first),
+            failures=sum(kind in (ev.Failed, ev.Paused, ev.Crashed) for kind in kinds),
         )
 
 
@@ -148,6 +153,29 @@ def test_watching_returning_and_opening_the_recording_give_the_same_outline(seed
         assert told(page(recording, 11)) == watched[seq]
         lines = recording.log.lines()
         assert told(lines[: recording.log.selected_row(lines) + 1][-11:]) == watched[seq]
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_every_frame_fits_and_begins_at_the_start_of_the_run(seed):
+    for timeline in growing(random_run(seed), 400):
+        for height in (5, 11, 18, 30) if timeline.log.is_folded else ():
+            lines = page(timeline, height)
+            omitted = [other for fold in folds(lines) for other in fold.omitted]
+            assert min(line.seq for line in lines + omitted) == timeline.latest_ladder.rows[0].seq
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_opening_all_folds_gives_every_row_once(seed):
+    timeline = indexed(random_run(seed))
+    jump(timeline, random.Random(seed).randrange(timeline.count))
+    log = timeline.log
+    log.resize(7)
+    while closed := folds(log.lines()):
+        log.go_to_row(closed[0].seq)
+        log.open_fold(closed[0])
+        assert told(folds(log.lines())) != told(closed)
+    rows = [row for row in log.lines() if row.kind != NOTICE]
+    assert told(rows) == told(timeline.latest_ladder.rows)
 
 
 def test_a_second_reply_to_an_answered_command_has_no_wait():

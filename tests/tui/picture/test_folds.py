@@ -34,14 +34,16 @@ def test_a_fold_has_the_columns_of_the_nodes():
 @pytest.mark.parametrize(
     ("width", "totals", "label"),
     [
-        (80, {}, "300 rows folded in 7.6 s"),
+        (80, {}, "more messages"),
         (80, {"waiting_seconds": 5.0}, "commands wait for 5.0 s"),
-        (80, {"waiting_seconds": 0.1}, "300 rows folded in 7.6 s"),
-        (80, {"waiting_seconds": 0.1, "retries": 6}, "commands wait 0.1 s, 6 retries"),
-        (80, {**CHOSEN, "waiting_seconds": 5.0}, "133 chosen in 7.6 s, wait 5.0 s"),
+        (80, {"waiting_seconds": 0.1}, "more messages"),
+        (80, {"waiting_seconds": 0.1, "retries": 6}, "commands wait for 0.1 s"),
+        (80, {**CHOSEN, "waiting_seconds": 5.0}, "133 chosen, commands wait 5.0 s"),
         (80, {"chosen": 130}, "130 instances chosen in 7.6 s"),
-        (80, {**CHOSEN, "lost": 31, "retries": 5}, "133 chosen, 31 lost, 5 retries"),
-        (80, {**CHOSEN, "lost": 31, "retries": 5, "gaps": 2}, "133 chosen, 31 lost …"),
+        (80, {**CHOSEN, "lost": 31, "retries": 5}, "133 chosen, 31 messages lost"),
+        (80, {**CHOSEN, "lost": 31, "longest_wait": 2.0}, "133 chosen in 7.6 s, wait 2.0 s"),
+        (80, {**CHOSEN, "longest_wait": 2.0, "waited_before": 1.9}, "#90 to #222 chosen in 7.6 s"),
+        (80, {**CHOSEN, "idle_seconds": 21.0}, "133 chosen in 7.6 s, idle 21 s"),
         (80, {**CHOSEN, "failures": 2}, "133 chosen in 7.6 s, 2 failures"),
         (
             80,
@@ -50,15 +52,20 @@ def test_a_fold_has_the_columns_of_the_nodes():
         ),
         (
             200,
-            {**CHOSEN, "lost": 1, "retries": 1, "elections": 1},
-            "#90 to #222 chosen in 7.6 s, 1 message lost, 1 retry, 1 election",
+            {**CHOSEN, "lost": 1, "retries": 1},
+            "#90 to #222 chosen in 7.6 s, 1 message lost",
         ),
-        (200, {**CHOSEN, "longest_wait": 0.5}, "#90 to #222 chosen in 7.6 s, waited up to 0.5 s"),
+        (200, {**CHOSEN, "longest_wait": 0.5}, "#90 to #222 chosen in 7.6 s, longest wait 0.5 s"),
     ],
 )
 def test_a_fold_says_as_much_as_fits(width, totals, label):
     room = width - lay_out_overview(NODES, width).label_x - 1
     assert text_of(fold_label(Summary(seconds=7.6, rows=300, **totals), room)) == label
+
+
+def test_only_a_long_wait_is_loud():
+    label = fold_label(Summary(60, 300, **CHOSEN, lost=9, longest_wait=56.5), 100)
+    assert [part for part in label if part.paint != "dim"] == [("longest wait 56.5 s", "fault")]
 
 
 def test_a_fold_over_missing_events_gives_no_figures():

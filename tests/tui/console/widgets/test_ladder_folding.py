@@ -11,7 +11,7 @@ from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers import seek
 from paxos_tui.timeline.cursor import Cursor
 from tests.tui.driving import open_console, open_run, painted
-from tests.tui.folding.runs import fail_primary, loaded_run
+from tests.tui.folding.runs import fail_primary, loaded_run, six_faults
 
 SMALL = (80, 24)
 DEFAULTS = ClusterConfig(seed=3, past_bytes=1 << 24)
@@ -40,7 +40,7 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
         assert re.search(r"(?s)L2 fails.*commands wait.*L1 tries.*L1 leads.*chosen", log(console))
         assert "work-" in "".join(console.ladder()[-3:]), "the newest rows keep moving"
 
-        assert "↑↓ select  enter opens ≈ or explains  escape closes" in console.screen()
+        assert "↑↓ select  enter opens ▸ ≈  escape closes" in console.screen()
 
         outline = times(console)[:-3]
         await console.press("space")
@@ -200,3 +200,30 @@ async def test_the_explanation_of_a_stretch_takes_the_place_of_the_log():
         assert "message log" not in painted(console)
         await console.press("escape")
         assert "message log" in painted(console)
+
+
+async def test_enter_opens_one_level_at_a_time_and_escape_closes_it():
+    async with open_run(six_faults(), (80, 22)) as console:
+        await console.press("end", "pageup", "pageup")
+        levels = [console.cursor_row()]
+        for _ in range(2):
+            await console.press("enter", "down")
+            levels.append(console.cursor_row())
+        assert re.search(
+            r"▸ \d earlier incidents.*▸ L2 was down.*≈ +commands wait", "".join(levels)
+        )
+        await console.press("enter")
+        assert "request" in console.cursor_row()
+        for line in reversed(levels):
+            await console.press("escape")
+            assert console.cursor_row() == line
+
+
+async def test_the_rows_of_the_load_are_quieter_than_a_fault():
+    async with open_console(SMALL, DEFAULTS) as console:
+        await fail_over(console, 1)
+        lines = [console.app.main.ladder.line(y, 80).parts for y in range(1, 12)]
+        paints = {part.text: part.paint for parts in lines for part in parts}
+        assert paints["L2 fails"] == "down"
+        assert {paint for text, paint in paints.items() if "work-" in text} == {"dim"}
+        assert "badge" not in paints.values()

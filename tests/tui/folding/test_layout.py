@@ -1,0 +1,153 @@
+"""The log tells the whole run: one line for each earlier incident, at a bounded cost."""
+
+from __future__ import annotations
+
+import cProfile
+import re
+from functools import cache
+from operator import methodcaller
+
+import pytest
+
+from paxos_engine.ladder.rows import Row
+from paxos_engine.roles import events as ev
+from paxos_engine.trace.view.incidents.summary import headlines
+from paxos_tui.folding.fold import Fold, IncidentFold
+from paxos_tui.folding.headlines import HeadlineCache
+from paxos_tui.picture.folds import fold_text
+from tests.tui.folding.runs import growing, indexed, loaded_run, page, six_faults
+from tests.virtual_time import current_runner
+
+
+@cache
+def flapping(incidents=30):
+    toggles = [methodcaller("recover", "A1"), methodcaller("fail", "A1")]
+    seconds = 2 * incidents + 1
+    return loaded_run(seconds, 3, {second: toggles[second % 2] for second in range(1, seconds)})
+
+
+def at_end(entries):
+    timeline = indexed(entries)
+    timeline.cursor.follow()
+    return timeline
+
+
+def text(lines):
+    return "\n".join(
+        fold_text(line) if isinstance(line, Fold) else f"{line.node} {line.what}" for line in lines
+    )
+
+
+def test_a_small_screen_tells_six_faults_in_order():
+    expected = [
+        r"L2 was down for 2.0 s: L1 took over in 0.\d s.* \(1 typed command\)",
+        "A3 was down for 3.0 s",
+        "meanwhile the network was lossy for 1.0 s.*",
+        r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
+        "A1 is paused, since then",
+        r"L\d fails",
+        "commands wait for .*",
+        r"L\d leads",
+        ".* chosen in .*",
+    ]
+    shown = text(page(at_end(six_faults()), 11))
+    assert re.match("\n".join(expected), shown), shown
+
+
+def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
+    lines = page(at_end(six_faults()), 20)
+    assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
+
+
+def test_the_past_does_not_know_how_an_incident_ends():
+    timeline = indexed(six_faults())
+    timeline.go_to_time(7.9)
+    timeline.finish_seek()
+    assert "A3 is down, since then" in text(page(timeline, 8))
+
+
+def test_an_incident_with_too_many_rows_for_the_room_keeps_its_sentence():
+    timeline = indexed(six_faults())
+    timeline.go_to_time(12.9)
+    timeline.finish_seek()
+    assert "A1 A2 were down for 2.0 s: no quorum" in text(page(timeline, 10))
+
+
+@pytest.mark.parametrize("step", [-1, 1])
+def test_stepping_and_the_filter_reach_every_fault(step):
+    timeline = at_end(six_faults()) if step < 0 else indexed(six_faults())
+    log = timeline.log
+    log.resize(7)
+    kinds = (ev.Failed, ev.Recovered, ev.Paused, ev.FaultsChanged)
+    faults = {entry.seq for entry in six_faults() if isinstance(entry.event, kinds)}
+    reached = set()
+    while log.go_to_notable(step):
+        reached.add(log.selected_line().seq)
+    assert faults <= reached
+    log.filter_text = "fails"
+    assert len(log.shown_lines()) == 5
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "limit",
+    [
+        "paxos_tui.folding.outline.MAX_LINES",
+        "paxos_engine.trace.view.incidents.record.MAX_INCIDENTS",
+        "paxos_tui.folding.layout.MAX_OPENED_LINES",
+    ],
+)
+def test_the_oldest_incidents_share_a_line_that_counts_them_all(monkeypatch, limit):
+    monkeypatch.setattr(limit, 20)
+    timeline = at_end(flapping())
+    lines = page(timeline, 11)
+    oldest, *others = [line for line in lines if isinstance(line, IncidentFold)]
+    assert len(others) >= 3
+    assert fold_text(oldest) == f"{29 - len(others)} earlier incidents"
+    timeline.log.open_fold(oldest)
+    opened = [line for line in timeline.log.lines() if isinstance(line, IncidentFold)]
+    assert sum(line.incident_count for line in opened) == 29
+    assert {fold_text(line) for line in opened[1:]} == {"A1 was down for 1.0 s"}
+
+
+@pytest.mark.slow
+def test_a_frame_makes_no_more_calls_after_many_incidents():
+    costs = []
+    cached = HeadlineCache()
+    for timeline in growing(flapping(), 500):
+        with cProfile.Profile() as profile:
+            page(timeline, 11)
+            timeline.log.lines()
+        costs.append(sum(entry.callcount for entry in profile.getstats()))
+        assert cached.read(timeline.view.incidents).incidents == headlines(timeline.view.incidents)
+    half = len(costs) // 2
+    assert max(costs[-5:]) <= 1.03 * max(costs[half : half + 5])
+
+
+@pytest.mark.parametrize("max_lines", [8, 2_000])
+def test_a_violation_is_never_folded(monkeypatch, max_lines):
+    monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", max_lines)
+    entries = six_faults().copy()
+    beat = next(it for it in entries if it.t > 4 and isinstance(it.event, ev.HeartbeatHeard))
+    entries[beat.seq] = ev.Entry(beat.seq, beat.t, beat.node, ev.Violation("agreement", "two", ()))
+    for timeline in growing(entries, 800):
+        for height in (5, 11, 40) if timeline.seq > beat.seq else ():
+            assert text(page(timeline, height)).count("violation") == 1
+
+
+def test_a_fold_ends_at_a_long_silence():
+    timeline = at_end(loaded_run(4, actions={2: lambda cluster: cluster.runner.sleep(9)}))
+    expected = r"#1 to #41 chosen in 1.9 s, then idle for 9 s\n#42 to #\d+ chosen in 1.\d s"
+    assert re.search(expected, text(page(timeline, 11)))
+    assert re.search(r"#1 to #\d+ chosen\n", text(page(timeline, 3))), "one fold gives no duration"
+
+
+def test_the_log_says_when_the_whole_process_stood_still():
+    def suspend(cluster):
+        current_runner().now += 21
+
+    timeline = at_end(loaded_run(4, actions={2: suspend}))
+    shown = text(page(timeline, 20))
+    assert re.search(r"chosen in 1.9 s\n the whole cluster stood still for 21 s", shown), shown
+    timeline.log.filter_text = "still"
+    assert len(timeline.log.shown_lines()) == 1
