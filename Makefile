@@ -101,6 +101,6 @@ reference: setup-test
 	$(BIN)/python -m docs.tools.reference
 
 clean:
-	if [ -f "$(VENV)/pyvenv.cfg" ]; then rm -rf "$(VENV)"; fi
+	@if [ -f "$(VENV)/pyvenv.cfg" ]; then $(RUN_PYTHON) -E -m scripts.setup_venv --remove "$(VENV)"; fi
 	rm -rf node_modules build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis snapshot_report.html
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +

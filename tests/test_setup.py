@@ -6,12 +6,14 @@ import os
 import shutil
 import subprocess
 import sys
+import venv
 from contextlib import chdir
 from pathlib import Path
 
 import pytest
 
 from scripts.setup_venv import Environment, SetupError
+from scripts.venv_ownership import MARKER, is_ours
 from tests.layers import ROOT
 
 VENV = Path(".venv")
@@ -101,7 +103,10 @@ class OfflineEnvironment(Environment):
 
     def _run_module(self, module, *arguments):
         if module == "pip":
+            assert "--no-user" in arguments  # the user's pip.conf may say `user = true`
             self.installed = arguments[-1]
+            if "--constraint" in arguments:
+                self.pins = Path(arguments[arguments.index("--constraint") + 1]).read_text().split()
             (packages() / "checkout.pth").write_text(os.getcwd())
 
 
@@ -166,3 +171,66 @@ def test_another_folder_is_neither_used_nor_deleted():
         provide()
     subprocess.run(["make", "-f", ROOT / "Makefile", "clean", "VENV=.venv"], check=True)
     assert sorted(VENV.rglob("*")) == [VENV / "bin", VENV / "bin/mine"]
+
+
+def create_with(tool, *requested):
+    """Create an environment whose records say that `tool` has made it."""
+    venv.create(VENV, symlinks=True)
+    config = VENV / "pyvenv.cfg"
+    config.write_text(config.read_text().replace("venv --without-pip", tool))
+    for name in requested:
+        info = packages() / f"{name}-1.0.dist-info"
+        info.mkdir()
+        (info / "REQUESTED").touch()
+        (info / "METADATA").write_text(f"Name: {name}\nVersion: 1.0\n")
+
+
+def test_a_users_environment_is_used_and_keeps_its_versions():
+    create_with("virtualenv", "typing_extensions", "paxos_tui")
+    Path("constraints.txt").write_text("Typing-Extensions==4.0\nrich==15.0\n")
+    environment = OfflineEnvironment(VENV)
+    environment.provide("")
+    assert environment.pins == ["typing_extensions==1.0", "rich==15.0"]
+    assert provide() is None
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("reason", [reason for reason in DAMAGES if "interrupted" not in reason])
+def test_a_users_environment_is_not_cleared_even_after_we_have_used_it(reason):
+    create_with("venv")
+    provide()
+    DAMAGES[reason]()
+    before = sorted(VENV.rglob("*"))
+    with pytest.raises(SetupError, match=f"because {reason}.* VENV="):
+        provide()
+    assert sorted(VENV.rglob("*")) == before
+
+
+@pytest.mark.parametrize(
+    ("tool", "stamp", "package", "expected"),
+    [
+        ("venv", ".installed", "paxos_tui", True),
+        ("venv", ".program", "paxos_tui", True),
+        ("venv --without-pip", ".program", "ipython", True),
+        ("venv --without-pip", "none", "pip", True),
+        ("venv --without-pip", "none", "django", False),
+        ("venv", "none", "pip", False),
+        ("venv", ".program", "django", False),
+        ("virtualenv", ".program", "paxos_tui", False),
+    ],
+)
+def test_what_an_earlier_release_created_is_told_from_what_it_used(tool, stamp, package, expected):
+    create_with(tool, package)
+    (VENV / stamp).touch()
+    assert is_ours(VENV) == expected
+
+
+def test_make_clean_deletes_only_our_environment():
+    for name in ("scripts", "paxos_engine"):
+        Path(name).symlink_to(ROOT / name)
+    clean = ["make", "-f", ROOT / "Makefile", "clean", "VENV=.venv", f"PYTHON={sys.executable}"]
+    create_with("venv")
+    assert b"Keeping .venv" in subprocess.check_output(clean)
+    (VENV / MARKER).touch()
+    subprocess.run(clean, check=True)
+    assert not VENV.exists()
