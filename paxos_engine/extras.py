@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 import sys
 from importlib.util import find_spec
 from pathlib import Path
@@ -25,3 +26,10 @@ def install_command(extra: str) -> str:
     else:  # uv makes environments without pip
         installer = ["uv", "pip", "install", "--python", sys.executable]
     return shlex.join([*installer, *REQUIREMENTS[extra]])
+
+
+def add_pip_command() -> str:
+    """Return a shell command that adds pip to the environment of the running program."""
+    if shutil.which("uv"):  # Debian's Python may lack ensurepip
+        return shlex.join(["uv", "pip", "install", "--python", sys.executable, "pip"])
+    return shlex.join([sys.executable, "-m", "ensurepip"])

@@ -14,7 +14,7 @@ ROOT = Path(__file__).parent.parent
 
 def test_every_package_that_is_required_is_imported() -> None:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-    imported: set[str] = set()
+    imported = {"pip"}  # `site` runs it with `python -m`
     for package in ("paxos_engine", "paxos_tui"):
         for path in (ROOT / package).rglob("*.py"):
             source = path.read_text(encoding="utf-8")

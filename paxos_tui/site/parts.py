@@ -7,8 +7,11 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
+
+from paxos_engine.extras import add_pip_command
 
 # Pyodide, its Python and the platform of the wheels change together.
 PYODIDE: Final = "314.0.8"
@@ -52,6 +55,8 @@ def run(purpose: str, *command: str | Path) -> None:
 
 def fetch(folder: Path) -> None:
     """Install the parts into `node_modules` and `python` in `folder`."""
+    if not find_spec("pip"):
+        raise BuildError(f"site needs pip. Add it with: {add_pip_command()}")
     if not (shutil.which("npm") and shutil.which("node")):
         raise BuildError(
             "site needs Node.js 20 or newer with npm: apt install npm, or see nodejs.org"
@@ -69,6 +74,7 @@ def fetch(folder: Path) -> None:
         "pip",
         "install",
         "--no-deps",
+        "--no-user",  # `user = true` in pip's configuration conflicts with --target
         "--no-compile",
         "--only-binary=:all:",
     )
