@@ -10,6 +10,7 @@ import pytest
 from paxos_engine import NotSent, OutcomeUnknown
 from paxos_engine.distributed.client.submitter import Submitter, _Link
 from paxos_engine.distributed.process.services import Outcomes, SubmitService
+from paxos_engine.runtime.submissions import deliver_outcome
 
 
 @pytest.mark.parametrize("error", [NotSent("it is busy"), OutcomeUnknown("not sent back")])
@@ -20,5 +21,5 @@ def test_the_class_of_an_error_reaches_the_program_whatever_its_words(error):
     outcomes = []
     link = _Link(Mock(), {7: (b"tx", outcomes.append, 0.0)})
     link.rpc.receive().result = lambda kind: msgspec.msgpack.decode(data, type=kind)
-    Submitter._receive(Mock(_links=[link]), link)
+    Submitter._receive(Mock(_links=[link], _deliver=deliver_outcome), link)
     assert [(type(outcome), str(outcome)) for outcome in outcomes] == [(type(error), str(error))]

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import threading
 import weakref
@@ -22,10 +23,12 @@ from paxos_engine.runtime.subscription import (
 )
 
 if TYPE_CHECKING:
-    from paxos_engine.distributed.client.background_loop import BackgroundLoop
+    from paxos_engine.distributed.client.background_loop import BackgroundLoop, GreenletLoop
     from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
     from paxos_engine.distributed.keys import ClusterKey
     from paxos_engine.distributed.spec import ClusterSpec
+
+_log = logging.getLogger(__name__)
 
 
 def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connection:
@@ -39,6 +42,7 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
         ConfigError: a file is missing or invalid, or the cluster runs with a different one.
         ConnectionError: no client node answered in time, the key is wrong, or the nodes have too
             many clients.
+        RuntimeError: threads are monkey-patched, but not as by gevent's `patch_all()`.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.spec import load_spec
@@ -54,26 +58,39 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
 
 
 class Connection:
-    """A thread-safe client connection from `connect`. Close it, or use it as a context manager."""
+    """A thread-safe client connection from `connect`. Close it, or use it as a context manager.
+
+    One that the program drops ends once its commands and subscriptions are done. In a forked
+    process it opens again on first use; earlier commands and subscriptions stay with the parent.
+    """
 
     _eager = False
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey, timeout: float = 10.0) -> None:
-        from paxos_engine.distributed.client.failure_monitor import FailureMonitor
-        from paxos_engine.distributed.client.submitter import Submitter
-
         if not timeout > 0:
             raise ValueError(f"timeout is {timeout}: give a positive number of seconds")
         self._spec = spec
         self._key = key
         self._timeout = timeout
-        self._pid = os.getpid()
-        self._lock = threading.Lock()
         self._closed = False
+        self._reopen_locks: dict[int, threading.Lock] = {}  # by pid: an inherited one may be held
+        self._open()
+
+    def _open(self) -> None:
+        """Create the parts that belong to one process."""
+        from paxos_engine.distributed.client.failure_monitor import FailureMonitor
+        from paxos_engine.distributed.client.submitter import Submitter
+
+        self._lock = threading.Lock()
         self._subscriptions: weakref.WeakSet[RemoteSubscription] = weakref.WeakSet()
         self._fetch_loop: BackgroundLoop | None = None  # on first use: asyncio is slow to import
-        self._monitor = FailureMonitor(spec, key)
-        self._submitter = Submitter(spec, key, timeout, self._monitor, eager=self._eager)
+        self._monitor = FailureMonitor(self._spec, self._key)
+        self._submitter = Submitter(
+            self._spec, self._key, self._timeout, self._monitor, eager=self._eager
+        )
+        # Not at exit, where the program's own handlers may still submit.
+        weakref.finalize(self, self._submitter.release).atexit = False
+        self._pid = os.getpid()
 
     def __enter__(self) -> Connection:
         return self
@@ -101,7 +118,6 @@ class Connection:
         Raises:
             ValueError: the value is too large.
             TypeError: it is neither text nor bytes.
-            RuntimeError: this process is a fork of the one that connected.
         """
         callback = FutureCallback()
         self.submit_then(value, callback)
@@ -111,13 +127,13 @@ class Connection:
         self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]
     ) -> None:
         """Submit a value as `submit` does, and call `told` once, with its outcome."""
-        self._refuse_fork()
+        self._reopen_after_fork()
         self._submitter.submit(value, told)
 
     @property
     def unanswered(self) -> int:
         """How many commands of this connection have no outcome yet."""
-        return self._submitter.unanswered
+        return self._submitter.unanswered if os.getpid() == self._pid else 0
 
     def subscribe(
         self,
@@ -134,21 +150,19 @@ class Connection:
         Raises:
             ConnectionError: `from_instance` is "now", and no primary answered in time.
         """
-        from paxos_engine.distributed.client.background_loop import BackgroundLoop
         from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
 
-        self._refuse_fork()
+        self._reopen_after_fork()
+        subscription = RemoteSubscription(
+            self._spec,
+            self._key,
+            from_instance,
+            callback,
+            self._monitor,
+            self._choose_loop(),
+            self._submitter.last_instance,
+        )
         with self._lock:
-            self._fetch_loop = self._fetch_loop or BackgroundLoop()
-            subscription = RemoteSubscription(
-                self._spec,
-                self._key,
-                from_instance,
-                callback,
-                self._monitor,
-                self._fetch_loop,
-                self._submitter.last_instance,
-            )
             self._subscriptions.add(subscription)
         if self._closed:
             subscription.close()
@@ -162,6 +176,7 @@ class Connection:
         last command that was answered on this connection.
         """
         if os.getpid() != self._pid:
+            self._closed = True
             return
         with self._lock:
             self._closed = True
@@ -178,9 +193,29 @@ class Connection:
                 subscription.join()
         self._monitor.close()
 
-    def _refuse_fork(self) -> None:
-        if os.getpid() != self._pid:
-            raise RuntimeError("a connection does not survive a fork: connect in this process")
+    def _choose_loop(self) -> BackgroundLoop | GreenletLoop:
+        from paxos_engine.distributed.client.background_loop import BackgroundLoop, GreenletLoop
+        from paxos_engine.distributed.client.greenlets import has_green_threads
+
+        if has_green_threads():
+            return GreenletLoop()
+        with self._lock:
+            self._fetch_loop = self._fetch_loop or BackgroundLoop()
+            return self._fetch_loop
+
+    def _reopen_after_fork(self) -> None:
+        """Give a forked process its own sockets and thread, and none of the parent's commands."""
+        pid = os.getpid()
+        if pid == self._pid:
+            return
+        with self._reopen_locks.setdefault(pid, threading.Lock()):
+            if pid == self._pid:
+                return
+            if any(subscription.has_running_callback for subscription in self._subscriptions):
+                _log.warning("a subscription from before the fork calls back only in the parent")
+            self._open()
+            if self._closed:
+                self.close()
 
 
 class EagerConnection(Connection):

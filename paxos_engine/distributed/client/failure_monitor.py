@@ -6,6 +6,7 @@ import contextlib
 import math
 import threading
 import time
+import weakref
 from collections.abc import Collection, Mapping
 from typing import Final
 
@@ -20,7 +21,10 @@ POLL_SECONDS: Final = 0.5
 
 
 class FailureMonitor:
-    """Polls the supervisors, which outlive a broken node. It is thread-safe and never waits."""
+    """Polls the supervisors, which outlive a broken node. It is thread-safe and never waits.
+
+    Its sockets are released when it is closed, or when nothing refers to it any more.
+    """
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey) -> None:
         self._spec = spec
@@ -28,6 +32,8 @@ class FailureMonitor:
         self._lock = threading.Lock()
         self._closed = False
         self._clients: dict[str, RpcClient] = {}  # opened on first use
+        self._close_clients = weakref.finalize(self, _close_all, self._clients)
+        self._close_clients.atexit = False  # a thread may still be using them
         self._polled_at = -math.inf
         self._requests: dict[str, int | None] = {}  # node -> request id, in the current poll
         self._replies: dict[str, NodeStatus] = {}  # in the current poll
@@ -54,8 +60,7 @@ class FailureMonitor:
         """Close the sockets; `check` finds nothing from now on."""
         with self._lock:
             self._closed = True
-            for client in self._clients.values():
-                client.close()
+            self._close_clients()
 
     def _failure(self) -> str:
         spec = self._spec
@@ -85,6 +90,11 @@ class FailureMonitor:
                     node = response.result(NodeStatus)
                     if response.id == self._requests.get(name):
                         self._replies[name] = node
+
+
+def _close_all(clients: Mapping[str, RpcClient]) -> None:
+    for client in clients.values():
+        client.close()
 
 
 def describe_failure(

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import io
 import itertools
 import logging
 import math
+import os
 import threading
 import time
 import weakref
@@ -16,8 +16,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
-from paxos_engine.distributed.client.background_loop import BackgroundLoop, wait_readable
+from paxos_engine.distributed.client.background_loop import BackgroundLoop, GreenletLoop
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
+from paxos_engine.distributed.client.greenlets import park_if_forked
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.process.services import unpack_value
@@ -75,7 +76,7 @@ class RemoteSubscription(BaseSubscription):
         from_instance: FromInstance,
         callback: Callable[[ChosenCommand | StateReached], None] | None,
         monitor: FailureMonitor | None,
-        loop: BackgroundLoop,
+        loop: BackgroundLoop | GreenletLoop,
         answered: int = 0,
         *,
         is_exempt: bool = False,
@@ -83,7 +84,7 @@ class RemoteSubscription(BaseSubscription):
     ) -> None:
         super().__init__(from_instance)
         first = PRESENT if from_instance == "now" else from_instance
-        self._fetcher = _Fetcher(first, answered, monitor, self._changed, is_exempt)
+        self._fetcher = _Fetcher(first, answered, monitor, loop, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
         loop.start(partial(self._fetcher.run, spec, key, leaders or spec.leaders))
         self._start_callback(callback)
@@ -92,6 +93,20 @@ class RemoteSubscription(BaseSubscription):
     def progress(self) -> FetchProgress:
         """How far it has fetched."""
         return FetchProgress(self._fetcher.position[0] - 1, *self._fetcher.snapshot_progress)
+
+    @property
+    def has_running_callback(self) -> bool:
+        """Whether it has a callback, and has not ended."""
+        return self._thread is not None and not (self._closed or self._finished)
+
+    def get(self, timeout: float | None = None) -> ChosenCommand | StateReached | None:
+        """Return the next command, as `Subscription.get` does; RuntimeError in a fork."""
+        self._refuse_fork()
+        return super().get(timeout)
+
+    async def __anext__(self) -> ChosenCommand | StateReached:
+        self._refuse_fork()
+        return await super().__anext__()
 
     def has_delivered(self, instance: int) -> bool:
         """Return whether the reader has had every command up to `instance`."""
@@ -120,14 +135,29 @@ class RemoteSubscription(BaseSubscription):
 
     def close(self) -> None:
         """End the subscription and drop the unread commands; waiting readers return."""
-        self._stop_fetcher()
-        super().close()
+        if not self._fetcher.is_inherited:
+            self._stop_fetcher()
+            super().close()
 
     def join(self) -> None:
         """Wait until fetching has ended and the callback has had every command."""
         with self._changed:
             self._changed.wait_for(lambda: self._fetcher.has_ended)
         self._join()
+
+    def _refuse_fork(self) -> None:
+        if self._fetcher.is_inherited:
+            raise RuntimeError("a subscription does not survive a fork: subscribe in this process")
+
+    def _run_callback(self, callback: Callable[[ChosenCommand | StateReached], None]) -> None:
+        def call_in_own_process(item: ChosenCommand | StateReached) -> None:
+            park_if_forked(self._fetcher.pid)
+            try:
+                callback(item)
+            finally:
+                park_if_forked(self._fetcher.pid)
+
+        super()._run_callback(call_in_own_process)
 
     def _advance(self) -> ChosenCommand | StateReached | None:
         fetcher = self._fetcher
@@ -149,6 +179,7 @@ class _Fetcher:
         first: int,
         answered: int,
         monitor: FailureMonitor | None,
+        loop: BackgroundLoop | GreenletLoop,
         changed: AsyncCondition,
         is_exempt: bool,
     ) -> None:
@@ -157,6 +188,8 @@ class _Fetcher:
         self.snapshot_progress = (0, 0)  # bytes received, and in all
         self.has_ended = False
         self.failure = ""
+        self.pid = os.getpid()
+        self._loop = loop
         self._answered = answered
         self._monitor = monitor
         self._changed = changed
@@ -165,7 +198,13 @@ class _Fetcher:
         self._is_exempt = is_exempt  # also once a leader has served it
         self._registered: dict[str, bool] = {}  # leader -> `_is_exempt` when it was last told
 
+    @property
+    def is_inherited(self) -> bool:
+        return os.getpid() != self.pid
+
     def stop(self, after_instance: int = -1, timeout: float = math.inf) -> None:
+        if self.is_inherited:  # the lock may have been held at the fork
+            return
         with self._changed:
             self._last_instance = min(self._last_instance, after_instance)
             self._deadline = time.monotonic() + timeout
@@ -180,6 +219,7 @@ class _Fetcher:
             start = "now" if self.position[0] == PRESENT else f"instance {self.position[0]}"
             self.failure = f"the history cannot be read from {start} on: {error}"
             _log.warning("%s", self.failure)
+        self._monitor = None  # its sockets close with its last user
         with self._changed:
             self.has_ended = True
             self._changed.notify_all()
@@ -223,7 +263,7 @@ class _Fetcher:
             if monitor and (failure := monitor.check(waiting_since)):
                 raise ClusterFailed(failure)
             leaders.rotate()
-            await asyncio.sleep(POLL_MILLISECONDS / 1000)
+            await self._loop.sleep(POLL_MILLISECONDS / 1000)
 
     def _register(self, leaders: deque[RpcClient]) -> None:
         """Take a place at each leader that is not asked now, so that all count the same clients."""
@@ -253,7 +293,9 @@ class _Fetcher:
                 return False
             items.append(state)
         has_moved = page.position != self.position
-        await self._changed.wait_for_async(lambda: not self.items or self._last_instance < math.inf)
+        await self._loop.wait_for(
+            self._changed, lambda: not self.items or self._last_instance < math.inf
+        )
         with self._changed:
             self.items += items
             self.position = page.position
@@ -278,7 +320,7 @@ class _Fetcher:
         number = leader.send(request, is_exempt=self._is_exempt)
         deadline = time.monotonic() + PAGE_TIMEOUT
         while number and self._wants_more and leader.is_connected() and time.monotonic() < deadline:
-            await wait_readable(leader.socket, CHECK_SECONDS)
+            await self._loop.wait_readable(leader.socket, CHECK_SECONDS)
             if (response := leader.receive()) is not None and response.id == number:
                 return response.result(HistoryPage)
         return None

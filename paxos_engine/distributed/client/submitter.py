@@ -6,11 +6,14 @@ another session, so a command goes to a second one only if the first has decline
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import logging
+import os
 import socket
 import threading
 import time
+import weakref
 from collections import deque
 from dataclasses import dataclass, field
 from typing import Final, TypeAlias
@@ -18,6 +21,7 @@ from typing import Final, TypeAlias
 import zmq
 
 from paxos_engine.distributed.address import silence_hint
+from paxos_engine.distributed.client import greenlets
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.services import (
@@ -28,6 +32,7 @@ from paxos_engine.distributed.process.services import (
     pack_value,
     unpack_value,
 )
+from paxos_engine.distributed.reachability import service_ports_text
 from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import READABLE
@@ -62,6 +67,8 @@ _Command: TypeAlias = tuple[bytes, OutcomeCallback, float]
 """A packed value, its callback, and when it was submitted."""
 
 _log = logging.getLogger(__name__)
+
+_submitters: weakref.WeakSet[Submitter] = weakref.WeakSet()
 
 
 @dataclass(slots=True, eq=False)
@@ -103,6 +110,7 @@ class Submitter:
         *,
         eager: bool = False,
     ) -> None:
+        greenlets.check_patching()
         self.last_instance = 0  # the highest instance of any reply
         self._spec = spec
         self._timeout = timeout
@@ -117,11 +125,14 @@ class Submitter:
         self._ready_at = time.monotonic()  # when one was last ready
         self._lock = threading.Lock()
         self._closed = False
+        self._is_released = False
+        self._pid = os.getpid()
         self._contact = threading.Event()
         self._wake_in, self._wake_out = socket.socketpair()
         self._wake_out.setblocking(False)
         self._thread = threading.Thread(target=self._run, name="paxos-connection", daemon=True)
         self._thread.start()
+        _submitters.add(self)
 
     @property
     def unanswered(self) -> int:
@@ -141,7 +152,7 @@ class Submitter:
         if refusal := self._refusal():
             is_full = any(link.is_full for link in self._links)
             raise (ConnectionError if is_full else ConfigError)(refusal)
-        nodes = ", ".join(f"{name} at {self._spec.nodes[name]}" for name in self._spec.clients)
+        nodes = service_ports_text(self._spec, self._spec.clients)
         hint = silence_hint(self._spec.nodes[name].host for name in self._spec.clients)
         raise ConnectionError(f"no client node answers ({nodes}): {hint}")
 
@@ -164,6 +175,24 @@ class Submitter:
                 self._wake()
         if not self.is_calling:
             self._thread.join()
+
+    def release(self) -> None:
+        """End the thread once every command has its outcome. A finalizer may call this."""
+        self._is_released = True
+
+    def warn_of_unanswered(self) -> None:
+        """Log the commands that the exit of this process leaves without an outcome."""
+        if os.getpid() != self._pid:
+            return
+        unsent = sum(not is_cancelled(callback) for _, callback, _ in self._queue.copy())
+        unknown = sum(len(link.pending) for link in self._links)
+        if unsent or unknown:
+            _log.warning(
+                "the program exits with unanswered commands (never sent: %d, outcome unknown: %d):"
+                " wait for the futures that submit returns",
+                unsent,
+                unknown,
+            )
 
     def _wake(self) -> None:
         if not self.is_calling:
@@ -194,8 +223,8 @@ class Submitter:
         for link in self._links:
             poller.register(link.rpc.socket, READABLE)
         check_at = 0.0
-        while not self._closed:
-            ready = dict(poller.poll(int(CHECK_SECONDS * 1000)))
+        while not self._closed and (not self._is_released or self.unanswered):
+            ready = greenlets.poll(poller, CHECK_SECONDS, self._pid)
             now = time.monotonic()  # read first: a slow callback must not time a node out
             if self._wake_in.fileno() in ready:
                 self._wake_in.recv(4096)
@@ -253,10 +282,10 @@ class Submitter:
             link.progress_at = self._waiting_since
             result = str(unpack_value(outcome.result))
             if outcome.instance is None:
-                deliver_outcome(callback, (OutcomeUnknown if outcome.was_sent else NotSent)(result))
+                self._deliver(callback, (OutcomeUnknown if outcome.was_sent else NotSent)(result))
             else:
                 self.last_instance = max(self.last_instance, outcome.instance)
-                deliver_outcome(
+                self._deliver(
                     callback, Reply(reply.client, outcome.sequence, outcome.instance, result)
                 )
 
@@ -294,7 +323,7 @@ class Submitter:
         link.standby = False
         link.pinged_at = None
         for _, callback, _ in pending.values():
-            deliver_outcome(callback, error(f"outcome unknown: {reason}"))
+            self._deliver(callback, error(f"outcome unknown: {reason}"))
 
     def _send_queued(self, now: float) -> None:
         while self._queue and is_cancelled(self._queue[0][1]):
@@ -333,17 +362,30 @@ class Submitter:
         if not batch:
             return
         values = tuple([item[0] for item in batch])
+        if not link.pending:
+            link.progress_at = now
+        # Before sending, which lets other threads run: they must find the commands unanswered.
+        link.pending.update(enumerate(batch, self._next_number))
         if not link.rpc.send(Submit(self._next_number, values, can_move=True)):
             self._queue.extendleft(reversed(batch))  # unsent, so they can go to another node
+            for _ in batch:
+                link.pending.popitem()
             link.ready = False
             link.standby = False
             return
-        if not link.pending:
-            link.progress_at = now
-        link.pending.update(enumerate(batch, self._next_number))
         link.unconfirmed += 1
         self._next_number += len(batch)
 
     def _drop_oldest(self, reason: str, error: type[OutcomeUnknown] = NotSent) -> None:
         _, callback, _ = self._queue.popleft()
-        deliver_outcome(callback, not_sent(error(f"not sent: {reason}")))
+        self._deliver(callback, not_sent(error(f"not sent: {reason}")))
+
+    def _deliver(self, callback: OutcomeCallback, outcome: Reply | OutcomeUnknown) -> None:
+        deliver_outcome(callback, outcome)
+        greenlets.park_if_forked(self._pid)  # the callback may have let other greenlets run
+
+
+@atexit.register
+def _warn_at_exit() -> None:
+    for submitter in list(_submitters):
+        submitter.warn_of_unanswered()

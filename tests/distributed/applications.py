@@ -1,0 +1,122 @@
+"""Programs that fork, exit or monkey-patch, and so need an interpreter of their own.
+
+Usage: python applications.py DIRECTORY STEP...
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import time
+
+TIMEOUT = 30
+
+
+def connect():
+    import paxos_engine  # after any patching
+
+    return paxos_engine.connect(sys.argv[1], TIMEOUT)
+
+
+def patch(**options):
+    from gevent import monkey
+
+    monkey.patch_all(**options)
+
+
+def patch_without_select():
+    patch(select=False)
+
+
+def error_of(function):
+    try:
+        function()
+    except Exception as error:
+        return str(error)
+    return ""
+
+
+def share(connection=None):
+    """Use a connection and several subscriptions from many threads."""
+    import asyncio
+    import threading
+
+    connection = connection or connect()
+    seen = []
+
+    def request():
+        subscription = connection.subscribe(from_instance="now")
+        reply = connection.submit("get x").result(TIMEOUT)
+        assert "no running event loop" in error_of(asyncio.get_running_loop)
+        seen.append(next(item for item in subscription if item.instance == reply.instance))
+
+    threads = [threading.Thread(target=request) for _ in range(4)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    assert len(seen) == 4
+    connection.close()
+
+
+def patch_after_connecting():
+    connection = connect()
+    patch()
+    share(connection)
+
+
+def fork(in_child=lambda: None):
+    """Fork with commands under way; each must take effect once."""
+    connection = connect()
+    closed = connect()
+    closed.close()
+    subscription = connection.subscribe()
+    command = f"incr n{os.getpid()}"
+    called_in = set()
+    connection.subscribe(lambda _: called_in.add(os.getpid()))
+    futures = [connection.submit(command) for _ in range(50)]
+    futures[-1].add_done_callback(lambda _: called_in.add(os.getpid()))
+    if not (child := os.fork()):
+        signal.alarm(TIMEOUT)
+        in_child()
+        assert connection.unanswered == 0
+        assert "does not survive a fork" in error_of(subscription.get)
+        assert "is closed" in error_of(closed.submit(command).result)
+        subscription.close()
+        connection.submit(command).result(TIMEOUT)
+        share(connection)
+        assert os.getpid() not in called_in
+        sys.exit()
+    assert os.waitpid(child, 0)[1] == 0
+    for future in futures:
+        future.result(TIMEOUT)
+    assert connection.submit(command).result(TIMEOUT).result == "52"
+    assert subscription.get(TIMEOUT)
+    connection.close()
+
+
+def fork_and_patch():
+    fork(in_child=patch)
+
+
+def exit_early():
+    """Exit while a callback keeps the connection from sending."""
+    import threading
+
+    connection = connect()
+    is_blocked = threading.Event()
+
+    def block(outcome):
+        is_blocked.set()
+        time.sleep(TIMEOUT)
+
+    connection.submit_then("get x", block)
+    is_blocked.wait()
+    futures = [connection.submit("get x") for _ in range(3)]
+    futures[0].cancel()
+
+
+if __name__ == "__main__":
+    for step in sys.argv[2:]:
+        globals()[step]()

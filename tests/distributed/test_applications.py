@@ -1,0 +1,87 @@
+"""A connection inside a program that forks, runs on gevent, or never closes it."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import threading
+from importlib.util import find_spec
+
+import pytest
+
+from paxos_engine import connect
+from paxos_engine.distributed.init.create import plan_cluster, write_cluster
+from tests.distributed import applications
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+
+FORK_WARNING = "a subscription from before the fork calls back only in the parent\n"
+
+needs_gevent = pytest.mark.skipif(not find_spec("gevent"), reason="gevent is not installed")
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("applications") / "c"
+    with LocalCluster(directory, on_thread=True, leaders=1, acceptors=1, clients=1) as running:
+        yield running
+
+
+def run(cluster, steps):
+    """Return the exit code and the errors. Python itself warns of any fork with threads."""
+    python = [sys.executable, "-P", "-W", "ignore"]
+    command = [*python, applications.__file__, cluster.directory, *steps.split()]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=2 * TIMEOUT, check=False)
+    return done.returncode, done.stderr
+
+
+def test_a_fork_gets_its_own_connection_and_none_of_the_parents_commands(cluster):
+    assert run(cluster, "fork") == (0, FORK_WARNING)
+
+
+def test_an_exit_warns_of_commands_that_were_never_sent(cluster):
+    assert "(never sent: 2, outcome unknown: 0)" in run(cluster, "exit_early")[1]
+
+
+@pytest.mark.slow
+@needs_gevent
+@pytest.mark.parametrize("steps", ["patch share", "patch fork", "fork_and_patch"])
+def test_a_connection_works_under_gevent(cluster, steps):
+    assert run(cluster, steps) == (0, FORK_WARNING if "fork" in steps else "")
+
+
+@pytest.mark.slow
+@needs_gevent
+def test_a_connection_from_before_the_patching_keeps_working(cluster):
+    code, errors = run(cluster, "patch_after_connecting")
+    assert code == 0, errors  # gevent makes the end of any older thread print a KeyError
+
+
+@pytest.mark.slow
+@needs_gevent
+def test_patching_that_would_freeze_the_process_is_refused(cluster):
+    assert "use gevent's patch_all()" in run(cluster, "patch_without_select connect")[1]
+
+
+def test_a_dropped_connection_ends_after_its_commands_and_subscriptions(cluster):
+    before = set(threading.enumerate())
+    connection = connect(cluster.directory, TIMEOUT)
+    subscription = connection.subscribe(from_instance="now")
+    threads = set(threading.enumerate()) - before
+    links = [link.rpc for link in connection._submitter._links]
+    monitored = connection._monitor._clients
+    cluster.control("A1", "pause")
+    future = connection.submit("dropped")
+    del connection
+    wait_for(lambda: monitored)
+    cluster.control("A1", "recover")
+    assert subscription.get(TIMEOUT) == (future.result(TIMEOUT).instance, "dropped")
+    subscription.close()
+    wait_for(lambda: all(rpc.socket.closed for rpc in (*links, *monitored.values())))
+    wait_for(lambda: not any(t.is_alive() for t in threads if t.name.startswith("paxos-")))
+
+
+def test_the_error_names_the_port_that_was_tried(tmp_path):
+    spec = plan_cluster(tmp_path / "c")
+    write_cluster(spec)
+    with pytest.raises(ConnectionError, match=f"C1 at 127.0.0.1:{spec.nodes['C1'].port + 2}"):
+        connect(spec.directory, timeout=0.05)
