@@ -29,6 +29,7 @@ from paxos_engine.distributed.backup.file_format import read_backup
 from paxos_engine.distributed.backup.read_index import ReadIndex
 from paxos_engine.distributed.client import remote_subscription
 from paxos_engine.distributed.init.restore import history_of
+from paxos_engine.distributed.process.services import PAGE_BYTES
 from paxos_engine.distributed.spec import Options
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_tui.commands.backup import backup as backup_command
@@ -111,6 +112,7 @@ def test_a_backup_survives_the_loss_of_its_leader_within_the_state(
 
     async def kill_once(fetcher, leader, read):
         if read.offset and not killed:
+            assert read.offset < PAGE_BYTES  # the link's speed was unknown
             killed.append(leader.node)
             cluster.control(leader.node, "kill")
         return await request(fetcher, leader, read)

@@ -19,7 +19,7 @@ import pytest
 
 from paxos_engine import ClusterFailed, Connection, StateReached, connect
 from paxos_engine.distributed import client_limits
-from paxos_engine.distributed.client import remote_subscription
+from paxos_engine.distributed.client import page_sizer
 from paxos_engine.distributed.client_limits import ClientLimit, FileReserve
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
@@ -111,6 +111,13 @@ def test_a_snapshot_is_held_until_its_reader_stops_asking() -> None:
     assert served.read(second_part).snapshot == b"a" * PAGE_BYTES
     served.now += history_service.HOLD_SECONDS + 1
     assert served.read(second_part).position == (3, 0)
+
+
+def test_a_reader_may_ask_for_smaller_pages_but_not_for_larger_ones() -> None:
+    served = Served()
+    served.grow(1, "a" * 2 * PAGE_BYTES)
+    assert len(served.read(ReadHistory(1, max_bytes=100)).snapshot) == 100
+    assert len(served.read(ReadHistory(1, max_bytes=1 << 30)).snapshot) == PAGE_BYTES
 
 
 def test_a_page_searches_a_bounded_number_of_instances() -> None:
@@ -282,7 +289,7 @@ def test_a_served_subscription_counts_at_every_leader_and_may_move_to_a_full_one
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(client_limits, "MAX_CLIENTS", 1)
-    monkeypatch.setattr(remote_subscription, "PAGE_TIMEOUT", 0.2)
+    monkeypatch.setattr(page_sizer, "MIN_TIMEOUT", 0.2)
     with contextlib.ExitStack() as stack:
         leaders = LimitedLeaders(tmp_path, stack)
         program = stack.enter_context(Connection(leaders.spec, leaders.key))

@@ -11,7 +11,7 @@ import os
 import threading
 import time
 import weakref
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
@@ -19,6 +19,7 @@ from typing import Final, NamedTuple
 from paxos_engine.distributed.client.background_loop import BackgroundLoop, GreenletLoop
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.client.greenlets import park_if_forked
+from paxos_engine.distributed.client.page_sizer import MAX_TIMEOUT, PageSizer
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.process.services import unpack_value
@@ -32,9 +33,6 @@ from paxos_engine.runtime.subscription import (
     FromInstance,
     StateReached,
 )
-
-PAGE_TIMEOUT: Final = 3.0
-"""Seconds after which the next leader is asked."""
 
 CHECK_SECONDS: Final = 0.1
 """How often a waiting subscription wakes; a program may have hundreds of them."""
@@ -196,6 +194,7 @@ class _Fetcher:
         self._last_instance: float = math.inf
         self._deadline = math.inf
         self._is_exempt = is_exempt  # also once a leader has served it
+        self._sizers: defaultdict[str, PageSizer] = defaultdict(PageSizer)  # by leader
         self._registered: dict[str, bool] = {}  # leader -> `_is_exempt` when it was last told
 
     @property
@@ -317,10 +316,18 @@ class _Fetcher:
         return StateReached(applied, state.getvalue())
 
     async def _request(self, leader: RpcClient, request: ReadHistory) -> HistoryPage | None:
+        sizer = self._sizers[leader.node]
+        request.max_bytes = sizer.max_bytes
         number = leader.send(request, is_exempt=self._is_exempt)
-        deadline = time.monotonic() + PAGE_TIMEOUT
-        while number and self._wants_more and leader.is_connected() and time.monotonic() < deadline:
+        if number is None:
+            return None
+        sent_at = time.monotonic()
+        # Another leader would send a snapshot from its start again.
+        deadline = sent_at + (MAX_TIMEOUT if request.offset else sizer.timeout)
+        while self._wants_more and leader.is_connected() and time.monotonic() < deadline:
             await self._loop.wait_readable(leader.socket, CHECK_SECONDS)
             if (response := leader.receive()) is not None and response.id == number:
+                sizer.on_page(len(response.body), time.monotonic() - sent_at)
                 return response.result(HistoryPage)
+        sizer.on_timeout()
         return None

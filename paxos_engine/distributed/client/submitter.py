@@ -25,7 +25,7 @@ from paxos_engine.distributed.client import greenlets
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.services import (
-    PAGE_BYTES,
+    BATCH_BYTES,
     PAGE_ITEMS,
     Outcomes,
     Submit,
@@ -35,7 +35,7 @@ from paxos_engine.distributed.process.services import (
 from paxos_engine.distributed.reachability import service_ports_text
 from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.transport import READABLE
+from paxos_engine.distributed.transport import MAX_QUEUED, READABLE
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.clients.flow import MAX_WINDOW
 from paxos_engine.roles.messages import Reply
@@ -63,6 +63,9 @@ EAGER_SECONDS: Final = 1.0
 MAX_UNCONFIRMED: Final = 128
 """Requests between two pings; this keeps ZeroMQ's queue from filling up behind a slow node."""
 
+MAX_PENDING_BYTES: Final = MAX_QUEUED // 2 * BATCH_BYTES
+"""The same behind a slow link. A full queue would look like a lost connection."""
+
 _Command: TypeAlias = tuple[bytes, OutcomeCallback, float]
 """A packed value, its callback, and when it was submitted."""
 
@@ -77,6 +80,7 @@ class _Link:
 
     rpc: RpcClient
     pending: dict[int, _Command] = field(default_factory=dict)  # by command number
+    pending_bytes: int = 0
     token: bytes = b""
     ready: bool = False
     standby: bool = False
@@ -274,10 +278,12 @@ class Submitter:
             if declined_id in link.pending
         ]
         self._queue.extendleft(reversed(declined))
+        link.pending_bytes -= sum(len(value) for value, _, _ in declined)
         for outcome in reply.outcomes:
             if (command := link.pending.pop(outcome.number, None)) is None:
                 continue
-            callback = command[1]
+            value, callback, _ = command
+            link.pending_bytes -= len(value)
             self._waiting_since = link.heard_at
             link.progress_at = self._waiting_since
             result = str(unpack_value(outcome.result))
@@ -319,6 +325,7 @@ class Submitter:
         reason = reason or f"the connection to {link.rpc.node} was lost before the answer"
         pending = link.pending
         link.pending = {}
+        link.pending_bytes = 0
         link.ready = False
         link.standby = False
         link.pinged_at = None
@@ -349,12 +356,13 @@ class Submitter:
 
     def _can_send(self, link: _Link, now: float) -> bool:
         will_do = link.standby and self._eager and now - self._ready_at > EAGER_SECONDS
-        return (link.ready or will_do) and len(link.pending) < MAX_WINDOW and not self._closed
+        has_room = len(link.pending) < MAX_WINDOW and link.pending_bytes < MAX_PENDING_BYTES
+        return (link.ready or will_do) and has_room and not self._closed
 
     def _send_batch(self, link: _Link, now: float) -> None:
         batch: list[_Command] = []
         size = 0
-        while self._queue and len(batch) < PAGE_ITEMS and size < PAGE_BYTES:
+        while self._queue and len(batch) < PAGE_ITEMS and size < BATCH_BYTES:
             command = self._queue.popleft()
             if start_command(command[1]):
                 batch.append(command)
@@ -373,6 +381,7 @@ class Submitter:
             link.ready = False
             link.standby = False
             return
+        link.pending_bytes += size
         link.unconfirmed += 1
         self._next_number += len(batch)
 

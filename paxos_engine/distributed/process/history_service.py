@@ -28,7 +28,7 @@ MAX_QUEUED_PAGES: Final = 16
 """Further pages for a connection that does not read them are dropped."""
 
 MAX_HELD_SNAPSHOTS: Final = 2
-HOLD_SECONDS: Final = 3.0
+HOLD_SECONDS: Final = 6.0
 """How long a snapshot is held for a subscriber that has not asked for its next part."""
 
 PRESENT: Final = 0
@@ -38,13 +38,15 @@ PRESENT: Final = 0
 class ReadHistory(Struct, array_like=True):
     """Asks for the commands from `index` within `instance` on.
 
-    With `snapshot`, it asks for the snapshot of that instance from `offset` on.
+    With `snapshot`, it asks for the snapshot of that instance from `offset` on. The page takes no
+    more once it has `max_bytes`.
     """
 
     instance: Index
     index: Index = 0
     offset: Index = 0
     snapshot: Index = 0
+    max_bytes: Index = PAGE_BYTES
 
 
 class HistoryPage(Struct, array_like=True):
@@ -111,6 +113,7 @@ class HistoryService:
     def _read_page(self, request: ReadHistory, now: float) -> HistoryPage:
         log = self._leader.log
         page = HistoryPage((request.instance, request.index), is_leading(self._running, now), [])
+        max_bytes = min(request.max_bytes, PAGE_BYTES)
         if request.instance == PRESENT:
             page.position = (log.applied_up_to + 1, 0)
         elif request.instance <= log.compacted and log.snapshot is not None:
@@ -118,13 +121,13 @@ class HistoryService:
             snapshot, _ = self._held.get(request.snapshot, (log.snapshot, now))
             self._hold(snapshot, now)
             state = snapshot.body.machine or snapshot.machine  # the first is never a copy
-            page.snapshot = bytes(state[request.offset : request.offset + PAGE_BYTES])
+            page.snapshot = bytes(state[request.offset : request.offset + max_bytes])
             page.snapshot_size = len(state)
             page.position = (snapshot.applied + 1, 0)
         else:
             size = 0
             last = request.instance + PAGE_INSTANCES - 1
-            while size < PAGE_BYTES and len(page.commands) < PAGE_ITEMS:
+            while size < max_bytes and len(page.commands) < PAGE_ITEMS:
                 item, page.position = read_next(log, page.position, last)
                 if not isinstance(item, ChosenCommand):
                     break

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import Annotated, Final, Literal, TypeAlias
 
@@ -22,7 +22,10 @@ from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.submissions import Submissions
 
 PAGE_BYTES: Final = 256 << 10
-"""A message takes no more values once it has this many bytes of them."""
+"""A page of the history takes no more values once it has this many bytes of them."""
+
+BATCH_BYTES: Final = 32 << 10
+"""The same for commands and outcomes. On a slow link, a longer message would look like silence."""
 
 PAGE_ITEMS: Final = 256
 """The most commands or outcomes in one message."""
@@ -99,6 +102,21 @@ class Outcomes(Struct, array_like=True):
     declined: tuple[int, ...] = ()
 
 
+def batch_outcomes(outcomes: Sequence[CommandOutcome]) -> Iterator[list[CommandOutcome]]:
+    """Split outcomes into the lists that each make one message."""
+    batch: list[CommandOutcome] = []
+    size = 0
+    for outcome in outcomes:
+        batch.append(outcome)
+        size += len(outcome.result)
+        if size >= BATCH_BYTES or len(batch) == PAGE_ITEMS:
+            yield batch
+            batch = []
+            size = 0
+    if batch:
+        yield batch
+
+
 class SubmitService:
     """Passes the commands of programs to a client node, and returns their outcomes."""
 
@@ -170,8 +188,8 @@ class SubmitService:
         """Send the outcomes of the last turn."""
         for connection, outcomes in self._outcomes.items():
             self._drain.on_outcomes(connection, time.monotonic())
-            for first in range(0, len(outcomes), PAGE_ITEMS):
-                reply = self._reply_for(connection, outcomes[first : first + PAGE_ITEMS])
+            for batch in batch_outcomes(outcomes):
+                reply = self._reply_for(connection, batch)
                 self.server.reply(Caller(connection, 0), reply)
         self._outcomes.clear()
 
