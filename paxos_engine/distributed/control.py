@@ -32,11 +32,13 @@ class ProtocolPosition(Struct, frozen=True):
         at: when this was true, on the `clock` of the node's status.
         number: a leader's own proposal number, or the highest that an acceptor has promised.
         last_assigned: see `PaxosLeader.last_assigned`; 0 for an acceptor.
+        last_voted: see `PaxosAcceptor.last_voted`. Leaders and versions up to 0.7.0 do not say.
     """
 
     at: float
     number: ProposalNumber
     last_assigned: int = 0
+    last_voted: int | None = None
 
 
 class NodeStatus(Struct, frozen=True):

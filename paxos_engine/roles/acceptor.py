@@ -493,6 +493,11 @@ class PaxosAcceptor(Role):
         """The highest compacted instance; the acceptor neither votes nor reports up to here."""
         return self.compacted
 
+    @property
+    def last_voted(self) -> int:
+        """The highest instance that has a vote or is compacted."""
+        return max(self._votes.last, self.compacted)
+
     def is_dropped(self, instance: int) -> bool:
         """Return whether `instance` is compacted: decided, with its vote discarded."""
         return instance <= self.dropped_up_to

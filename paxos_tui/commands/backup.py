@@ -92,7 +92,7 @@ def _take(
     from paxos_engine.distributed.backup.download import download
     from paxos_engine.distributed.backup.output_file import output_file
     from paxos_engine.distributed.backup.output_stream import OutputStream
-    from paxos_engine.distributed.backup.read_index import Unavailable
+    from paxos_engine.distributed.backup.read_index import NoQuorum, Unavailable
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec
@@ -127,7 +127,8 @@ def _take(
             if stdout is not None:
                 stdout.finish(saved.size)
     except Unavailable as error:
-        hint = "" if without_quorum else "; --without-quorum saves what a running leader has"
+        is_emergency = isinstance(error, NoQuorum)
+        hint = "; --without-quorum saves what a running leader has" if is_emergency else ""
         click.echo(f"paxos-tui: the backup failed: {printable(str(error))}{hint}", err=True)
         sys.exit(1)
     if stdout is None or not stdout.is_shared:

@@ -26,10 +26,12 @@ from paxos_engine import ClusterFailed, ConfigError, NotSent, OutcomeUnknown, St
 from paxos_engine.distributed.backup import best_leader, read_index
 from paxos_engine.distributed.backup.download import download
 from paxos_engine.distributed.backup.file_format import read_backup
-from paxos_engine.distributed.backup.read_index import ReadIndex
 from paxos_engine.distributed.client import remote_subscription
+from paxos_engine.distributed.client.read_index import ReadIndex
+from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.init.restore import history_of
 from paxos_engine.distributed.process.services import PAGE_BYTES
+from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import Options
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_tui.commands.backup import backup as backup_command
@@ -126,6 +128,38 @@ def test_a_backup_survives_the_loss_of_its_leader_within_the_state(
     assert shown[-1][0].instance >= shown[-1][1] > 0
 
 
+def test_a_backup_and_a_subscription_from_now_need_no_link_to_the_primary(
+    cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    primary = cluster.wait_until_ready()
+    send = RpcClient.send
+
+    def send_unless_cut(client, request, **options):
+        return None if client.node == primary else send(client, request, **options)
+
+    monkeypatch.setattr(RpcClient, "send", send_unless_cut)
+    with (
+        connect(cluster.directory, TIMEOUT) as writer,
+        connect(cluster.directory, TIMEOUT) as reader,
+    ):
+        writer.submit("set cut before").result(TIMEOUT)
+        subscription = reader.subscribe(from_instance="now")
+        writer.submit("set cut after").result(TIMEOUT)
+        assert subscription.get(TIMEOUT).value == "set cut after"
+    stream = io.BytesIO()
+    download(cluster.spec, cluster.key, stream, TIMEOUT)
+    assert store_in(stream.getvalue())[1]["cut"] == "after"
+
+
+def test_closed_control_ports_are_no_emergency(cluster: LocalCluster) -> None:
+    nodes = [NodeStatus(name, "unreachable") for name in cluster.spec.nodes]
+
+    def error() -> str:
+        return str(read_index.explain_timeout(cluster.spec, cluster.key, nodes, 30))
+
+    wait_for(lambda: error().startswith("this machine cannot reach L1 L2 A1 at 127.0.0.1"))
+
+
 def test_version_0_3_0_is_asked_through_the_log_if_its_machine_is_known(
     cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -144,9 +178,11 @@ def test_without_a_quorum_or_a_leader_that_sends_there_is_no_file(
     code, _, error = call(*backup)
     cluster.control("A1", "recover")
     assert (code, "it needs 1 of 1 acceptors, and has 0" in error) == (1, True)
+    assert "--without-quorum" in error
     with patch(f"{download.__module__}.find_read_index", return_value=10**6):
         code, _, error = call(*backup)
     assert (code, "no leader has sent the history after" in error) == (1, True)
+    assert "--without-quorum" not in error
     assert not [*tmp_path.iterdir()]
 
 

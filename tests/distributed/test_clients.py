@@ -252,7 +252,8 @@ def test_tasks_await_a_connection_and_cannot_begin_now_without_a_primary(tmp_pat
     ):
         asyncio.run(check_awaiting(program, threads=1))
         cluster.control("L1", "kill")
-        with pytest.raises(ConnectionError, match="no primary answers"):
+        address = cluster.spec.nodes["L1"].for_port("service")
+        with pytest.raises(ConnectionError, match=f"no primary answers.*reach L1 at {address}"):
             program.subscribe(from_instance="now")
 
 

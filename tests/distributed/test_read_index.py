@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.distributed.backup.read_index import ReadIndex
+from paxos_engine.distributed.backup.read_index import NoQuorum, explain_timeout
+from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.roles.values import ProposalNumber
@@ -68,3 +69,39 @@ def test_old_nodes_matter_only_if_the_others_are_too_few() -> None:
     assert started().too_old([*new, old]) == ["A3"]
     old_primary = primary("L1", 2, 7, 7, position=None)
     assert started().too_old([old_primary, node("A1", 2), node("A2", 2)]) == ["L1"]
+
+
+def voter(name: str, last_voted: int | None, at: float = 11.0, **fields) -> NodeStatus:
+    position = ProtocolPosition(at, ProposalNumber(2, 1), last_voted=last_voted)
+    return node(name, 2, position=position, **fields)
+
+
+def test_without_the_primary_the_last_vote_of_a_quorum_must_be_applied() -> None:
+    index = started()
+    assert index.update([node("L2", 0, applied=7), voter("A2", 7), voter("A3", 9)]) is None
+    assert index.update([node("L2", 0, applied=10), voter("A2", 12), voter("A3", 12)]) == 9
+
+
+def test_a_vote_that_cannot_have_been_chosen_is_not_awaited() -> None:
+    voters = [voter("A1", 9), voter("A2", 7), voter("A3", 5)]
+    assert started().update([node("L2", 0, applied=7), *voters]) == 7
+
+
+@pytest.mark.parametrize(
+    "second",
+    [voter("A3", None), voter("A3", 7, at=START), voter("A3", 0, joining=True)],
+    ids=["an older version", "the report is old", "a new disk"],
+)
+def test_too_few_votes_prove_nothing(second: NodeStatus) -> None:
+    assert started().update([node("L2", 0, applied=7), voter("A2", 7), second]) is None
+
+
+@pytest.mark.parametrize("is_answering", [True, False])
+def test_there_is_no_emergency_while_commands_are_answered(is_answering: bool, monkeypatch) -> None:
+    monkeypatch.setattr(f"{explain_timeout.__module__}._takes_commands", lambda spec, key: False)
+    nodes = {name: NodeStatus(name, "unreachable") for name in SPEC.nodes}
+    nodes["L2"] = node("L2", 0, applied=7)
+    nodes["C2"] = NodeStatus("C2", "up", ready=is_answering)
+    error = explain_timeout(SPEC, None, list(nodes.values()), 30)
+    assert isinstance(error, NoQuorum) != is_answering
+    assert ("this machine cannot reach L1 A1 A2 A3 at" in str(error)) == is_answering

@@ -111,5 +111,5 @@ def _read_up_to(
         elif time.monotonic() - idle_since > timeout:
             raise Unavailable(
                 f"no leader has sent the history after instance {current.instance}"
-                f" for {timeout:g} s"
+                f" for {timeout:g} s{subscription.unreachable_note}"
             )

@@ -148,7 +148,8 @@ class Connection:
         clients. After a repair, subscribe again to get the remaining commands.
 
         Raises:
-            ConnectionError: `from_instance` is "now", and no primary answered in time.
+            ConnectionError: `from_instance` is "now", and neither the primary nor enough
+                acceptors and another leader answered in time.
         """
         from paxos_engine.distributed.client.remote_subscription import RemoteSubscription
 

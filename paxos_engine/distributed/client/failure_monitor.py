@@ -37,6 +37,8 @@ class FailureMonitor:
         self._polled_at = -math.inf
         self._requests: dict[str, int | None] = {}  # node -> request id, in the current poll
         self._replies: dict[str, NodeStatus] = {}  # in the current poll
+        self._last_polled_at = -math.inf  # of the last finished poll
+        self._last_replies: list[NodeStatus] = []
 
     def check(self, waiting_since: float) -> str:
         """Return why the cluster has failed, or "". Call it regularly while waiting.
@@ -50,11 +52,18 @@ class FailureMonitor:
             self._receive()
             failure = self._failure() if self._polled_at >= waiting_since else ""
             if now - self._polled_at >= POLL_SECONDS:
+                self._last_polled_at = self._polled_at
+                self._last_replies = list(self._replies.values())
                 self._polled_at = now
                 self._requests = {}
                 self._replies = {}
             self._send()
             return failure
+
+    def reports(self, since: float) -> list[NodeStatus]:
+        """Return the replies to the last poll that `check` has finished, unless it is older."""
+        with self._lock:
+            return self._last_replies if self._last_polled_at >= since else []
 
     def close(self) -> None:
         """Close the sockets; `check` finds nothing from now on."""

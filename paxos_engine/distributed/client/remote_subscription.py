@@ -20,9 +20,11 @@ from paxos_engine.distributed.client.background_loop import BackgroundLoop, Gree
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.client.greenlets import park_if_forked
 from paxos_engine.distributed.client.page_sizer import MAX_TIMEOUT, PageSizer
+from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.process.services import unpack_value
+from paxos_engine.distributed.reachability import service_ports_text
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, TooManyClients
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.async_condition import AsyncCondition
@@ -81,6 +83,7 @@ class RemoteSubscription(BaseSubscription):
         leaders: Sequence[str] = (),
     ) -> None:
         super().__init__(from_instance)
+        self._spec = spec
         first = PRESENT if from_instance == "now" else from_instance
         self._fetcher = _Fetcher(first, answered, monitor, loop, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
@@ -91,6 +94,12 @@ class RemoteSubscription(BaseSubscription):
     def progress(self) -> FetchProgress:
         """How far it has fetched."""
         return FetchProgress(self._fetcher.position[0] - 1, *self._fetcher.snapshot_progress)
+
+    @property
+    def unreachable_note(self) -> str:
+        """The end of an error message, with any leaders to which there is no connection."""
+        ports = service_ports_text(self._spec, self._fetcher.unreachable)
+        return f": this machine cannot reach {ports}" if ports else ""
 
     @property
     def has_running_callback(self) -> bool:
@@ -125,7 +134,9 @@ class RemoteSubscription(BaseSubscription):
             if fetcher.position[0] != PRESENT or fetcher.has_ended:
                 return
         self.close()
-        raise ConnectionError('no primary answers, so a subscription cannot begin "now"')
+        raise ConnectionError(
+            f'no primary answers here, so a subscription cannot begin "now"{self.unreachable_note}'
+        )
 
     def finish_at(self, instance: int, timeout: float) -> None:
         """End once `instance` has been fetched, or with an error after `timeout` seconds."""
@@ -186,6 +197,7 @@ class _Fetcher:
         self.snapshot_progress = (0, 0)  # bytes received, and in all
         self.has_ended = False
         self.failure = ""
+        self.unreachable: list[str] = []  # leaders, when one last had nothing to send
         self.pid = os.getpid()
         self._loop = loop
         self._answered = answered
@@ -194,6 +206,7 @@ class _Fetcher:
         self._last_instance: float = math.inf
         self._deadline = math.inf
         self._is_exempt = is_exempt  # also once a leader has served it
+        self._was_served = False
         self._sizers: defaultdict[str, PageSizer] = defaultdict(PageSizer)  # by leader
         self._registered: dict[str, bool] = {}  # leader -> `_is_exempt` when it was last told
 
@@ -213,7 +226,8 @@ class _Fetcher:
         try:
             with contextlib.ExitStack() as sockets:
                 connect = partial(RpcClient, spec, key, port="service")
-                await self._fetch(deque(sockets.enter_context(connect(n)) for n in leaders))
+                clients = deque(sockets.enter_context(connect(name)) for name in leaders)
+                await self._fetch(clients, ReadIndex(spec))
         except Exception as error:
             start = "now" if self.position[0] == PRESENT else f"instance {self.position[0]}"
             self.failure = f"the history cannot be read from {start} on: {error}"
@@ -227,7 +241,7 @@ class _Fetcher:
     def _wants_more(self) -> bool:
         return self.position[0] <= self._last_instance
 
-    async def _fetch(self, leaders: deque[RpcClient]) -> None:
+    async def _fetch(self, leaders: deque[RpcClient], index: ReadIndex) -> None:
         refusals = 0
         misses = 0
         waiting_since = time.monotonic()
@@ -257,12 +271,28 @@ class _Fetcher:
                 waiting_since = time.monotonic()
                 continue
             misses += 1
+            self.unreachable = sorted(
+                leader.node for leader in leaders if not leader.is_connected()
+            )
             # Try every leader first: one of them may still have commands to send.
-            monitor = self._monitor if misses >= len(leaders) else None
-            if monitor and (failure := monitor.check(waiting_since)):
-                raise ClusterFailed(failure)
+            if misses >= len(leaders):
+                self._ask_supervisors(index, waiting_since)
             leaders.rotate()
             await self._loop.sleep(POLL_MILLISECONDS / 1000)
+
+    def _ask_supervisors(self, index: ReadIndex, waiting_since: float) -> None:
+        """Raise ClusterFailed if the cluster has failed, and find "now" without the primary."""
+        if self._monitor is None:
+            return
+        if failure := self._monitor.check(waiting_since):
+            raise ClusterFailed(failure)
+        # With no leader to read from, the subscription would begin and then stay silent.
+        if self.position[0] != PRESENT or not self._was_served:
+            return
+        if (last := index.update(self._monitor.reports(waiting_since))) is not None:
+            with self._changed:
+                self.position = (last + 1, 0)
+                self._changed.notify_all()
 
     def _register(self, leaders: deque[RpcClient]) -> None:
         """Take a place at each leader that is not asked now, so that all count the same clients."""
@@ -279,6 +309,7 @@ class _Fetcher:
         if page is None:
             return False
         self._is_exempt = True
+        self._was_served = True
         if self.position[0] == PRESENT:
             if not page.leading:
                 return False

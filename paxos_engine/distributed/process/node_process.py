@@ -371,7 +371,7 @@ class NodeProcess:
         if isinstance(role, PaxosLeader):
             return ProtocolPosition(time.monotonic(), role.number, role.last_assigned)
         if isinstance(role, PaxosAcceptor):
-            return ProtocolPosition(time.monotonic(), role.highest)
+            return ProtocolPosition(time.monotonic(), role.highest, last_voted=role.last_voted)
         return None
 
     def _extent(self) -> Extent | None:
