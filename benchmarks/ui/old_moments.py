@@ -23,6 +23,7 @@ AGE_RATIO: Final = "oldest half / newest fifth"
 
 FAULT_KEY: Final = "1"
 FAULT_LINES: Final = ("A1 fails", "A1 is back")
+FAULT_SENTENCE: Final = "A1 was down"
 
 PERIODS: Final = ((0.0, 0.5), (0.5, 0.8), (0.8, 1.0))
 """The oldest half, the middle and the newest fifth, as shares of the run."""
@@ -76,6 +77,8 @@ def _visit_faults(terminal: Terminal, faults: int) -> tuple[list[float], list[fl
     explanations: list[float] = []
     while len(steps) < faults:
         seconds = terminal.time_key("<", _selected_text, keys.SEEKING)
+        if FAULT_SENTENCE in _selected_text(terminal.text):
+            terminal.time_key("\r", _selected_text, keys.SEEKING)  # it opens into its rows
         if any(line in _selected_text(terminal.text) for line in FAULT_LINES):
             steps.append(seconds)
             explanations.append(terminal.time_key("\r", keys.shows("why?")))
