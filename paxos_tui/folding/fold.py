@@ -138,7 +138,7 @@ class IncidentFold(Fold):
     Args:
         incidents: those that it names; empty if it only counts them.
         incident_count: all that begin in it.
-        command_count: the typed commands in it.
+        command_count: the rows in it that request a typed command.
         overlaps: whether the incident before was not over when this one began.
     """
 

@@ -18,7 +18,8 @@ def incident_label(fold: IncidentFold, width: int) -> list[Part]:
     """Return the sentence of a fold, with as many whole phrases as fit."""
     first, *others = _named(fold) if fold.incidents else _counted(fold)
     if fold.command_count:
-        others.append(Part(f" ({counted(fold.command_count, 'typed command')})", "primary"))
+        typed = "typed commands" if fold.command_count > 1 else "typed command"
+        others.append(Part(f" ({typed})", "primary"))
     if width_of([first, *others]) > width:
         others = [Part(text.replace("commands waited", "wait"), paint) for text, paint in others]
     parts = [first, *others]

@@ -40,7 +40,7 @@ def text(lines):
 
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
-        r"L2 was down for 2.0 s: L1 took over in 0.\d s.* \(1 typed command\)",
+        r"L2 was down for 2.0 s: L1 took over in 0.\d s.* \(typed command\)",
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
