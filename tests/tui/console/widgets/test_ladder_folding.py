@@ -164,8 +164,7 @@ async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(mo
         rewind = Cursor._rewind
         monkeypatch.setattr(Cursor, "_rewind", lambda *args: replays.append(rewind(*args)))
         monkeypatch.setattr(seek, "REST_SECONDS", 1_000)
-        for _ in range(3):
-            await console.tap("less_than_sign")
+        await console.send("<<<")
         assert "L2 fails" in console.cursor_row()
         assert "REPLAYING   the panes follow" in console.top()
         assert not replays
