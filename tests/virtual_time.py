@@ -26,11 +26,13 @@ class VirtualTime(Runner):
     Attributes:
         now: the time in seconds.
         call_seconds: how long a background call takes, such as a job of the lab.
+        turn_seconds: how long a round of turns takes.
     """
 
     def __init__(self) -> None:
         self.now = 1000.0
         self.call_seconds = 0.0
+        self.turn_seconds = TURN_SECONDS
         self.clock = lambda: self.now
         self.cpu_clock = self.clock
         self.process_cpu_clock = lambda: 0.0
@@ -73,7 +75,7 @@ class VirtualTime(Runner):
             if self.now >= end:
                 return False
             idle = min(map(self._step, list(self._workers)), default=math.inf)
-            self.now = min(end, self.now + max(idle, TURN_SECONDS))
+            self.now = min(end, self.now + max(idle, self.turn_seconds))
         return True
 
     def new_event_loop(self) -> asyncio.AbstractEventLoop:

@@ -19,7 +19,7 @@ from tests.virtual_time import on_virtual_time
 PICTURES: Final = Path(__file__).parents[1] / "pictures"
 
 FAILOVER_SIZE: Final = (110, 32)
-FRAME_SECONDS: Final = 0.25
+FRAME_SECONDS: Final = 0.5
 
 
 def capture(console: ConsoleDriver, title: str, seconds: float = 0.0) -> svg.Frame:
@@ -53,24 +53,31 @@ async def film(console: ConsoleDriver, title: str, seconds: float) -> list[svg.F
 
 
 async def film_failover() -> None:
-    """Save the README's animation: its first three keys, at their real rate and speed."""
+    """Save the README's animation: its first three keys and two more faults, at real speed."""
     async with open_console(FAILOVER_SIZE, tour.CONFIG) as console:
         assert list(console.view.primaries) == ["L2"], "the titles name the wrong leader"
         await console.press("w")
-        frames = await film(console, "w starts a load, and L2 gets 20 values a second chosen", 4)
+        frames = await film(console, "w starts a load, and L2 gets 20 values a second chosen", 3)
         await console.press("p")
-        frames += await film(console, "p fails L2. L1 takes over, and the history goes on", 6)
+        frames += await film(console, "p fails L2. L1 takes over, and the history goes on", 4)
         assert "L1 leads" in painted(console), "the takeover is not on the screen"
-        still = len(frames) - 1
         await console.press("r")
-        frames += await film(console, "r brings L2 back, and it catches up", 5)
-        save("failover", console, frames, still)
+        frames += await film(console, "r brings L2 back, and it catches up", 3)
+        await console.press("x")
+        frames += await film(console, "x splits the network, and the majority goes on", 4)
+        await console.press("h")
+        frames += await film(console, "h heals the split", 2)
+        await console.press("p")
+        frames += await film(console, "p fails the primary. The log tells the whole run", 5)
+        assert "L2 was down for" in painted(console), "the first failure is not on the screen"
+        save("failover", console, frames, still=len(frames) - 1)
 
 
 def main() -> None:
     """Take all pictures."""
     for take in (photograph_tour, film_failover):
         with on_virtual_time() as time, pytest.MonkeyPatch.context() as patch:
+            time.turn_seconds = tour.TURN_SECONDS
             use_virtual_time(patch, time)
             with asyncio.Runner(loop_factory=time.new_event_loop) as runner:
                 runner.run(take())

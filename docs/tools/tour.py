@@ -18,6 +18,9 @@ KEY_NAMES: Final = {"↓": "down", "Enter": "enter", "Escape": "escape", "End": 
 
 SECONDS_PER_KEY: Final = 0.4
 
+TURN_SECONDS: Final = 0.003
+"""A round of turns on the virtual clock, so that a command waits as long as in a real console."""
+
 
 class Answer(NamedTuple):
     """A key that opens a prompt, and the text to type there."""
@@ -65,7 +68,7 @@ STEPS: Final = (
         "three-down",
         ("3", Answer("s", "incr x")),
         ("incr x?", "2 of 5 acceptors up, 3 needed", "SAFE"),
-        seconds=3.0,
+        seconds=3.25,
     ),
     Step("recovered", ("r",), ("accept again #4", "reply #4 3"), seconds=1.0),
     Step("takeover", ("p",), ("tries to lead", "prepare", "promise", "leads"), seconds=3.0),
@@ -79,6 +82,7 @@ STEPS: Final = (
     ),
     Step("adopted", ("p", "T", ">", ">"), ("accept #2 set x 1  as reported",)),
     Step("split", ("Escape", "End", "w", "x"), ("≈", "cut off"), seconds=4.0),
+    Step("whole-run", ("h", "5"), ("▸", "were cut off for", "A5 fails"), seconds=3.0),
 )
 
 

@@ -88,7 +88,7 @@ class Guide:
             text = (
                 f"{successor} took over, and the values went on with"
                 f" #{self._chosen_before_failure + 1}. None was lost or changed:"
-                " the instance table shows them all, and who has them."
+                " the instance table has them all, and the log below it keeps every fault."
             )
             self._ending = GuideLine(3, text, "Start the course", is_last=True)
 

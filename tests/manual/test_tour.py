@@ -18,6 +18,9 @@ from tests.virtual_time import VirtualTime
 PAGE = (DOCS / "tour.md").read_text(encoding="utf-8")
 PICTURE = re.compile(r"!\[.+\]\(pictures/(.+)\.svg\)")
 
+MIN_WAIT_MS = 5
+"""A real console answers a command after several milliseconds."""
+
 
 def quoted(text: str) -> list[str]:
     return re.findall(r"`([^`]+)`", text)
@@ -52,6 +55,7 @@ def test_each_step_has_its_keys_then_its_picture_then_what_to_notice() -> None:
 async def test_the_keys_lead_to_what_the_page_points_out(
     monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
 ) -> None:
+    virtual_time.turn_seconds = tour.TURN_SECONDS
     use_virtual_time(monkeypatch, virtual_time)
     async with open_console(tour.SIZE, tour.CONFIG) as console:
         for step in tour.STEPS:
@@ -65,3 +69,9 @@ def test_the_pictures_are_those_of_the_tour_and_the_readme_and_are_small() -> No
     assert sizes.pop("failover") < 1_000_000
     assert sizes.keys() == {step.picture for step in tour.STEPS}
     assert max(sizes.values()) < 50_000
+
+
+def test_no_picture_shows_a_shorter_wait_than_a_real_console() -> None:
+    pictures = [file.read_text(encoding="utf-8") for file in (DOCS / "pictures").iterdir()]
+    waits = re.findall(r"(?:>|wait |waited |after )([\d.]+) ms", "".join(pictures))
+    assert min(map(float, waits)) >= MIN_WAIT_MS
