@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
 from paxos_engine.checks.base import (
     DURABILITY_EVENTS,
@@ -11,31 +13,38 @@ from paxos_engine.checks.base import (
     violated,
 )
 from paxos_engine.checks.history import LEARNED_IS_CHOSEN, LearnerCheck
-from paxos_engine.roles.events import AcceptedValue, Entry, Learned, Violation
+from paxos_engine.checks.validity import SUBMITTED_FIRST, ValidityCheck
+from paxos_engine.roles.events import AcceptedValue, Entry, Learned, Prepared, Proposed, Violation
 from paxos_engine.roles.values import ProposalNumber, Value
 from paxos_engine.trace.value_text import value_text
 
 
 class OutcomeCheck(InvariantCheck):
-    """Checks that one value is chosen in the textbook case, and that only that one is learned.
+    """Checks that one requested value is chosen in the textbook case, and no other is learned.
 
     Unlike `AgreementChecker`, it lets proposers share a number, and counts the votes of each value.
 
     Args:
         agreement: it observes every entry, for those who ask it what is chosen.
         quorum: the votes that choose a value.
+        wanted: the value that each proposer asks for, from its first message on. Without it,
+            any value may be chosen.
     """
 
-    watches = (AcceptedValue, Learned, *DURABILITY_EVENTS)
+    watches = (AcceptedValue, Learned, Prepared, Proposed, *DURABILITY_EVENTS)
     rules = tuple(
         rule
-        for rule in (*AgreementChecker.rules, *LearnerCheck.rules)
-        if rule.name in (ONE_VALUE, LEARNED_IS_CHOSEN)
+        for rule in (*AgreementChecker.rules, *ValidityCheck.rules, *LearnerCheck.rules)
+        if rule.name in (ONE_VALUE, SUBMITTED_FIRST, LEARNED_IS_CHOSEN)
     )
 
-    def __init__(self, agreement: AgreementChecker, quorum: int) -> None:
+    def __init__(
+        self, agreement: AgreementChecker, quorum: int, wanted: Mapping[str, Value] | None = None
+    ) -> None:
         self._agreement = agreement
         self._quorum = quorum
+        self._wanted = wanted
+        self._requested: set[Value] = set()
         self._unsynced: DurabilityTracker[tuple[AcceptedValue, int]] = DurabilityTracker()
         self._voters: dict[tuple[ProposalNumber, Value], dict[str, int]] = {}
         self._chosen: dict[Value, tuple[ProposalNumber, tuple[int, ...]]] = {}
@@ -43,6 +52,10 @@ class OutcomeCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
+        if isinstance(event, Prepared | Proposed):
+            if self._wanted is not None:
+                self._requested.add(self._wanted[entry.node])
+            return None
         if isinstance(event, Learned):
             if event.value in self._chosen:
                 return None
@@ -64,7 +77,11 @@ class OutcomeCheck(InvariantCheck):
             return None
         self._chosen[vote.value] = (vote.number, tuple(voters.values()))
         if len(self._chosen) == 1:
-            return None
+            if self._wanted is None or vote.value in self._requested:
+                return None
+            evidence = sorted(voters.values())
+            value = value_text(vote.value)
+            return new_violation(SUBMITTED_FIRST, "not requested", evidence, value=value)
         first, (number, votes) = next(iter(self._chosen.items()))
         fields = {"instance": vote.instance, "number": vote.number, "other_number": number}
         fields |= {"value": value_text(vote.value), "other": value_text(first)}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, ClassVar, Final, TypeAlias
 
 from paxos_engine.checks.agreement import AgreementChecker
@@ -16,6 +16,7 @@ from paxos_engine.roles.assembly.clone import clone
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Header, Sent, Skipped, Violation
 from paxos_engine.roles.messages import KINDS
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.values import Value
 from paxos_engine.trace.level import TraceLevel
 
 MAX_VIOLATIONS: Final = 100
@@ -113,9 +114,9 @@ class SafetyChecker:
         self.agreement.miss(hole)
         self._check_only(self.agreement)
 
-    def check_outcomes_only(self, quorum: int) -> None:
+    def check_outcomes_only(self, quorum: int, wanted: Mapping[str, Value] | None = None) -> None:
         """From now on, check only what is chosen and learned. No acceptor may have voted yet."""
-        self._check_only(OutcomeCheck(self.agreement, quorum))
+        self._check_only(OutcomeCheck(self.agreement, quorum, wanted))
         self.checks = self._active
         self.rules = OutcomeCheck.rules
 

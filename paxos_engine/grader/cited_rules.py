@@ -29,6 +29,7 @@ class LogRule(StrEnum):
 
     ONE_COMMAND = "a leader proposes one command for a number and a slot"
     ALLOWED_COMMAND = "a leader proposes for a slot only what a majority of promises allows"
+    REQUESTED_COMMAND = "a leader proposes only a requested or reported command, or the no-op"
     APPLIES_CHOSEN = "a leader applies only what a majority has voted for in one slot"
     OWN_NUMBERS = "leaders share no number"
     FREE_SLOT = "a new command gets a slot that no promise reports and no proposal uses"

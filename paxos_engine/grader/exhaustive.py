@@ -22,7 +22,7 @@ from paxos_engine.grader.messages import CRASH, TIMEOUT, Input, Message, answer_
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, Step, acceptor_names
-from paxos_engine.grader.story import Found, Move, Story, confirm, run_alone
+from paxos_engine.grader.story import Found, Move, Story, confirm, run_alone, wanted_by
 
 PROPOSERS: Final = ("L1", "L2")
 
@@ -142,6 +142,7 @@ class ExhaustiveSearch:
         self._answer_order = cache(_answer_order)
         self._votes = cache(self._votes_of)
         self._chosen = cache(self._chosen_by)
+        self._requested = cache(self._requested_by)
         self._shape = cache(self._shape_of)
         self._renamed = cache(self._renamed_state)
         self._is_live = cache(self._learns_alone)
@@ -176,7 +177,7 @@ class ExhaustiveSearch:
         cluster = visit.cluster
         first, second, *acceptors = cluster
         chosen = self._chosen(*map(self._votes, acceptors))
-        if len(chosen) > 1:
+        if len(chosen) > 1 or not chosen <= self._requested(first, second):
             self._confirm(visit, 0, ())
         inbox = self._inbox(first, second)
         for index, acceptor in enumerate(acceptors, 2):
@@ -331,6 +332,10 @@ class ExhaustiveSearch:
     def _chosen_by(self, *votes: frozenset[Message]) -> set[str]:
         counts = Counter(chain.from_iterable(votes))
         return {vote.value for vote, count in counts.items() if count > len(votes) // 2}
+
+    def _requested_by(self, *proposers: int) -> set[str]:
+        named = zip(PROPOSERS, proposers, strict=True)
+        return {wanted_by(name) for name, node in named if self._nodes[node].sent}
 
     # --- symmetry ------------------------------------------------------------------------
 

@@ -41,7 +41,13 @@ LESSONS: Final = (
         rules=(Rule.HIDES_NO_VOTE, Rule.TRUE_REPORT, CodeRule.REPORTS_HIGHEST),
         kinds=("report ignored",),
     ),
-    CitedLesson("5", "replace", "Accepted is not chosen", kinds=("none proposed",)),
+    CitedLesson(
+        "5",
+        "replace",
+        "Accepted is not chosen",
+        rules=(Rule.REQUESTED_VALUE, LogRule.REQUESTED_COMMAND),
+        kinds=("none proposed",),
+    ),
     CitedLesson("6", "highest", "Two reports", rules=(Rule.ALLOWED_VALUE, CodeRule.TAKES_HIGHEST)),
     CitedLesson(
         "7",

@@ -90,6 +90,11 @@ class Message(NamedTuple):
         """Whether a promise for one value reports a vote, or at least half of one."""
         return bool(self.value) or self.voted > NO_NUMBER
 
+    @property
+    def values(self) -> list[str]:
+        """The values or commands that it carries, also in the votes that it reports."""
+        return [self.value] if self.value else [vote.value for vote in self.votes]
+
     def matches(self, kind: Kind, number: Number) -> bool:
         """Return whether it has this kind and proposal number."""
         return self.kind == kind and self.number == number

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, message_name
+from paxos_engine.grader.blame.invented import invention_breach
 from paxos_engine.grader.cited_rules import CitedRule
 from paxos_engine.grader.log.causes import LOG_RULES, log_breach, log_cause
 from paxos_engine.grader.log.repeats import Repeat, find_repeats
@@ -120,7 +121,11 @@ def narrate(program: Program, story: Story) -> Narration:
             story, run.moves, steps, focus, breach, has_report, slots, applied, repeats
         )
     evidence = Evidence(program, run.played, story.acceptors)
-    found = evidence.rules.first_breach(run.played) if story.fault.is_unsafe else None
+    found = None
+    if story.fault.breaks_validity:
+        found = invention_breach(evidence)
+    elif story.fault.is_unsafe:
+        found = evidence.rules.first_breach(run.played)
     cause = find_cause(evidence, story)
     cause = cause._replace(lines=cause.lines or run.played[cause.step - 1].step.lines[-1:])
     focus = _focus(program, run, cause)

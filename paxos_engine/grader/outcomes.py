@@ -13,6 +13,8 @@ class Fault(StrEnum):
 
     TWO_VALUES = "two values are chosen"
     NOT_CHOSEN = "a proposer learns a value that is not chosen"
+    UNREQUESTED_VALUE = "a value that nobody has asked for is chosen"
+    UNREQUESTED_COMMAND = "a command that nobody has asked for is chosen"
     TWO_COMMANDS = "a slot has two chosen commands"
     APPLIED_NO_OP = "a leader applies the no-op"
     APPLIED_TWICE = "a leader applies a command twice"
@@ -25,6 +27,11 @@ class Fault(StrEnum):
     def is_unsafe(self) -> bool:
         """Whether it breaks the safety of Paxos."""
         return self not in (Fault.ERROR, Fault.STUCK)
+
+    @property
+    def breaks_validity(self) -> bool:
+        """Whether something is chosen that nobody has asked for."""
+        return self in (Fault.UNREQUESTED_VALUE, Fault.UNREQUESTED_COMMAND)
 
 
 class ChosenLog:

@@ -15,7 +15,7 @@ from paxos_engine.grader.messages import TIMEOUT
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import RANKS, acceptor_names
-from paxos_engine.grader.story import FaultModel, Found, Move, Run, Story, confirm
+from paxos_engine.grader.story import FaultModel, Found, Move, Run, Story, confirm, serve_clients
 
 
 def perfect_network_fault(program: Program, *, needs_all: bool = True) -> Story | None:
@@ -23,8 +23,16 @@ def perfect_network_fault(program: Program, *, needs_all: bool = True) -> Story 
     for acceptors, rank in product((3, 4, 5), RANKS):
         alone = (f"L{rank}", *acceptor_names(acceptors if needs_all else acceptors // 2 + 1))
         if story := confirm(program, Story(Fault.STUCK, acceptors, max(2, rank), (), alone)):
-            return story
+            is_stuck_log = program.is_log and story.fault is Fault.STUCK
+            return (_invented_command(program) or story) if is_stuck_log else story
     return None
+
+
+def _invented_command(program: Program) -> Story | None:
+    """Test L2 for validity. Code that always proposes X is only stuck as L1, which gets X first."""
+    run = Run(program, acceptors=3, proposers=2)
+    serve_clients(run, ("L2", "A1", "A2"), timeouts=1)
+    return run.story() if run.fault is Fault.UNREQUESTED_COMMAND else None
 
 
 def progress_run(nodes: NodeSearch, program: Program, seed: int, budget: Budget) -> None:

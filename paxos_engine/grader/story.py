@@ -7,9 +7,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
-from paxos_engine.grader.messages import CRASH, TIMEOUT, Input, Message, Number, answer_input
+from paxos_engine.grader.messages import CRASH, NO_OP, TIMEOUT, Input, Message, Number, answer_input
 from paxos_engine.grader.outcomes import ChosenLog, Fault
-from paxos_engine.grader.steps import ACCEPTOR, COMMANDS, Step, acceptor_names
+from paxos_engine.grader.steps import ACCEPTOR, COMMANDS, VALUES, Step, acceptor_names
 
 if TYPE_CHECKING:
     from paxos_engine.grader.program import Program
@@ -119,11 +119,18 @@ def rank_of(node: str) -> int:
     return int(node[1:]) if node.startswith("L") else ACCEPTOR
 
 
+def wanted_by(proposer: str) -> str:
+    """Return the `node.value` of the proposer with this name."""
+    return VALUES[rank_of(proposer) - 1]
+
+
 class Run:
     """A cluster of the user's nodes, with every message that was sent.
 
     Attributes:
         network: the messages in the order of sending, each with its number of undelivered copies.
+        requested: what has been asked for, as an ordered set. A client asks for a command with
+            a request, and a proposer for its own value with its first message.
         chosen: the chosen values, in Paxos for one value.
         log: what is chosen and applied, in a log.
         learners: the proposers that have learned a value, or the leaders that have made progress.
@@ -139,6 +146,7 @@ class Run:
         self.model = model
         self.network: dict[Move, int] = {}
         self.played: list[Played] = []
+        self.requested: dict[str, None] = {}
         self.chosen: list[str] = []
         self.log = ChosenLog()
         self.learners: set[str] = set()
@@ -164,15 +172,9 @@ class Run:
                 slots.add(message.slot)
         return sorted(slots)
 
-    @property
-    def requested(self) -> set[str]:
-        """The commands that clients have sent to any leader."""
-        return {move.message.value for move in self.moves if move.message.kind == "request"}
-
     def waiting(self, leader: str) -> list[str]:
         """Return the commands that were requested, and that a leader has not applied."""
-        waiting = self.requested.difference(self.log.applied[leader])
-        return [command for command in COMMANDS if command in waiting]
+        return [command for command in self.requested if command not in self.log.applied[leader]]
 
     def story(self) -> Story | None:
         """Return the story of this run's fault, if it has one."""
@@ -205,8 +207,8 @@ class Run:
         sent: list[Move] = []
         if step.error:
             self.fault = Fault.ERROR
-        if move.message.kind == "crash":
-            self.log.applied.pop(node, None)
+        if not move.sender:
+            self._note_event(move, step)
         for message, _ in step.sent:
             if message.kind == "apply":
                 self.fault = self.fault or self.log.apply(node, message.value)
@@ -229,6 +231,15 @@ class Run:
         self.played.append(Played(move, before, step, chosen))
         return sent
 
+    def _note_event(self, move: Move, step: Step) -> None:
+        """Note what a crash, a request or a timeout means for the checks."""
+        if move.message.kind == "crash":
+            self.log.applied.pop(move.node, None)
+        elif move.message.kind == "request":
+            self.requested[move.message.value] = None
+        elif step.sent and not self._program.is_log:
+            self.requested[wanted_by(move.node)] = None
+
     def _chooses(self, acceptor: str, vote: Message) -> bool:
         """Count a vote, and return whether it chooses something new."""
         voters = self.voters.get(vote, frozenset()) | {acceptor}
@@ -242,6 +253,8 @@ class Run:
         chosen.append(vote.value)
         if len(chosen) > 1:
             self.fault = Fault.TWO_COMMANDS if is_log else Fault.TWO_VALUES
+        elif vote.value not in self.requested and vote.value != NO_OP:
+            self.fault = Fault.UNREQUESTED_COMMAND if is_log else Fault.UNREQUESTED_VALUE
         return True
 
 
@@ -288,11 +301,9 @@ def serve_clients(run: Run, alone: tuple[str, ...], timeouts: int = MAX_TIMEOUTS
     """Run the first node, a leader, with the others on a perfect network.
 
     After each timeout, a client sends the commands one by one for as long as they are applied.
-    They are all that were ever requested, and a new one.
     """
     leader = alone[0]
-    last = max(map(COMMANDS.index, run.requested), default=0)
-    commands = COMMANDS[: max(MIN_COMMANDS, last + 2)]
+    commands = _commands_to_serve(run, leader)
 
     def exchange(given: Input) -> None:
         queue = [Move(leader, "", given)]
@@ -315,6 +326,18 @@ def serve_clients(run: Run, alone: tuple[str, ...], timeouts: int = MAX_TIMEOUTS
             return
     if len(run.log.applied[leader]) > applied_before[0]:
         run.learners.add(leader)
+
+
+def _commands_to_serve(run: Run, leader: str) -> list[str]:
+    """Return the commands that were requested so far, followed by new ones.
+
+    Each leader's new commands begin with a different one. If they always came in one order, code
+    could give each command a fixed slot, and would need no consensus.
+    """
+    last = max(map(COMMANDS.index, run.requested), default=0)
+    commands = COMMANDS[: max(MIN_COMMANDS, last + 2)]
+    first = rank_of(leader) - 1
+    return list(dict.fromkeys([*run.requested, *commands[first:], *commands[:first]]))
 
 
 def replay(program: Program, story: Story) -> Run:

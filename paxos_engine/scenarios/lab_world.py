@@ -33,7 +33,12 @@ from paxos_engine.scenarios.actions import (
 )
 from paxos_engine.scenarios.patterns import NODE
 from paxos_engine.scenarios.scripted_world import NEVER, ScriptedWorld
-from paxos_engine.scenarios.single import INSTANCE, SingleInstanceLeader, single_instance_rules
+from paxos_engine.scenarios.single import (
+    INSTANCE,
+    SingleInstanceLeader,
+    single_instance_rules,
+    wanted_value,
+)
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import RunCut
 from paxos_engine.simulation.plan import SimulationPlan
@@ -188,7 +193,9 @@ class LabWorld(ScriptedWorld):
         if rules.is_user_code:
             if not self.is_single or len(self.cluster.shape.leader_names) > MAX_USER_PROPOSERS:
                 return f"your code needs the textbook case, with 1 to {MAX_USER_PROPOSERS} leaders"
-            self.checker.check_outcomes_only(self.cluster.shape.quorums.phase2)
+            shape = self.cluster.shape
+            wanted = {name: wanted_value(rank) for rank, name in enumerate(shape.leader_names, 1)}
+            self.checker.check_outcomes_only(shape.quorums.phase2, wanted)
         self.cluster.resume(self.cluster.states(), self.classes_of(rules))
         return ""
 

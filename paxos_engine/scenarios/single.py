@@ -18,13 +18,17 @@ VALUES: Final = "XYZUVWRST"
 """The value that each leader wants, by rank."""
 
 
+def wanted_value(rank: int) -> Command:
+    """Return the value that the leader of this rank wants."""
+    return Command(CLIENT, rank, VALUES[rank - 1])
+
+
 class SingleInstanceLeader(PaxosLeader):
     """The real leader without timers, heartbeats and peers. Both phases are inherited."""
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        rank = self.election.rank
-        self.wanted = Command(CLIENT, rank, VALUES[rank - 1])
+        self.wanted = wanted_value(self.election.rank)
         self.peers = ()
         self.learner.peers = ()
         self._proposed_under = ZERO

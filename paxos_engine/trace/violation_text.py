@@ -46,6 +46,7 @@ SENTENCES: Final = {
     "not submitted": (
         "{value} is chosen< for [instance |#]{instance}>, and no client has submitted it"
     ),
+    "not requested": "{value} is chosen, but nobody has asked for it",
     "disjoint quorums": "{error}",
     # --- numbers and proposals -----------------------------------------------------------
     "foreign number": "{node} uses {number}, which belongs to {owner}",

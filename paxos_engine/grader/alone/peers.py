@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 from paxos_engine.grader.alone.rules import History, RuleChecker
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message, Number, vote_in
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import ACCEPTOR, RANKS, VALUES, acceptor_names
-from paxos_engine.grader.story import FaultModel, Move, rank_of
+from paxos_engine.grader.steps import ACCEPTOR, RANKS, acceptor_names
+from paxos_engine.grader.story import FaultModel, Move, rank_of, wanted_by
 
 SPARE_TIMEOUTS: Final = 5
 """The timeouts after the lost ones from which the numbers of rivals are taken."""
@@ -37,7 +37,7 @@ class Attempt(NamedTuple):
     @property
     def accept(self) -> Request:
         """Its request in phase 2, if the owner proposes its own value."""
-        value = VALUES[rank_of(self.owner) - 1]
+        value = wanted_by(self.owner)
         return Request(self.owner, Message("accept", self.number, value=value))
 
 

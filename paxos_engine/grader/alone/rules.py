@@ -12,17 +12,17 @@ from functools import cache, cmp_to_key
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.identity import MAX_SHARED_INTEGER
-from paxos_engine.grader.messages import TIMEOUT, Kind, Message, Number, Vote, vote_in
+from paxos_engine.grader.messages import NO_OP, TIMEOUT, Kind, Message, Number, Vote, vote_in
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
-from paxos_engine.grader.story import Move, Played
+from paxos_engine.grader.story import Move, Played, rank_of, wanted_by
 
 LARGE_NUMBER: Final = 256
 """Some runs begin above this. Each timeout on the way costs work, and may add to a node's state."""
 
 
 class Rule(StrEnum):
-    """If every node keeps all of them, no two values are chosen and none is wrongly learned."""
+    """If every node keeps all of them, only one requested value is chosen, and no other learned."""
 
     KEEPS_PROMISE = "an acceptor casts no new vote below a promise"
     PROMISES_AS_ASKED = "a promise has the number of the prepare that it answers"
@@ -30,16 +30,21 @@ class Rule(StrEnum):
     TRUE_REPORT = "a promise reports only a proposal that its acceptor has voted for"
     ONE_VALUE = "a proposer proposes one value for a number"
     ALLOWED_VALUE = "a proposer proposes only a value that a majority of promises allows"
+    REQUESTED_VALUE = "a proposer proposes only its own value or a reported one"
     LEARNS_CHOSEN = "a proposer learns only what a majority has voted for"
     OWN_NUMBERS = "proposers share no number"
     NO_ERROR = "no call fails"
 
 
 class History(NamedTuple):
-    """The promises and votes that a node has got, and what it has sent apart from nacks."""
+    """The promises and votes that a node has got, and what it has sent apart from nacks.
+
+    The leader of a log also has the `commands` that clients have sent it.
+    """
 
     heard: frozenset[Move] = frozenset()
     sent: frozenset[Message] = frozenset()
+    commands: frozenset[str] = frozenset()
 
     def sent_of(self, kind: Kind) -> list[Message]:
         """Return the messages of one kind that the node has sent, in ascending order.
@@ -87,16 +92,21 @@ class RuleChecker:
         """Return a node's history after a step, and the first rule that the step breaks."""
         breach = Breach(Rule.NO_ERROR, move.message) if step.error else None
         if move.message.kind in ("promise", "accepted"):
-            history = History(history.heard | {move}, history.sent)
+            history = History(history.heard | {move}, history.sent, history.commands)
+        elif move.message.kind == "request":
+            history = history._replace(commands=history.commands | {move.message.value})
+        invention = None
         for message, _ in step.sent:
             if breach is None and (rule := self._broken_rule(history, move.message, message)):
                 breach = Breach(rule, message)
+            if message.kind == "accept" and not self._was_given(history, move.node, message.value):
+                invention = Breach(Rule.REQUESTED_VALUE, message)
             if message.kind not in ("nack", "learn"):
-                history = History(history.heard, history.sent | {message})
-        return history, breach
+                history = History(history.heard, history.sent | {message}, history.commands)
+        return history, breach or invention
 
     def first_breach(self, run: Sequence[Played]) -> FirstBreach | None:
-        """Return the first step of a run that breaks a rule.
+        """Return the first step of a run that breaks a rule on which agreement rests.
 
         A shared number counts only once it has two values, since acceptors may make up for it.
         """
@@ -104,7 +114,7 @@ class RuleChecker:
         proposed: dict[Number, str] = {}
         for count, (move, _, step, _) in enumerate(run, 1):
             histories[move.node], breach = self.check(histories[move.node], move, step)
-            if breach:
+            if breach and breach.rule is not Rule.REQUESTED_VALUE:
                 return FirstBreach(count, 0, breach.rule, breach.message)
             for message in step.messages:
                 if message.kind != "accept":
@@ -153,6 +163,14 @@ class RuleChecker:
         if not self._is_allowed(history, accept.number, accept.value):
             return Rule.ALLOWED_VALUE
         return None
+
+    def _was_given(self, history: History, proposer: str, value: str) -> bool:
+        """Return whether a value is the proposer's own, a client's, a reported one or the no-op."""
+        if value == NO_OP or value in history.commands:
+            return True
+        if value == wanted_by(proposer) and not self._program.requests(rank_of(proposer)):
+            return True  # a leader that gets requests has no value of its own
+        return any(answer.value == value for _, _, answer in history.heard)
 
     def _is_allowed(self, history: History, number: Number, value: str) -> bool:
         """Return whether the proposer knows that `value` is safe at `number`.

@@ -182,7 +182,7 @@ def _swapped(visit: _Visit, one: str, other: str) -> _Visit:
     def renamed(moves: Iterable[Move]) -> list[Move]:
         return [Move(node, names.get(sender, sender), message) for node, sender, message in moves]
 
-    history = History(frozenset(renamed(visit.history.heard)), visit.history.sent)
+    history = visit.history._replace(heard=frozenset(renamed(visit.history.heard)))
     return _Visit(visit.state, history, tuple(renamed(visit.moves)))
 
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.idle import with_idle_statement
+from paxos_engine.grader.blame.invented import invention_cause
 from paxos_engine.grader.blame.stuck import stuck_cause
 from paxos_engine.grader.blame.unsafe import error_cause, unsafe_cause
 from paxos_engine.grader.identity import MAX_SHARED_INTEGER
@@ -25,6 +26,8 @@ def find_cause(evidence: Evidence, story: Story) -> Cause:
             cause = error_cause(evidence)
         elif story.fault is Fault.STUCK:
             cause = stuck_cause(evidence, story)
+        elif story.fault.breaks_validity:
+            cause = invention_cause(evidence)
         else:
             cause = unsafe_cause(evidence)
         return _with_identity_hint(evidence, with_idle_statement(evidence, cause))

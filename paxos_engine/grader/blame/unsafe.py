@@ -208,10 +208,12 @@ def _reused_number(evidence: Evidence, first: Sent, again: Sent, both: str) -> C
             text += f" so it uses {name} again and proposes {both}"
             recorder = trace.recorder(step)
             lines = lines_of(recorder and trace.caller(recorder), recorder, again)
-            return Cause(step, "number repeated", text, lines, Rule.ONE_VALUE)
-    text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
-    lines = lines_of(trace.number_origin(again.step, again.message), again)
-    return Cause(again.step, "number repeated", text, lines, Rule.ONE_VALUE)
+            break
+    else:
+        step = again.step
+        text = f"{node} begins a new attempt with {name} again, and proposes {both} under it"
+        lines = lines_of(trace.number_origin(step, again.message), again)
+    return Cause(step, "number repeated", text, lines, Rule.ONE_VALUE)
 
 
 def _guards_of_proposal(evidence: Evidence, first: Sent, second: Sent) -> list[Point]:
@@ -242,6 +244,8 @@ def _shared_number(evidence: Evidence, first: Sent, second: Sent) -> Cause:
         for proposal in (first, second)
     )
     common = sorted(ones.keys() & others.keys())
+    if not common:  # phase 1 was skipped, which is safe only if the lowest number has one owner
+        return too_few(evidence, first if others else second, number)
     earlier, later = sorted((ones[common[0]], others[common[0]]))
     name = number_text(number)
     if crashes := evidence.crashes_that_matter(earlier, later):

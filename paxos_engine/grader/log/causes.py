@@ -1,7 +1,7 @@
 """Finds the step at which a log goes wrong, and the rule that it breaks.
 
-A fault within the first slot may get its line from `guesses.py`. Otherwise only the messages count,
-and no line is named.
+A fault within the first slot may get its line from `guesses.py`. A command that nobody has asked
+for gets it from `blame/invented.py`. Otherwise only the messages count, and no line is named.
 """
 
 from __future__ import annotations
@@ -10,7 +10,9 @@ from collections import defaultdict
 from typing import Final
 
 from paxos_engine.grader.alone.rules import FirstBreach, Rule, RuleChecker
+from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
+from paxos_engine.grader.blame.invented import invention_breach
 from paxos_engine.grader.cited_rules import CitedRule, LogRule
 from paxos_engine.grader.log.first_slot import FirstSlot, played_in_slot
 from paxos_engine.grader.log.guesses import first_slot_guess
@@ -24,6 +26,7 @@ LOG_RULES: Final[dict[Rule, CitedRule]] = {
     **{rule: rule for rule in Rule},
     Rule.ONE_VALUE: LogRule.ONE_COMMAND,
     Rule.ALLOWED_VALUE: LogRule.ALLOWED_COMMAND,
+    Rule.REQUESTED_VALUE: LogRule.REQUESTED_COMMAND,
     Rule.LEARNS_CHOSEN: LogRule.APPLIES_CHOSEN,
     Rule.OWN_NUMBERS: LogRule.OWN_NUMBERS,
 }
@@ -32,6 +35,8 @@ LOG_RULES: Final[dict[Rule, CitedRule]] = {
 
 def log_breach(program: Program, run: Run) -> FirstBreach | None:
     """Return the first step whose messages break a rule in any slot."""
+    if run.fault is Fault.UNREQUESTED_COMMAND:
+        return invention_breach(Evidence(program, run.played, len(run.acceptors)))
     rules = RuleChecker(FirstSlot(program), len(run.acceptors))
     breaches = []
     for slot in run.slots or [1]:
@@ -69,6 +74,9 @@ def _first_unfounded_apply(run: Run) -> FirstBreach | None:
 def log_cause(program: Program, story: Story, run: Run, breach: FirstBreach | None) -> Cause:
     """Return the cause of a story that has been played in `run`, and has this first `breach`."""
     fault = story.fault
+    if breach and fault.breaks_validity:
+        cause = find_cause(Evidence(program, run.played, story.acceptors), story)
+        return cause._replace(rule=LOG_RULES[breach.rule])
     if guess := first_slot_guess(program, story, run, breach):
         return guess._replace(rule=LOG_RULES[breach.rule]) if breach and fault.is_unsafe else guess
     if fault is Fault.ERROR:
@@ -196,6 +204,9 @@ def _stall(evidence: Evidence, run: Run, leader: str, begin: int, end: int) -> C
     if proposals:
         return _unfinished(evidence, proposals[-1], end)
     prepared = [sent.step for sent in evidence.sent("prepare", node=leader) if sent.step <= end]
+    if accepts and not prepared:
+        text = f"{leader} skips phase 1, and proposes nothing for slot {slot}"
+        return Cause(begin, "slot left out", text, (), LogRule.FINISHES)
     promises = evidence.steps(leader, max(prepared, default=begin), end, "promise")
     if len({evidence.move(step).sender for step in promises}) < run.majority:
         text = f"{leader} gets no majority of promises after this timeout, nor after a later one"
