@@ -9,8 +9,10 @@ from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
-from paxos_engine.grader.narration import Narration
+from paxos_engine.grader.narration import Focus, Narration
 from paxos_engine.grader.outcomes import Fault
+from paxos_engine.grader.steps import ACCEPTOR
+from paxos_engine.grader.story import rank_of
 
 
 class CitedLesson(NamedTuple):
@@ -39,7 +41,7 @@ LESSONS: Final = (
         "adopt",
         "A second leader",
         rules=(Rule.HIDES_NO_VOTE, Rule.TRUE_REPORT, CodeRule.REPORTS_HIGHEST),
-        kinds=("report ignored",),
+        kinds=("report ignored", "wrong value learned"),
     ),
     CitedLesson(
         "5",
@@ -97,14 +99,29 @@ LESSONS: Final = (
     CitedLesson("16", "retry", "Pay only once", rules=(LogRule.APPLIES_ONCE,)),
 )
 
+_LOST_IN_CRASH: Final = ("forgotten", "not saved", "saved late", "saved early", "not restored")
+"""The kinds of cause that blame a save or a restart."""
+
 
 def lesson_for(narration: Narration) -> CitedLesson | None:
     """Return the lesson about a story's cause. An error that breaks no rule of Paxos has none."""
     focus = narration.focus
-    rule = focus.rule or (narration.breach.rule if narration.breach else None)
+    breached = narration.breach.rule if narration.breach else None
+    rule = _rule_about_crashes(focus) or focus.rule or breached
     by_kind = [lesson for lesson in LESSONS if focus.kind in lesson.kinds]
     by_rule = [lesson for lesson in LESSONS if rule in lesson.rules]
     if fitting := by_kind or by_rule:
         return fitting[0]
     # Any other stall lacks a message of the two phases.
     return _FIRST if narration.story.fault is Fault.STUCK else None
+
+
+def _rule_about_crashes(focus: Focus) -> CodeRule | None:
+    """Return what has to survive a crash, if a save or a restart is the cause.
+
+    The node may go on to break any other rule, but that rule's lesson would not help.
+    """
+    is_lost = focus.kind in _LOST_IN_CRASH
+    if rank_of(focus.node) == ACCEPTOR:
+        return CodeRule.SAVES_PROMISE if is_lost or focus.method == "__init__" else None
+    return CodeRule.SAVES_NUMBER if is_lost else None

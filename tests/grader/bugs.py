@@ -114,7 +114,7 @@ _COUNTERS: Final = {
         "prior_id > self.best_id",
         "prior_id >= self.best_id",
     ),
-    "it waits for one more": ("no learn", "accepted_by) >= self", "accepted_by) > self"),
+    "it waits for one more": ("large quorum", "accepted_by) >= self", "accepted_by) > self"),
     "a retry skips phase 1": (
         "no quorum",
         'self.phase = "prepare"',

@@ -33,7 +33,8 @@ pytestmark = pytest.mark.usefixtures("forked_children")
         (
             {">= self.majority": "> self.majority"},
             5,
-            "L1 has got promise (1, 1) from A1 and A2, a majority, but sends no accept",
+            "L1 has got promise (1, 1) from A1 and A2, a majority, but sends no accept"
+            " until it hears from A3 too",
         ),
     ],
 )

@@ -6,12 +6,15 @@ from pathlib import Path
 
 import pytest
 
+from benchmarks.grading.log_variants import UNSAFE, log_variant
+from benchmarks.grading.paxos_variants import variant
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
 from paxos_engine.grader.lessons import LESSONS
 from paxos_engine.grader.narration import narrate
+from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import Grade
-from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.commands.reports.grade import GradeReport, grade_with_progress
 from paxos_tui.course.pages import pseudocode
 from tests.grader.files import loaded
 from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
@@ -100,3 +103,34 @@ def test_the_report_names_the_lesson(tmp_path: Path, edits, script: str, name: s
         assert report.as_data()["story"]["lesson"] == name
         assert (f"paxos-tui learn {name}" in " ".join(report.lines())) == bool(name)
         assert ("See lesson" in " ".join(report.lines(with_command=False))) == bool(name)
+
+
+ALL = "== len(self.node.acceptors)"
+RESTORE = "self.promised, self.voted, self.vote ="
+SWAPPED = {RESTORE: "self.voted, self.promised, self.vote ="}
+TESTS_THE_NUMBER = {"_, value =": "voted, value =", "value or": "value if voted > NOTHING else"}
+
+MISTAKES = {
+    "waits for all promises": (variant({">= self.majority": ALL}), "majority"),
+    "waits for all votes": (variant({"voters) >= self.majority": f"voters) {ALL}"}), "majority"),
+    "log: waits for all promises": (log_variant({">= self.majority": ALL}), "majority"),
+    "log: waits for all votes": (log_variant({"]) >= self.majority": f"]) {ALL}"}), "majority"),
+    "a swapped restore makes it propose None": (variant(SWAPPED | TESTS_THE_NUMBER), "disk"),
+    "a swapped restore": (variant(SWAPPED), "disk"),
+    "a swapped save raises": (
+        variant({"self.voted, self.vote))": "self.vote, self.voted))"}),
+        "disk",
+    ),
+    "learns its own value": (variant({"learn(self.proposal)": "learn(self.node.value)"}), "adopt"),
+    "log: a promise is not saved": (log_variant(UNSAFE["a promise is not saved"]), "disk"),
+}
+
+
+@pytest.mark.usefixtures("forked_children")
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("name", MISTAKES)
+def test_the_lesson_is_about_the_mistake_and_not_its_symptom(tmp_path: Path, name: str) -> None:
+    source, lesson = MISTAKES[name]
+    (tmp_path / "mine.py").write_text(source)
+    with Program(tmp_path / "mine.py") as program:
+        assert grade_with_progress(program).as_data()["story"]["lesson"] == lesson

@@ -68,7 +68,8 @@ CASES = {
     "set: it waits for all": (
         {"2 * len(missing) < len(everyone)": "not missing  # here"},
         ALONE,
-        "L1 has got promise 11 from A1 and A2, a majority, but sends no accept",
+        "L1 has got promise 11 from A1 and A2, a majority, but sends no accept"
+        " until it hears from A3 too",
     ),
     "set: it discards the number": (
         {TICK: "self.missing.discard(n)  # here"},

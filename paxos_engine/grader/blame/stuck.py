@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from itertools import pairwise, product
+from itertools import chain, pairwise, product
 from typing import Final
 
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of, message_name
@@ -18,8 +18,16 @@ from paxos_engine.grader.blame.execution_trace import (
 )
 from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
 from paxos_engine.grader.blame.statements import is_attribute
-from paxos_engine.grader.messages import TIMEOUT, Kind, Message, method_name, number_text
-from paxos_engine.grader.story import MAX_DELIVERIES, Story
+from paxos_engine.grader.messages import (
+    TIMEOUT,
+    Kind,
+    Message,
+    answer_input,
+    method_name,
+    number_text,
+)
+from paxos_engine.grader.steps import Step, acceptor_names
+from paxos_engine.grader.story import MAX_DELIVERIES, Story, rank_of
 from paxos_engine.trace.wording import listed
 
 _MESSAGE: Final = re.compile(r"prepare|promise|accept|learn|nack|[(\[{]|^'[XYZ]'$", re.IGNORECASE)
@@ -133,9 +141,34 @@ def _with_line(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
         cause = _leftover(evidence, stall, attempt, trace, test)
         if cause := cause or _uncounted(evidence, stall, attempt, trace):
             return cause
+        stall = _with_awaited_answers(evidence, stall, attempt)
     if test and (cause := _behind_test(evidence, stall, trace, test)):
         return cause
     return stall._replace(lines=lines_of(test, *sends) or lines_of(*points[-1:]))
+
+
+def _with_awaited_answers(evidence: Evidence, stall: Cause, attempt: range) -> Cause:
+    """Call a stall a large quorum if the proposer goes on once more acceptors answer."""
+    program = evidence.program
+    (node, _, answer), _, step, _ = evidence.played[stall.step - 1]
+    running = {evidence.move(count).node for count in attempt}
+    absent = [name for name in acceptor_names(evidence.acceptors) if name not in running]
+    next_kind = "accept" if answer.kind == "promise" else "learn"
+
+    def goes_on(step: Step) -> bool:
+        # The leader of a log proposes only when it has a command.
+        requests = [program.step(step.after, given) for given in program.requests(rank_of(node))]
+        sent = chain(step.messages, *(request.messages for request in requests))
+        return any(message.kind == next_kind for message in sent)
+
+    if goes_on(step):
+        return stall
+    for count, acceptor in enumerate(absent, 1):
+        step = program.step(step.after, answer_input(acceptor, answer))
+        if goes_on(step):
+            text = f"{stall.text} until it hears from {listed(absent[:count])} too"
+            return stall._replace(kind="large quorum", text=text)
+    return stall
 
 
 def _refusal(evidence: Evidence, stall: Cause, attempt: range, trace: ExecutionTrace) -> Cause:

@@ -91,8 +91,10 @@ def error_cause(evidence: Evidence) -> Cause:
     trace = evidence.trace(node)
     is_proposing = any(_ACCEPT.search(point.statement.code) for point in trace.of(last)[-1:])
     if is_proposing and (point := trace.none_origin(last, prepares[-1].step)):
-        if (promise := evidence.origin(point.step)).message.voted > NO_NUMBER:
-            return _then_fails(evidence, _false_report(evidence, promise), point)
+        for arrival in reversed(evidence.steps(node, prepares[-1].step, point.step, "promise")):
+            promise = evidence.origin(arrival)
+            if promise.message.voted > NO_NUMBER and not promise.message.value:
+                return _then_fails(evidence, _false_report(evidence, promise), point)
         text = f"{node} takes None from a promise without a vote, and proposes it"
         return _then_fails(evidence, Cause(point.step, "none proposed", text, lines_of(point)))
     name = number_text(message.number)
