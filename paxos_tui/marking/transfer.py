@@ -47,6 +47,7 @@ class Transfer:
         replaced: those who had another mark before.
         kept: those who have another mark, and keep it.
         to_check: those whose mark is entered, but may be too low through no fault of theirs.
+        doubtful_passes: those whose mark is entered for a file that passes, but breaks a rule.
         skeletons: those whose mark is entered for an untouched skeleton.
         left_out: those who seem to be on both sides, but get no mark.
     """
@@ -57,6 +58,7 @@ class Transfer:
     replaced: list[Difference] = field(default_factory=list)
     kept: list[Difference] = field(default_factory=list)
     to_check: list[Notice] = field(default_factory=list)
+    doubtful_passes: list[Notice] = field(default_factory=list)
     skeletons: list[Notice] = field(default_factory=list)
     left_out: list[Notice] = field(default_factory=list)
     only_in_download: list[Notice] = field(default_factory=list)
@@ -116,6 +118,8 @@ def _enter(transfer: Transfer, result: Result, student: Enrolled, *, keep_marks:
         transfer.skeletons.append(Notice(student))
     if reason := _reason_to_check(result):
         transfer.to_check.append(Notice(student, reason))
+    if result.mark.verdict == "passed" and result.mark.doubts:
+        transfer.doubtful_passes.append(Notice(student, " ".join(result.mark.doubts)))
 
 
 def _reason_to_withhold(result: Result) -> str:

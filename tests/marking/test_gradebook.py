@@ -241,6 +241,18 @@ def test_a_mark_that_may_be_too_low_through_our_fault_is_listed(tmp_path, levels
     assert [notice["reason"] for notice in data["to_check"]] == reasons
 
 
+@pytest.mark.parametrize("doubts", [(), ("It breaks a rule.",)])
+def test_a_pass_that_breaks_a_rule_gets_its_mark_and_is_listed(tmp_path, doubts):
+    (row,) = report_of(Mark("passed", level=6, doubts=doubts)).rows
+    row = row._replace(submission=replace(row.submission, student=Student("zd1")))
+    report = GradebookReport("copy", transfer_marks([row], _read(tmp_path, WORKSHEET)))
+    data = report.as_data()
+    assert data["filled"] == 1
+    assert [notice["reason"] for notice in data["to_check"]] == list(doubts)
+    title = "Check before the import, since the file passes but breaks a rule:"
+    assert (title in report.lines()) == bool(doubts)
+
+
 def test_headings_may_have_spaces_that_do_not_break(tmp_path):
     text = CANVAS.replace("Points Possible", "Points\xa0Possible").replace("SIS ", "SIS\xa0")
     assert _fill(_read(tmp_path, text, "paxos"), [("zd1",)])[0][0] == "1.67"

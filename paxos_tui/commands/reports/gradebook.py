@@ -49,7 +49,7 @@ class GradebookReport:
             "matched_by_name": list(map(_student_data, transfer.by_name)),
             "replaced": list(map(_difference_data, transfer.replaced)),
             "kept": list(map(_difference_data, transfer.kept)),
-            "to_check": list(map(_notice_data, transfer.to_check)),
+            "to_check": list(map(_notice_data, transfer.to_check + transfer.doubtful_passes)),
             "skeletons": list(map(_notice_data, transfer.skeletons)),
             "warnings": self._warnings(),
         }
@@ -91,6 +91,9 @@ class GradebookReport:
             lists["An earlier mark was kept"].append(f"{_label(student)}: {old}, not {new}")
         for notice in transfer.to_check:
             title = "Check before the import, since the mark may be too low"
+            lists[title].append(f"{_label(notice.student)}: {notice.reason}")
+        for notice in transfer.doubtful_passes:
+            title = "Check before the import, since the file passes but breaks a rule"
             lists[title].append(f"{_label(notice.student)}: {notice.reason}")
         for notice in transfer.skeletons:
             lists["The mark is for an untouched skeleton"].append(_label(notice.student))
