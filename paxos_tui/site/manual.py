@@ -97,6 +97,8 @@ def _render(text: str, published: Collection[str]) -> str:
             _retarget(child, published)
     title = text.partition("\n")[0].removeprefix("# ")
     body = markdown.renderer.render(tokens, markdown.options, {})
+    # The arrow keys scroll a wide code block or table only if it can get the focus.
+    body = re.sub("<(pre|table)>", r'<\1 tabindex="0">', body)
     return TEMPLATE.format(title=html.escape(title), body=body)
 
 

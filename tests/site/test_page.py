@@ -91,3 +91,10 @@ wheel.write_wheel(Path())
     assert (target / wheel.name).read_bytes() == wheel.read_bytes()
     play = [sys.executable, "-m", "paxos_tui", "play", "S04", "--headless"]
     assert b"as expected, safe" in subprocess.check_output(play, cwd=target)
+
+
+def test_the_keyboard_reaches_every_code_block_and_table_of_the_manual(tmp_path):
+    write_manual(tmp_path, "program.whl")
+    pages = "".join(page.read_text(encoding="utf-8") for page in tmp_path.glob("*.html"))
+    tags = set(re.findall(r"<(?:pre|table)\b[^>]*>", pages))
+    assert tags == {'<pre tabindex="0">', '<table tabindex="0">'}
