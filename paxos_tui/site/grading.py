@@ -10,11 +10,20 @@ from typing import Any, Final
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.responder import Responder
 from paxos_engine.grader.steps import EXIT_CODE, IN_USER_CODE, LINE, CodeError, GraderError
-from paxos_tui.commands.reports.grade import GradeReport, grade_with_progress
+from paxos_tui.commands.reports.grade import (
+    MAX_WIDTH,
+    MIN_WIDTH,
+    GradeReport,
+    fixed_width,
+    grade_with_progress,
+)
 from paxos_tui.site.messages import Send
 from paxos_tui.text import visible
 
 FILE: Final = Path("mine.py")
+
+WIDTHS: Final = range(MAX_WIDTH, MIN_WIDTH - 1, -10)
+"""The page gets the report in each of these widths, since a phone may be turned at any time."""
 
 REPORTED_CALLS: Final = 100
 """A line is reported only in its first calls, because a message takes longer than most calls."""
@@ -66,7 +75,7 @@ def grade(source: str, send: Send) -> GradeReport | None:
     try:
         program = Program(FILE, responder=WatchedResponder(send))
         report = grade_with_progress(program, lambda *progress: send("progress", progress))
-        text = "\n".join(report.lines(with_command=False))
+        layouts = [{"columns": width, "text": _report_text(report, width)} for width in WIDTHS]
         line = report.as_data()["line"]
     except CodeError as error:
         text = f"The code cannot be loaded: {visible(str(error), full=True)}"
@@ -75,6 +84,17 @@ def grade(source: str, send: Send) -> GradeReport | None:
         text = f"The grader has failed, which says nothing about the code: {error}"
         send("verdict", {"text": text})
     else:
-        send("verdict", {"text": text, "line": line, "hasStory": report.opens_in_lab})
+        verdict = {
+            "text": layouts[0]["text"],
+            "layouts": layouts,
+            "line": line,
+            "hasStory": report.opens_in_lab,
+        }
+        send("verdict", verdict)
         return report
     return None
+
+
+def _report_text(report: GradeReport, columns: int) -> str:
+    with fixed_width(columns):
+        return "\n".join(report.lines(with_command=False))

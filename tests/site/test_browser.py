@@ -450,6 +450,19 @@ async def test_a_long_verdict_begins_on_the_screen_at_every_size(root, tmp_path)
                 await phone.evaluate(f"{report}.scrollTop = 9999")
 
 
+async def test_the_report_takes_the_widest_layout_that_fits(root, tmp_path):
+    layouts = [{"columns": width, "text": f"{width} columns"} for width in (80, 50, 40)]
+    message = json.dumps(["verdict", {"text": "", "layouts": layouts}])
+    worker = Answer(200, SCRIPT, f"postMessage({json.dumps(message)})".encode())
+    with faulty_host(root, lambda path: worker if path.endswith("/worker.js") else None) as link:
+        async with on_phone(tmp_path, f"{link}a/paxos/#grade") as phone:
+            await opened(phone, "#grade")
+            await click(phone, "#grade")
+            for size, width in ((UPRIGHT, 50), (SIDEWAYS, 80), ((280, 480), 40), ((1366, 657), 80)):
+                await resize(phone, size)
+                await see_hint(phone, f"{width} columns", "#report")
+
+
 async def test_the_progress_bar_counts_megabytes(root, tmp_path):
     released = threading.Event()
 

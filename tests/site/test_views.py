@@ -246,6 +246,9 @@ def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page
     page.send("grade", source)
     verdict = page.take("verdict")
     assert verdict["text"].startswith("verdict  NOT SAFE")
+    widths = {layout["columns"]: layout["text"].splitlines() for layout in verdict["layouts"]}
+    assert list(widths) == [80, 70, 60, 50, 40]
+    assert all(max(map(len, lines)) <= width for width, lines in widths.items())
     assert "self.reports[len(" in source.splitlines()[verdict["line"] - 1]
     assert (verdict["hasStory"], "--lab" in verdict["text"]) == (True, False)
     assert 0 <= page.take("progress")[0] < 1

@@ -9,6 +9,7 @@ import shlex
 import shutil
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from itertools import groupby, pairwise
 from typing import Any, Final, TypeAlias
@@ -50,6 +51,7 @@ HEADLINES: Final = {
     "incomplete": "INCOMPLETE",
 }
 
+MIN_WIDTH: Final = 40
 MAX_WIDTH: Final = 80
 MIN_EVENT_WIDTH: Final = 20
 MAX_SENDS_WIDTH: Final = 36
@@ -61,6 +63,8 @@ MAX_STEPS_OF_ATTEMPT: Final = 20
 
 _ENUM: Final = re.compile(r"<\w+\.\w+: [^<>]*>")
 """The `repr` of an enum's member, which is no Python expression."""
+
+_fixed_width: Final = ContextVar("fixed_width", default=0)
 
 OnProgress: TypeAlias = Callable[[float, str], None]
 """Called with the share of the work that is done, from 0 to 1, and with what is being searched."""
@@ -278,12 +282,13 @@ class GradeReport:
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
         focus = narration.focus
         if focus.kind == "error":
-            yield f"Step {focus.step} fails, {focus.where}."
+            yield from wrapped("", f"Step {focus.step} fails, {focus.where}.")
         elif focus.kind == "forgotten":
-            yield f"Step {focus.step} shows the cause: compare what is saved with what is restored."
+            advice = "compare what is saved with what is restored"
+            yield from wrapped("", f"Step {focus.step} shows the cause: {advice}.")
             yield from wrapped("  ", f"{focus.detail}.")
         else:
-            yield f"Step {focus.step} is the cause, {focus.where}."
+            yield from wrapped("", f"Step {focus.step} is the cause, {focus.where}.")
             yield from wrapped("  ", f"{focus.detail}.")
         yield from self._source_line(focus.line)
         if focus.rule:
@@ -557,7 +562,17 @@ def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Itera
 def report_width() -> int:
     """Return the columns that a report may use."""
     columns = shutil.get_terminal_size().columns if sys.stdout.isatty() else MAX_WIDTH
-    return max(40, min(MAX_WIDTH, columns))
+    return _fixed_width.get() or max(MIN_WIDTH, min(MAX_WIDTH, columns))
+
+
+@contextlib.contextmanager
+def fixed_width(columns: int) -> Iterator[None]:
+    """Lay reports out for this many columns, whatever the terminal has."""
+    token = _fixed_width.set(columns)
+    try:
+        yield
+    finally:
+        _fixed_width.reset(token)
 
 
 def _fits(line: str) -> bool:

@@ -5,7 +5,7 @@ import { Draft } from "./draft.js";
 import { download } from "./terminal.js";
 
 /** @import { Ace } from "ace-builds" */
-/** @import { Python, Verdict } from "./python.js" */
+/** @import { Layout, Python, Verdict } from "./python.js" */
 /** @import { Store } from "./storage.js" */
 
 /** @typedef {{ draft: Draft, session: Ace.EditSession }} Exercise */
@@ -55,6 +55,8 @@ export class Grader {
   #marker = null;
   #gradedText = "";
   #isGrading = false;
+  /** @type {Layout[]} The report in several widths, the widest first. */
+  #layouts = [];
 
   /**
    * @param {Python} python
@@ -86,6 +88,7 @@ export class Grader {
     exerciseMenu.onchange = () => {
       location.hash = `grade=${exerciseMenu.value}`;
     };
+    new ResizeObserver(() => this.#fitReport()).observe($("#report"), { box: "border-box" });
   }
 
   /**
@@ -183,15 +186,26 @@ export class Grader {
   }
 
   /** @param {Verdict} verdict */
-  showVerdict({ text, line, hasStory }) {
+  showVerdict({ text, layouts = [], line, hasStory }) {
     const wasAwaited = this.#isGrading;
     if (!hasStory) this.python.stop();
     this.showProgress(null, "");
     $("#report").textContent = text;
+    this.#layouts = layouts;
+    this.#fitReport();
     $("#story").hidden = !hasStory;
     this.#mark(this.editor.getValue() === this.#gradedText ? line : null);
     $("#report").scrollTop = 0;
     if (wasAwaited) $("#report").scrollIntoView({ block: "nearest" });
+  }
+
+  /** Shows the widest layout that fits. The browser would wrap a step into the step numbers. */
+  #fitReport() {
+    const report = $("#report");
+    const letterWidth = parseFloat(getComputedStyle(report).paddingLeft); // 1ch on each side
+    const room = report.clientWidth / letterWidth - 2;
+    const layout = this.#layouts.find(({ columns }) => columns <= room) ?? this.#layouts.at(-1);
+    if (layout && layout.text !== report.textContent) report.textContent = layout.text;
   }
 
   /** @param {number | null | undefined} line */

@@ -7,7 +7,8 @@ const STACK_OVERFLOW = /call stack size|too much recursion/i;
 const ENDLESS_RECURSION =
   "the recursion is too deep. A function probably calls itself without end, directly or through others";
 
-/** @typedef {{ text: string, line?: number | null, hasStory?: boolean }} Verdict */
+/** @typedef {{ columns: number, text: string }} Layout */
+/** @typedef {{ text: string, layouts?: Layout[], line?: number | null, hasStory?: boolean }} Verdict */
 
 export class Python {
   /** @type {Worker | null} */
