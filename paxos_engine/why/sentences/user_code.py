@@ -10,7 +10,7 @@ from typing import Final
 SENTENCES: Final = {
     "holds": "{value} is chosen. In a correct Paxos that is final.",
     "holds now": "{value} is chosen. In a correct Paxos that is final.",
-    "free": "They reported no vote, and {leader} proposed its own value.",
+    "free": "They reported no vote, and {leader} proposed {value}.",
     "prepares": "{leader} has asked for promises under {number}, and has not proposed since.",
     "follows nobody": "{leader} is a leader. It has sent no request since it started.",
     "does not lead": "{leader} is a leader. It has sent no request since it started.",

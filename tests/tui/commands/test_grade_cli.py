@@ -254,6 +254,16 @@ async def test_enter_does_not_call_another_style_wrong(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+async def test_enter_does_not_call_an_invented_value_the_proposers_own(tmp_path: Path) -> None:
+    with loaded(tmp_path, {"self.node.value": '"X"'}) as program:
+        lab = Lab.single(rules_of(program))
+        lab.do("claim L2", "deliver prepare L2->*", "deliver promise *->L2")
+        async with open_lab(LabTimeline(lab)) as console:
+            text = " ".join((await console.why("enter")).split())
+    assert "They reported no vote, and L2 proposed 'X'." in text
+
+
+@pytest.mark.slow
 @pytest.mark.usefixtures("make_app")  # it ignores quitting, and keeps saved files in `tmp_path`
 @pytest.mark.parametrize(
     "edits",
