@@ -10,11 +10,17 @@ from typing import Final
 
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
+from paxos_engine.checks.validity import SUBMITTED_FIRST
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.event_text import event_clauses
 from paxos_engine.trace.milestones import instance_of
 
 _RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
+
+_WITHOUT_CLIENTS: Final = {
+    SUBMITTED_FIRST: "Only the node.value of a proposer that has started may be chosen."
+}
+"""The sentences that differ for a user's own Paxos."""
 
 MAX_LINES: Final = 12
 """Maximum length of an explanation, so that it fits on one screen."""
@@ -40,7 +46,7 @@ def explain(
     wanted = set(violation.evidence)
     by_seq = {entry.seq: entry for entry in entries if entry.seq in wanted}
     found = [by_seq[seq] for seq in sorted(by_seq)]
-    lines = [*_rule(violation), f"Here, {violation.text}.", *causes]
+    lines = [*_rule(violation, has_clients), f"Here, {violation.text}.", *causes]
     if hole:
         lines.append(warn_of(hole))
     missing = sorted(wanted - by_seq.keys())
@@ -59,11 +65,12 @@ def warn_of(hole: str) -> str:
     return f"The trace has a hole before that: {hole}. What is missing there may refute this."
 
 
-def _rule(violation: Violation) -> list[str]:
+def _rule(violation: Violation, has_clients: bool) -> list[str]:
     rule = _RULES.get(violation.rule)
     if rule is None:
         return [f"Violated: {violation.rule}."]
-    return [f"Violated: {rule.name} ({rule.source}).", rule.sentence]
+    sentence = rule.sentence if has_clients else _WITHOUT_CLIENTS.get(rule.name, rule.sentence)
+    return [f"Violated: {rule.name} ({rule.source}).", sentence]
 
 
 def last_instance(found: list[Entry]) -> int | None:

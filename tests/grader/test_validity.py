@@ -8,6 +8,7 @@ import pytest
 
 from benchmarks.grading.log_variants import log_variant
 from benchmarks.grading.paxos_variants import variant
+from paxos_engine.checks.explain import explain
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.lab import play_story, rules_of
@@ -57,6 +58,7 @@ def test_an_invented_value_is_unsafe_and_its_line_is_named(tmp_path, name):
             lab = play_story(program, story, story.moves)
             assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(story.moves)]
             assert lab.violations[0].text.endswith("is chosen, but nobody has asked for it")
+            assert "client" not in " ".join(explain(lab.violations[0], [], has_clients=False))
 
 
 @pytest.mark.parametrize(
