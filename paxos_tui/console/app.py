@@ -448,7 +448,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         if self._scheduler.key_waits:
             return  # it came during this frame
         faults = fault_fingerprint(self.timeline.view)
-        if self._frame_rate.is_due(state, covered=is_covered, live=is_live, faults=faults):
+        is_paused = not self.timeline.is_flowing
+        if self._frame_rate.is_due(
+            state, covered=is_covered, live=is_live, paused=is_paused, faults=faults
+        ):
             self._scheduler.on_paint_started()
             self.main.show(self.timeline, notes)
             self.call_after_refresh(self._end_painting)

@@ -28,6 +28,9 @@ MAX_INTERVAL: Final = 0.5
 Also the interval while a dialog is open, because the whole background must be tinted again.
 """
 
+PAUSED_INTERVAL: Final = 1.0
+"""Seconds between repaints of a paused console whose budget is spent. Little changes there."""
+
 MAX_INDEX_LAG: Final = 0.25
 """Seconds by which the screen may lag the cluster before the nodes pause for the indexing."""
 
@@ -110,6 +113,7 @@ class FrameRateLimiter:
         *,
         covered: bool = False,
         live: bool = False,
+        paused: bool = False,
         faults: object = None,
     ) -> bool:
         """Return whether to repaint now; if so, record the repaint as started.
@@ -118,6 +122,7 @@ class FrameRateLimiter:
             fingerprint: a value that changes on any activity other than heartbeats.
             covered: whether a dialog covers the main screen.
             live: whether the screen shows a live cluster, at the present or paused.
+            paused: whether the cursor stands still.
             faults: a value that changes with the faults. After a key, that is painted at once.
         """
         now = self._clock()
@@ -128,7 +133,7 @@ class FrameRateLimiter:
         elif self.is_typing and faults != self._faults:
             not_before = now
         elif live and (self._paid_at - now) * LIVE_CPU_SHARE > LIVE_CPU_BURST:
-            not_before = self._paint_started + MAX_INTERVAL
+            not_before = self._paint_started + (PAUSED_INTERVAL if paused else MAX_INTERVAL)
         self._is_resting = fingerprint == self._fingerprint
         if now < not_before or (self._is_resting and now - self._paint_started < IDLE_INTERVAL):
             return False
@@ -144,7 +149,7 @@ class FrameRateLimiter:
         now = self._clock()
         cost = self._cpu_clock() - self._cpu_at_start
         paid_at = max(self._paid_at, now) + cost / LIVE_CPU_SHARE
-        self._paid_at = min(paid_at, now + MAX_INTERVAL + LIVE_CPU_BURST / LIVE_CPU_SHARE)
+        self._paid_at = min(paid_at, now + PAUSED_INTERVAL + LIVE_CPU_BURST / LIVE_CPU_SHARE)
         duration = now - self._paint_started
         self._not_before = self._paint_started + min(MAX_INTERVAL, duration / MAX_PAINT_SHARE)
 

@@ -16,6 +16,7 @@ from paxos_tui.console.frame_rate import (
     LIVE_CPU_SHARE,
     MAX_INTERVAL,
     MAX_PAINT_SHARE,
+    PAUSED_INTERVAL,
     TYPING_INTERVAL,
     FrameRateLimiter,
     view_fingerprint,
@@ -154,7 +155,9 @@ def test_a_held_key_does_not_stop_the_repaints(pace: FrameRateLimiter, clock: Cl
     assert painted == 5.0 / MAX_INTERVAL
 
 
-def paints_in(seconds: int, *, live: bool, key_every: int = 0, cost: float = 0.02) -> list[int]:
+def paints_in(
+    seconds: int, *, live: bool, paused: bool = False, key_every: int = 0, cost: float = 0.02
+) -> list[int]:
     """Return the frames, ten a second, that are painted while every frame has news."""
     now = 0.0
     cpu = 0.0
@@ -164,7 +167,7 @@ def paints_in(seconds: int, *, live: bool, key_every: int = 0, cost: float = 0.0
         now = frame * 0.1001
         if key_every and frame % key_every == 0:
             limiter.record_key()
-        if limiter.is_due(frame, live=live):
+        if limiter.is_due(frame, live=live, paused=paused):
             cpu += cost
             limiter.record_paint()
             painted.append(frame)
@@ -180,6 +183,11 @@ def test_a_busy_live_cluster_is_painted_at_every_frame_and_then_within_the_budge
 def test_slow_repaints_of_a_live_cluster_still_come_at_the_longest_interval() -> None:
     gaps = {later - earlier for earlier, later in pairwise(paints_in(100, live=True)[20:])}
     assert gaps == {10 * MAX_INTERVAL}
+
+
+def test_slow_repaints_of_a_paused_console_are_rarer_still() -> None:
+    painted = paints_in(100, live=True, paused=True)[20:]
+    assert {later - earlier for earlier, later in pairwise(painted)} == {10 * PAUSED_INTERVAL}
 
 
 def test_the_effects_of_a_key_are_painted_at_every_frame_although_the_budget_was_spent() -> None:

@@ -92,5 +92,6 @@ async def test_a_paused_console_has_the_budget_for_repaints_but_playback_does_no
         await console.until(lambda: console.view.now > 1)
         await console.press("home")
         assert is_due.call_args.kwargs["live"]
+        assert is_due.call_args.kwargs["paused"]
         await console.press("space")
         assert not is_due.call_args.kwargs["live"]
