@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from paxos_engine.lab import Lab, LabError
+from paxos_engine.lessons.dead_ends import is_dead_end
 from paxos_engine.roles.events import Sent
 from paxos_engine.scenarios.expectations import Check
-from paxos_engine.scenarios.model import Expectations, Puzzle, Scenario, ScenarioStep
+from paxos_engine.scenarios.model import Aside, Puzzle, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import ScenarioError
 from paxos_engine.scenarios.patterns import EventPattern
 
@@ -75,18 +76,11 @@ class Lesson:
         return [check for check in checks if not check.met]
 
     def is_out_of_reach(self, lab: Lab) -> bool:
-        """Return whether something has happened that rules the goal out for good."""
-        goal = self.puzzle.goal
-        agreement = lab.checker.agreement
-        decided = {n: value for n, value in goal.chosen.items() if agreement.chosen(n) is not None}
-        final = Expectations(
-            goal.line, chosen=decided, unanswered=goal.unanswered, never=goal.never
-        )
-        _, *checks = lab.check(final)
-        return not all(check.met for check in checks)
+        """Return whether it is certain that no further moves meet the goal."""
+        return is_dead_end(self.puzzle.goal, lab)
 
-    def aside(self, lab: Lab) -> str:
-        """Return the text of the aside that the student's moves triggered last, or ""."""
+    def latest_aside(self, lab: Lab) -> Aside | None:
+        """Return the aside that the student's moves triggered last, if any."""
         events = (entry.event for entry in (*lab.history(), *lab.entries))
         messages = {event.message: event.body for event in events if isinstance(event, Sent)}
 
@@ -94,14 +88,14 @@ class Lesson:
             return next((e.seq for e in lab.entries if pattern.matches(e, messages)), 0)
 
         latest = 0
-        text = ""
+        found = None
         for aside in self.scenario.asides:
             applies = aside.under in ("both", "wrong" if self.puzzle.wrong else "right")
             seq = first_seq(aside.when) if applies else 0
             if seq > latest and not any(map(first_seq, aside.unless)):
                 latest = seq
-                text = aside.say
-        return text
+                found = aside
+        return found
 
     def verify(self) -> None:
         """Check that the solution meets the goal, and that doing nothing does not.

@@ -163,7 +163,8 @@ class ScenarioStep:
 class Aside:
     """Narration that is shown at the first matching event, without blocking any step.
 
-    A lesson withholds it once the student has caused one of the events in `unless`.
+    A lesson withholds it once the student has caused one of the events in `unless`. With a
+    `setback`, which says what has gone wrong, it offers to restart the task.
     """
 
     line: int
@@ -171,6 +172,7 @@ class Aside:
     say: str
     under: RuleScope = "both"
     unless: tuple[EventPattern, ...] = ()
+    setback: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -315,11 +315,11 @@ class _TableParser:
 
     def aside(self, table: TomlTable) -> Aside:
         """Parse an `[[aside]]` table."""
-        table.allow_only("when", "say", "under", "unless")
+        table.allow_only("when", "say", "under", "unless", "setback")
         when = self._parse_checked(table, "when", table.text("when", required=True), event_pattern)
         say = table.text("say", required=True)
         unless = self._events(table, "unless")
-        return Aside(table.line(), when, say, _under(table), unless)
+        return Aside(table.line(), when, say, _under(table), unless, table.flag("setback"))
 
     def expected(self, table: TomlTable) -> Expectations:
         """Parse an `[expect.right]` or `[expect.wrong]` table."""

@@ -46,5 +46,6 @@ def learn(
     from paxos_tui.course.session import LessonSession
 
     progress = CourseProgress(course)
-    session = LessonSession(course, lesson or progress.first_unfinished(), progress)
+    session = LessonSession(course, lesson or progress.lesson_to_resume(), progress)
+    progress.bookmark(session.lesson)
     sys.exit(open_console(prepare_console(**console), timeline=session.timeline))

@@ -42,6 +42,7 @@ TASK_KEYS: Final = (
     Entry("s", "Submit a command", Feature.SUBMITTING),
     Entry("p", "Make the primary fail, or bring it back", Feature.FAILURES),
     Entry("D", "Wipe the selected node, or give it a new disk", Feature.NEW_DISKS),
+    Entry("home", "Restart the task", Feature.MESSAGE_LOG),
     Entry("H", "Show a hint", Feature.MESSAGE_LOG),
     Entry("V", "Watch the solution", Feature.MESSAGE_LOG),
 )

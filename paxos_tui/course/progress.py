@@ -2,6 +2,7 @@
 
 `progress.json` has the results by course folder and lesson id. `fingerprints.json` has the same
 keys and says which lesson each id meant, so that a lesson is recognised in another folder.
+`bookmarks.json` has the id of the lesson to continue with, by course folder.
 """
 
 from __future__ import annotations
@@ -34,6 +35,7 @@ _Fingerprints: TypeAlias = dict[str, dict[str, str]]
 
 FILE_NAME: Final = "progress.json"
 FINGERPRINTS_NAME: Final = "fingerprints.json"
+BOOKMARKS_NAME: Final = "bookmarks.json"
 
 _BUILT_IN_KEY: Final = "built-in"
 _STATUSES: Final[tuple[Status, ...]] = ("new", "watched", "solved")
@@ -60,9 +62,11 @@ class CourseProgress:
             lesson.scenario.id: lesson_fingerprint(lesson) for lesson in course.lessons
         }
         self._statuses: dict[str, Status] = {}
+        self._bookmark = ""
         self._load()
 
     def _load(self) -> None:
+        self._bookmark = self._read_bookmarks().get(self._key, "")
         try:
             results, is_damaged = _read_results(self.path)
         except OSError as error:
@@ -87,15 +91,34 @@ class CourseProgress:
         return tuple(filter(self._counts, self.course.chapter(chapter)))
 
     def first_unfinished(self) -> Lesson:
-        """Return the lesson to continue with; the first one if all are done.
+        """Return the first lesson that is not done; the very first one if all are done.
 
         A chapter that the user has begun comes before one that they have not.
         """
         begun = {lesson.chapter for lesson in self._lessons if self._is_done(lesson)}
         unfinished = [lesson for lesson in self._lessons if not self._is_done(lesson)]
-        owed = list(filter(self._counts, unfinished))
-        resumed = [lesson for lesson in owed if lesson.chapter in begun]
-        return (resumed or owed or unfinished or self._lessons)[0]
+        resumed = [lesson for lesson in unfinished if lesson.chapter in begun]
+        return (resumed or unfinished or self._lessons)[0]
+
+    def next_unfinished(self, last: Lesson) -> Lesson:
+        """Return the first lesson that is not done, preferably from `last` on in its chapter."""
+        onward = [last, *self.course.rest_of_chapter(last)]
+        unfinished = (lesson for lesson in onward if not self._is_done(lesson))
+        return next(unfinished, self.first_unfinished())
+
+    def lesson_to_resume(self) -> Lesson:
+        """Return the lesson that the user has left, or the next if they finished it."""
+        marked = (lesson for lesson in self._lessons if lesson.scenario.id == self._bookmark)
+        return next(marked, self.first_unfinished())
+
+    def bookmark(self, lesson: Lesson) -> None:
+        """Save `lesson` as the one to resume."""
+        self._bookmark = lesson.scenario.id
+        path = self.path.with_name(BOOKMARKS_NAME)
+        try:
+            _write(path, self._read_bookmarks() | {self._key: self._bookmark})
+        except OSError as error:
+            self.problem = self.problem or f"Your place cannot be saved ({error.strerror}): {path}"
 
     def count_done(self, lessons: Iterable[Lesson]) -> int:
         """Return how many of `lessons` are solved or watched."""
@@ -117,6 +140,7 @@ class CourseProgress:
                 _write(self.path.with_name(FINGERPRINTS_NAME), fingerprints)
         except OSError as error:
             self.problem = f"Your progress cannot be saved ({error.strerror}): {self.path}"
+        self.bookmark(self.next_unfinished(lesson))
 
     def _raise_to(self, name: str, status: Status) -> None:
         self._statuses[name] = max(status, self._statuses.get(name, "new"), key=_STATUSES.index)
@@ -145,6 +169,12 @@ class CourseProgress:
         with contextlib.suppress(OSError, ValueError, msgspec.DecodeError):
             text = read_text_file(self.path.with_name(FINGERPRINTS_NAME), pipes=False)
             return msgspec.json.decode(text, type=_Fingerprints)
+        return {}
+
+    def _read_bookmarks(self) -> dict[str, str]:
+        with contextlib.suppress(OSError, ValueError, msgspec.DecodeError):
+            text = read_text_file(self.path.with_name(BOOKMARKS_NAME), pipes=False)
+            return msgspec.json.decode(text, type=dict[str, str])
         return {}
 
     def _keep_copy(self) -> Path:

@@ -15,6 +15,7 @@ from paxos_engine.lessons.comparison import Comparison, compare_with_right_rules
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.roles.events import SessionOpened
 from paxos_engine.scenarios.model import Feature, Prediction
+from paxos_tui.course.advice import TaskAdvisor
 from paxos_tui.course.guide import TASK_KEYS, log_legend
 from paxos_tui.course.pages import Paragraph, feedback, pages_of, pseudocode, success
 from paxos_tui.course.progress import CourseProgress
@@ -107,15 +108,12 @@ class LessonSession:
         self._page = 0
         self.hidden: frozenset[Feature] = frozenset()  # what the course has yet to introduce
         self._guesses: dict[Prediction, str] = {}
-        self._hints_given = 0
         self._has_asked_for_solution = False
-        self._advice: Paragraph | None = None  # shown below the task
-        self._hint: Paragraph | None = None
-        self._dead_ends: set[tuple[str, ...]] = set()  # move sequences that rule out the goal
         self._solved_by: tuple[str, ...] | None = None  # the moves that met the goal
         self._comparison: Comparison | None = None
         self._solution = tuple(move for _, move in lesson.puzzle.solution)
         self._attempt = LessonTimeline(lesson.lab(), self)
+        self._advisor = TaskAdvisor(lesson, self._attempt.lab)
         self.timeline = self._attempt
         self._attempt.listeners.append(self._check_goal)
         self._turn_to(0)
@@ -166,6 +164,19 @@ class LessonSession:
         return self._attempt.moves == self._solved_by
 
     @property
+    def _is_watching(self) -> bool:
+        """Whether the moves so far are those of the solution, which the student has asked for."""
+        moves = self._attempt.moves
+        is_solution = bool(moves) and moves == self._solution[: len(moves)]
+        return self._has_asked_for_solution and is_solution
+
+    @property
+    def page_id(self) -> str:
+        """Changes whenever a page is turned. A task is one page, solved or not."""
+        stage = Stage.TASK if self.can_move else self.stage
+        return f"{self.lesson.label} {stage.name} {self._page} {self._is_replaying}"
+
+    @property
     def _is_replaying(self) -> bool:
         return self.stage is Stage.REPLAY and self.timeline.moves != self._moves_to_divergence
 
@@ -212,15 +223,13 @@ class LessonSession:
             self._turn_to(max(0, self._page - 1))
 
     def give_hint(self) -> None:
-        """Show the next hint; after the last, offer the solution and then start over."""
-        hints = self.lesson.puzzle.hints
-        index = self._hints_given % (len(hints) + 1)
-        self._hints_given += 1
-        text = "There are no more hints. Press V to watch the solution."
-        if index < len(hints):
-            text = f"Hint {index + 1} of {len(hints)}: {hints[index]}"
-        self._advice = Paragraph(text, "accepted")
-        self._hint = self._advice
+        """Show the next hint."""
+        self._advisor.next_hint()
+
+    def restart(self) -> None:
+        """Take all moves of the task back. They stay as a branch."""
+        self._go_to(())
+        self.timeline.choices.select(0, 0)
 
     def play_solution(self) -> None:
         """Play the solution from the start of the task, as a branch of its own."""
@@ -250,30 +259,16 @@ class LessonSession:
     def _check_goal(self) -> None:
         lesson = self.lesson
         lab = self._attempt.lab
-        is_solution = bool(lab.moves) and lab.moves == self._solution[: len(lab.moves)]
-        is_watching = self._has_asked_for_solution and is_solution
         if self._solved_by is not None and lab.moves[: len(self._solved_by)] == self._solved_by:
             self.stage = Stage.SOLVED  # later moves cannot take the success away
             return
-        self._solved_by = None if lesson.unmet(lab) else lab.moves
+        unmet = lesson.unmet(lab)
+        self._solved_by = None if unmet else lab.moves
         self.stage = Stage.TASK if self._solved_by is None else Stage.SOLVED
         if self.stage is Stage.SOLVED:
-            self.progress.record(lesson, "watched" if is_watching else "solved")
-        elif is_watching:
-            self._advice = Paragraph(f"Solution: {describe_move(lab.moves[-1])}")
-        elif lesson.is_out_of_reach(lab):
-            self._dead_ends.add(lab.moves)
-            move = min(len(end) for end in self._dead_ends if lab.moves[: len(end)] == end)
-            count = len(lab.moves) - move + 1
-            times = f" {count} times" if count > 1 else ""
-            text = f"Move {move} put the goal out of reach. Press Backspace{times} to undo it."
-            self._advice = Paragraph(text, "fault")
-        elif aside := lesson.aside(lab):
-            self._advice = Paragraph(aside)
-        elif lab.violations and self._hint is None:
-            self._advice = Paragraph("The checker has noticed the wrong rule. The task needs more.")
+            self.progress.record(lesson, "watched" if self._is_watching else "solved")
         else:
-            self._advice = self._hint
+            self._advisor.observe(lab, len(unmet))
 
     # --- text ----------------------------------------------------------------------------
 
@@ -286,9 +281,7 @@ class LessonSession:
         elif self.stage is Stage.TASK:
             yield Paragraph(f"Task: {lesson.puzzle.task}", "strong")
             yield from self._rule()
-            # Advice is about the latest move, so it does not hold in the past.
-            if advice := self._advice if self.timeline.follows else self._hint:
-                yield advice
+            yield from self._advice()
         elif self.stage is Stage.SOLVED:
             yield from self._solved()
         elif self.stage is Stage.REPLAY:
@@ -336,6 +329,13 @@ class LessonSession:
         elif self._page == len(self._pages) - 1:
             yield from self._rule()
 
+    def _advice(self) -> Iterator[Paragraph]:
+        moves = self._attempt.moves[: self._attempt.move_number]
+        if moves and self._is_watching and not self._advisor.is_hint_new:
+            yield Paragraph(f"Solution: {describe_move(moves[-1])}")
+        else:
+            yield from self._advisor.paragraphs(moves)
+
     def _rule(self) -> Iterator[Paragraph]:
         if not self.lesson.puzzle.hide_rule:
             yield from pseudocode(self.lesson, "wrong")
@@ -343,15 +343,17 @@ class LessonSession:
     def _solved(self) -> Iterator[Paragraph]:
         lesson = self.lesson
         result = success(lesson, self._attempt.lab)
+        verdict = "Solved!" if self._is_at_goal else "Solved, and playing on."
+        if result and not self._is_at_goal:  # one key too many must not hide it
+            result = f"At move {len(self._solved_by or ())}: {result}"
         if lesson.puzzle.wrong:
-            yield Paragraph("Solved!" if self._is_at_goal else "Solved, and playing on.", "chosen")
-            if result and self._is_at_goal:
+            yield Paragraph(verdict, "chosen")
+            if result:
                 yield Paragraph(result, "fault")
             yield from pseudocode(lesson, "wrong")
             yield Paragraph("Play on, or press Enter to try your moves under the right rule.")
         else:
-            text = f"Solved! {result}" if self._is_at_goal else "Solved, and playing on."
-            yield Paragraph(text, "chosen")
+            yield Paragraph(f"{verdict} {result}", "chosen")
             yield Paragraph("Play on, or press Enter to read what it means.")
 
     def _replay(self) -> Iterator[Paragraph]:

@@ -179,6 +179,5 @@ def _first_timeline(start: Start, progress: RemoteProgress) -> Timeline:
     if linked := next((lesson for lesson in lessons if lesson.scenario.id == start.lesson), None):
         return ReportingSession(linked, progress).timeline
     last = next((lesson for lesson in lessons if lesson.scenario.id == start.last_lesson), None)
-    onward = [last, *progress.course.rest_of_chapter(last)] if last else []
-    unfinished = (lesson for lesson in onward if progress.status(lesson) == "new")
-    return ReportingSession(next(unfinished, progress.first_unfinished()), progress).timeline
+    lesson = progress.next_unfinished(last) if last else progress.first_unfinished()
+    return ReportingSession(lesson, progress).timeline

@@ -47,6 +47,8 @@ class CourseHandler(Handler):
             return session is not None and name == "lesson.skip"
         if name in ("lesson.answer", "lesson.mark"):
             return bool(session.choices)
+        if name == "lesson.restart":
+            return session.stage is Stage.TASK
         if name == "lesson.proceed":
             has_next = session.stage is not Stage.TASK or self.main.lesson.text.has_more
             return self.timeline.follows and has_next
@@ -72,7 +74,7 @@ class CourseHandler(Handler):
         """List the lessons, and open the one that is picked."""
         course, progress = self._course
         last = self._last
-        offered = last.lesson if last and not last.is_finished else progress.first_unfinished()
+        offered = last.lesson if last and not last.is_finished else progress.lesson_to_resume()
         self.dialogs.open(LessonsScreen(course, progress, offered), self._open)
 
     def skip(self) -> None:
@@ -99,7 +101,9 @@ class CourseHandler(Handler):
         return visible(sentence(error), full=True)
 
     def _start(self, course: Course, lesson: Lesson, progress: CourseProgress) -> LessonSession:
-        return LessonSession(course, lesson, progress)
+        session = LessonSession(course, lesson, progress)
+        progress.bookmark(lesson)
+        return session
 
     def _show(self, session: LessonSession) -> None:
         self._last = session
@@ -163,6 +167,14 @@ class CourseHandler(Handler):
         """Show the next hint."""
         if (session := self._open_task()) is not None:
             session.give_hint()
+            self._show(session)
+
+    def restart(self) -> None:
+        """Begin the task again, with the node selected that the hints assume."""
+        if (session := self._open_task()) is not None:
+            session.restart()
+            first_leader = session.timeline.header.leaders[0]
+            self.main.selected_node = session.lesson.puzzle.select or first_leader
             self._show(session)
 
     def solution(self) -> None:

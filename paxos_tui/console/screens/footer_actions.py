@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_tui.console.actions import ACTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS
-from paxos_tui.console.lesson_actions import BACK, PROCEED
+from paxos_tui.console.lesson_actions import BACK, PROCEED, RESTART
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.console.widgets.footer import FooterEntry
@@ -62,9 +62,12 @@ _LAB: Final = {
     "*": "duplicate",
     "R": "other rules",
 }
+_LESSON_MOVES: Final = (".", ">", "l", "backspace")
 _LESSON_TASK: Final = {
-    **{key: _LAB[key] for key in (".", ">", "l", "T", "backspace")},
+    **{key: _LAB[key] for key in _LESSON_MOVES},
     "H": "hint",
+    "home": "restart",
+    "T": _LAB["T"],
     "V": "solution",
     "U": "all lessons",
     **{key: _LAB[key] for key in ("L", "*", "s", "p", "enter")},
@@ -91,7 +94,7 @@ def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEn
     lesson = as_lesson(timeline)
     labels, actions = _TABLES[spec.mode] if lesson is None else _lesson_tables(lesson.session)
     node = timeline.latest.nodes.get(selected_node)
-    can_change = spec.mode is not Mode.RECORDING and not spec.has_page
+    can_change = spec.mode is not Mode.RECORDING and lesson is None
     if node is not None and node.needs_disk and can_change:
         labels = {"D": "new disk", **labels}
         actions = {**actions, "D": _USUAL_ACTIONS["D"]}
@@ -124,11 +127,13 @@ def _lesson_tables(session: LessonSession) -> tuple[Mapping[str, str], Mapping[s
         return {key: label for key, label in _LESSON_PAGE.items() if key != "enter"}, _PAGE_ACTIONS
     if not session.can_move:
         return _LESSON_PAGE | {"enter": session.next_step}, _PAGE_ACTIONS
-    omitted = session.hidden_keys | ({"H", "V", "enter"} if session.is_solved else set())
-    labels = {key: label for key, label in _LESSON_TASK.items() if key not in omitted}
-    if session.is_solved:
-        return {"enter": session.next_step, **labels}, _LAB_ACTIONS | {"enter": PROCEED}
-    return labels, _LAB_ACTIONS
+    labels = {key: label for key, label in _LESSON_TASK.items() if key not in session.hidden_keys}
+    if not session.is_solved:
+        return labels, _LAB_ACTIONS | {"home": RESTART}
+    # The moves keep their places, so that one click too many does not turn the page.
+    moves = {key: label for key, label in labels.items() if key in _LESSON_MOVES}
+    others = {key: label for key, label in labels.items() if key not in ("H", "home", "V", "enter")}
+    return moves | {"enter": session.next_step} | others, _LAB_ACTIONS | {"enter": PROCEED}
 
 
 def _switched_on(timeline: Timeline) -> set[str]:

@@ -18,7 +18,7 @@ from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
-from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, attempt, lesson
+from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, at_task, attempt, lesson
 from tests.tui.vocabulary import Vocabulary
 
 
@@ -91,9 +91,13 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         await console.keys(">")
         assert "out of reach" in text(console)
         await console.keys(">")
-        assert "Move 3 put the goal out of reach. Press Backspace 2 times" in text(console)
+        assert "out of reach since move 3. Home restarts the task." in text(console)
+        await console.keys("H H")
+        assert "Hint 1 of 2, after Home" in text(console)
+        assert "out of reach" in text(console)
         await console.keys("home")
         assert "out of reach" not in text(console)
+        assert console.lab.moves == ()
         await console.keys("V space")
         assert "Solved!" in text(console)
         await console.keys("enter enter")
@@ -189,7 +193,7 @@ def test_a_forgotten_promise_is_not_shown_as_a_number() -> None:
     ],
 )
 def test_the_obvious_wrong_attempt_is_explained(name: str, moves: str) -> None:
-    assert "Backspace" in COURSE.find(name).aside(attempt(name, moves))
+    assert COURSE.find(name).latest_aside(attempt(name, moves)).setback
 
 
 def test_a_repeated_accept_also_makes_a_counter_count_twice() -> None:
@@ -251,3 +255,21 @@ def test_snapshot(snap_compare: Any, screen: str) -> None:
         await console.settle()
 
     assert snap_compare(app, terminal_size=(80, 24), run_before=press)
+
+
+async def test_the_course_resumes_with_the_lesson_that_was_left() -> None:
+    async with open_lab(lesson("4")) as console:
+        await console.keys("J")
+    progress = CourseProgress(COURSE)
+    assert progress.lesson_to_resume().label == "5"
+    progress.record(COURSE.find("5"), "solved")
+    assert CourseProgress(COURSE).lesson_to_resume().label == "6"
+    progress.path.with_name("bookmarks.json").write_text("[1")
+    assert CourseProgress(COURSE).lesson_to_resume().label == "1"
+
+
+async def test_the_keys_of_the_solution_work_after_home() -> None:
+    async with open_lab(at_task("disk").timeline) as console:
+        assert "home restart" in console.screen()
+        await console.keys(f"n > right home {SOLUTIONS['disk'][0]}")
+        assert "Solved!" in text(console)

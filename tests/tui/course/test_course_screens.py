@@ -68,7 +68,7 @@ def test_the_lesson_on_many_decisions_needs_two() -> None:
     assert {"reply #2 ok", "reply #3 ok"} <= set(log_of(solved("commands")))
     first = attempt("commands", "; ".join(move for _, move in found.puzzle.solution[:5]))
     assert found.unmet(first)
-    assert "press s" in found.aside(first)
+    assert "press s" in found.latest_aside(first).say
 
 
 @pytest.mark.parametrize(

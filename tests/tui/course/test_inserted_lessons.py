@@ -40,8 +40,10 @@ def test_it_is_owed_until_the_rest_of_the_course_is_done() -> None:
     assert progress.first_unfinished() is INSERTED
     progress.record(last, "watched")
     assert progress.counted_lessons("") == FIRST_TWENTY
-    assert progress.first_unfinished() is COURSE.find("raft")
+    assert progress.first_unfinished() is INSERTED
+    assert CourseProgress(COURSE).lesson_to_resume() is INSERTED
     progress.record(INSERTED, "solved")
+    assert progress.lesson_to_resume() is COURSE.find("raft")
     assert progress.counted_lessons("") == COURSE.required
 
 

@@ -67,6 +67,7 @@ def test_moves_after_the_goal_keep_the_success_and_are_not_replayed() -> None:
     assert "sold twice" in said(session)
     play(session, "deliver accepted *->*")
     assert (session.stage, session.can_move) == (Stage.SOLVED, True)
+    assert "At move 5: The last seat is sold twice" in said(session)
     session.proceed()
     session.proceed()
     assert "move 4 of 5" in said(session)
@@ -87,7 +88,7 @@ def test_moves_after_the_goal_keep_the_success_and_are_not_replayed() -> None:
 def test_a_dead_end_sends_the_student_back(name: str, moves: list[str]) -> None:
     session = at_task(name)
     play(session, *moves)
-    assert "Go back with Backspace" in said(session)
+    assert "out of reach" in said(session)
 
 
 def test_the_replay_names_the_move_and_keeps_the_answer_of_a_later_lesson() -> None:
@@ -172,8 +173,8 @@ def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
     ],
 )
 def test_an_aside_is_withdrawn_once_it_is_untrue(name: str, dead_end: str, way_out: str) -> None:
-    assert "Go back" in COURSE.find(name).aside(attempt(name, dead_end))
-    assert not COURSE.find(name).aside(attempt(name, f"{dead_end}; {way_out}"))
+    assert COURSE.find(name).latest_aside(attempt(name, dead_end)).setback
+    assert not COURSE.find(name).latest_aside(attempt(name, f"{dead_end}; {way_out}"))
 
 
 ADMITTED = "new-disk A1; wait; deliver rejoin A1->L1; deliver admit L1->A1"
@@ -192,7 +193,7 @@ TAKEOVER = "claim L2; deliver prepare L2->*; deliver promise *->L2"
     ],
 )
 def test_a_wrong_attempt_with_the_new_disk_gets_its_reason(moves: str, reason: str) -> None:
-    assert reason in COURSE.find("new-disk").aside(attempt("new-disk", moves))
+    assert reason in COURSE.find("new-disk").latest_aside(attempt("new-disk", moves)).say
 
 
 def test_the_node_state_follows_both_instances_of_a_task() -> None:
@@ -203,13 +204,22 @@ def test_the_node_state_follows_both_instances_of_a_task() -> None:
     assert session.timeline.shown_instance == 3
 
 
-def test_applying_before_the_repeated_request_arrives_is_a_dead_end() -> None:
+def test_applying_before_the_repeated_request_arrives_is_only_a_setback() -> None:
     session = at_task("retry")
     play(session, "claim L2", "deliver prepare L2->*", "deliver promise *->L2")
     play(session, "deliver accept L2->*")
-    assert "Go back" not in said(session)
+    assert "request must reach it before the votes" in said(session)
+    assert "Home" not in said(session)
     play(session, "deliver accepted *->L2")
-    assert "Go back" in said(session)
+    assert "Home restarts" in said(session)
+    play(session, "deliver request C1->L2", "deliver reply *->*")
+    assert "Home restarts" in said(session)
+    assert "out of reach" not in said(session)
+    # An older copy of the request still waits for L1.
+    play(session, "fail L2", "recover L1", "claim L1", "deliver prepare L1->*")
+    play(session, "deliver promise *->*")
+    play(session, "deliver request C1->L1", "deliver accept L1->*", "deliver accepted *->L1")
+    assert session.is_solved
 
 
 @pytest.mark.parametrize(

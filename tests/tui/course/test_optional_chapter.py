@@ -110,4 +110,4 @@ TAKEOVER = "claim L2; deliver prepare L2->*; deliver promise *->L2"
 def test_an_attempt_that_falls_short_gets_its_reason(name: str, moves: str, reason: str) -> None:
     lab = attempt(name, moves)
     assert COURSE.find(name).unmet(lab)
-    assert reason in COURSE.find(name).aside(lab)
+    assert reason in COURSE.find(name).latest_aside(lab).say

@@ -68,5 +68,5 @@ def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
 
 
 def test_the_footer_of_a_lesson_has_only_the_keys_that_are_introduced() -> None:
-    expected = " . deliver  H hint  V solution  U all lessons  ? help  q quit"
+    expected = " . deliver  H hint  home restart  V solution  U all lessons  ? help  q quit"
     assert footer(at_task("1").timeline) == expected
