@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
+from msgspec.structs import replace
 from textual.binding import Binding
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
@@ -12,17 +12,15 @@ from textual.widgets import Input, OptionList
 from paxos_tui.console.actions import Action
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.console.keymap import find_action
-from paxos_tui.console.lesson_actions import LESSON_ACTIONS, PROCEED
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.screens.commands import palette_actions
 from paxos_tui.console.screens.prompt import DialogScreen, PromptScreen
 from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.guide import TASK_KEYS
-from paxos_tui.web.protocol import Button, ButtonBar, TextField
-
-MAX_BUTTONS: Final = 12
-"""The page has room for two rows of six, besides its own arrows and Escape."""
+from paxos_tui.course.session import LessonSession
+from paxos_tui.web.lesson_buttons import lesson_buttons
+from paxos_tui.web.protocol import MAX_BUTTONS, Button, ButtonBar, TextField
 
 
 def button_bar(app: PaxosApp) -> ButtonBar:
@@ -32,13 +30,28 @@ def button_bar(app: PaxosApp) -> ButtonBar:
         return ButtonBar(_dialog_buttons(app.screen), field=field)
     if field is not None:  # the filter, in which all other keys are text
         return ButtonBar([Button("enter", "filter"), Button("escape", "show all")], field=field)
-    buttons = _main_buttons(app)
-    taken = {button.key for button in buttons}
-    more = [button for button in _palette_buttons(app) if button.key not in taken]
     if (lesson := as_lesson(app.timeline)) is not None:
-        taught = {entry.name for entry in TASK_KEYS} - lesson.session.hidden_keys
-        more.sort(key=lambda button: button.key not in taught)
-    return ButtonBar(buttons, more)
+        return _lesson_bar(app, lesson.session)
+    buttons = _main_buttons(app)
+    return ButtonBar(buttons, _more_buttons(app, buttons))
+
+
+def _lesson_bar(app: PaxosApp, session: LessonSession) -> ButtonBar:
+    text = app.main.lesson.text
+    buttons = lesson_buttons(session, has_more_text=text.has_more)
+    if not app.main.is_ladder_active:  # an explanation or a list gets the keys
+        buttons = [replace(button, turns_page=False) for button in buttons]
+    more = _more_buttons(app, buttons)
+    taught = {entry.name for entry in TASK_KEYS} - session.hidden_keys
+    more.sort(key=lambda button: button.key not in taught)
+    if session.can_move:
+        more.append(Button("pgup", "previous page", is_disabled=bool(session.timeline.moves)))
+    return ButtonBar(buttons, more, page=f"{session.page_id} {text.first_line}")
+
+
+def _more_buttons(app: PaxosApp, shown: list[Button]) -> list[Button]:
+    taken = {button.key for button in shown}
+    return [button for button in _palette_buttons(app) if button.key not in taken]
 
 
 def _text_field(app: PaxosApp) -> TextField | None:
@@ -51,28 +64,14 @@ def _text_field(app: PaxosApp) -> TextField | None:
 def _main_buttons(app: PaxosApp) -> list[Button]:
     """Return as many of the footer's entries as fit. Quitting is too easy to hit among them."""
     entries = [entry for entry in app.main.footer.entries if entry.action.name != "look.quit"]
-    first = list(_lesson_buttons(app))
-    taken = {button.key for button in first}
     usual = [_footer_button(entry) for entry in entries if not entry.is_pinned]
-    usual = [button for button in usual if button.key not in taken]
     last = [_footer_button(entry) for entry in entries if entry.is_pinned]
     is_in_past = not (app.timeline.follows or app.timeline.is_recorded)
     if is_in_past or app.main.table() is not None:  # a swipe or a tap has selected a line
         enter = [button for button in usual if button.key == "enter"]
         usual = [button for button in usual if button.key != "enter"]
         last = [*enter, _button(find_action("now")), *last]
-    return [*[*first, *usual][: MAX_BUTTONS - len(last)], *last]
-
-
-def _lesson_buttons(app: PaxosApp) -> Iterator[Button]:
-    """Yield the keys that a lesson's own text asks for, which the footer leaves out."""
-    if (lesson := as_lesson(app.timeline)) is None:
-        return
-    if app.main.lesson.text.has_more:
-        yield Button(PROCEED.key_label, "read on")
-    answers = [action for action in LESSON_ACTIONS if action.name == "lesson.answer"]
-    for action in answers[: len(lesson.session.choices)]:
-        yield Button(action.key_label, f"answer {action.key_label}")
+    return [*usual[: MAX_BUTTONS - len(last)], *last]
 
 
 def _footer_button(entry: FooterEntry) -> Button:

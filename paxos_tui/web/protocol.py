@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal, TypeAlias
+from typing import Final, Literal, TypeAlias
 
 import msgspec
 
@@ -76,13 +76,23 @@ class Reading(msgspec.Struct, tag="reading"):
     news: list[str] = []
 
 
+MAX_BUTTONS: Final = 12
+"""The page has room for two rows of six, besides its own arrows and Escape."""
+
+
 class Button(msgspec.Struct):
-    """A button that presses `key`, which is a character or a name such as "enter"."""
+    """A button that presses `key`, which is a character or a name such as "enter".
+
+    A refused button is dimmed. A disabled one also ignores taps. After a tap on one that
+    `turns_page`, the bar waits for the lesson's next page.
+    """
 
     key: str
     label: str
     is_on: bool = False
     is_refused: bool = False
+    is_disabled: bool = False
+    turns_page: bool = False
 
 
 class TextField(msgspec.Struct):
@@ -99,11 +109,13 @@ class ButtonBar(msgspec.Struct, tag="buttons"):
         buttons: those that are shown.
         more: those behind the button "more".
         field: where typed text goes, if anywhere.
+        page: identifies the page of a lesson; empty elsewhere.
     """
 
     buttons: list[Button]
     more: list[Button] = []
     field: TextField | None = None
+    page: str = ""
 
 
 class Exiting(msgspec.Struct, tag="exit"):

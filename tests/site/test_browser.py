@@ -23,7 +23,7 @@ from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.client import until
-from tests.web.phone import SIDEWAYS, UPRIGHT, on_phone
+from tests.web.phone import PAGE_TEXT, SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = [
     pytest.mark.slow,
@@ -166,6 +166,8 @@ async def test_every_lesson_is_solved_and_progress_survives_a_reload(site, tmp_p
 async def test_a_lesson_is_solved_by_taps(site, tmp_path):
     async with on_phone(tmp_path, f"{site}#lesson=log") as phone:
         await phone.see("page 1 of")
+        assert await phone.keys_sent_by_double_tap(".actions [value=enter]") == ["\r"]
+        await phone.until(f"!{PAGE_TEXT}.includes('many decisions become')")
         assert not await phone.has_soft_keyboard()
         await phone.solve(SOLUTIONS["log"][0])
         assert not await phone.has_soft_keyboard()
@@ -185,7 +187,7 @@ async def test_every_lesson_is_solved_by_taps(site, tmp_path):
                 await phone.tap_line(f"{lesson.label} {lesson.scenario.title}")
             await phone.see(f"^lesson {lesson.label} ")
             await phone.solve(SOLUTIONS[lesson.scenario.id][0])
-            await phone.finish(lesson.label)
+            await phone.finish()
         await phone.see(f"the course: {len(COURSE.required)} of {len(COURSE.required)} done")
         assert (await phone.see("[^]+"))[0].count(" solved") == len(COURSE.lessons)
 

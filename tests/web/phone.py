@@ -15,6 +15,7 @@ PAGE_TEXT = "document.querySelector('#reading')?.textContent"
 
 CENTRE = """((selector) => {
   const element = document.querySelector(selector);
+  if (element?.closest(":disabled, .actions[aria-busy]")) return false;
   element?.scrollIntoView({ block: "nearest", inline: "nearest" });
   const { x, y, width, height } = element?.getBoundingClientRect() ?? {};
   const centre = { x: x + width / 2, y: y + height / 2 };
@@ -26,6 +27,15 @@ LINE_CENTRE = """((text) => {
   const row = lines.findIndex((line) => line.textContent.includes(text));
   const { x, y, width, height } = document.querySelector(".xterm-screen").getBoundingClientRect();
   return row >= 0 && { x: x + width / 2, y: y + ((row + 0.5) * height) / lines.length };
+})"""
+
+DOUBLE_TAP = """((selector) => {
+  const sent = [];
+  const listener = terminal.onData((data) => sent.push(data));
+  document.querySelector(selector).click();
+  document.querySelector(selector).click();
+  listener.dispose();
+  return sent;
 })"""
 
 SMALL_CONTROLS = """[...document.querySelectorAll("header a, summary, button, #buttons input")]
@@ -65,9 +75,14 @@ class Phone(Page):
         await self.call("Input.dispatchTouchEvent", type=kind, touchPoints=points)
 
     async def tap(self, selector):
-        """Tap an element as soon as nothing covers it."""
+        """Tap an element as soon as it takes taps, and nothing covers it."""
         await self._touch("touchStart", await self.until(f"{CENTRE}({json.dumps(selector)})"))
         await self._touch("touchEnd")
+
+    async def keys_sent_by_double_tap(self, selector):
+        """Tap twice with no time in between, and return what the console gets."""
+        await self.until(f"{CENTRE}({json.dumps(selector)})")
+        return await self.evaluate(f"{DOUBLE_TAP}({json.dumps(selector)})")
 
     async def tap_key(self, key):
         """Tap the button of a key, by way of "more" if the bar has no room for it."""
@@ -126,20 +141,14 @@ class Phone(Page):
             before = key
         await self.see("Solved!")
 
-    async def finish(self, number):
+    async def finish(self):
         """Tap through the rest of a solved lesson, until another or the list of all is shown."""
-        is_over = f"!document.querySelector('#mirror').innerText.startsWith('lesson {number} ')"
-        label = "document.querySelector('.actions [value=enter] span')?.textContent"
-        while not await self.evaluate(is_over):
-            step = await self.until(label)
-            if step in ("next lesson", "finish"):
-                await self.tap_key("enter")
-                return
-            before = await self.see("[^]+")
-            await self.tap_key("enter")
-            await self.until(
-                f"document.querySelector('#mirror').innerText !== {json.dumps(before[0])}"
-            )
+        button = ".actions:not([aria-busy]) .turns-page[value=enter]:enabled"
+        step = ""
+        while step not in ("next lesson", "finish"):
+            # A replay ends by itself, and a tap at that moment is ignored like any on a new page.
+            step = await self.until(f"document.querySelector('{button} span')?.textContent")
+            await self.tap(button)
 
 
 @asynccontextmanager

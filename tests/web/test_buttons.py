@@ -14,13 +14,14 @@ from paxos_tui.console.screens.chart import ChartScreen
 from paxos_tui.console.textual_private.key_parser import KeyParser
 from paxos_tui.console.textual_private.web_driver import PointerReport
 from paxos_tui.course.pages import pages_of
-from paxos_tui.web.buttons import MAX_BUTTONS, button_bar
+from paxos_tui.web.buttons import button_bar
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress
-from paxos_tui.web.protocol import ButtonBar, Start, TextField
+from paxos_tui.web.lesson_buttons import lesson_buttons
+from paxos_tui.web.protocol import MAX_BUTTONS, ButtonBar, Start, TextField
 from paxos_tui.web.server import FILES
 from tests.tui.driving import ConsoleDriver, open_console
-from tests.tui.lessons import COURSE
+from tests.tui.lessons import COURSE, at_task
 from tests.virtual_time import current_runner
 
 
@@ -116,3 +117,35 @@ def test_the_page_can_press_every_key_that_has_a_name():
             assert pressed[action.key_label] == action.keys.split(",")[0]
     chart_keys = {binding.key.split(",")[0] for binding in ChartScreen.BINDINGS}
     assert {key for key in chart_keys if len(key) > 1} <= set(pressed.values())
+
+
+@pytest.mark.parametrize(
+    ("name", "named"),
+    [
+        ("two-phases", "."),
+        ("disk", "nKr"),
+        ("duplicate", "*"),
+        ("commands", "Ls"),
+        ("gap", "pTL"),
+        ("new-disk", "DTs"),
+    ],
+)
+def test_the_buttons_of_a_task_have_its_keys_and_keep_their_places(name, named):
+    session = at_task(name)
+
+    def buttons():
+        return {button.key: button for button in lesson_buttons(session, has_more_text=False)}
+
+    places = list(buttons())
+    assert {*named, "H", "V", "home", "end"} <= set(places)
+    assert len(places) <= MAX_BUTTONS
+    assert buttons()["home"].is_disabled
+    for _, move in session.lesson.puzzle.solution:
+        session.timeline.lab.do(move)
+        session.timeline.sync()
+        assert list(buttons()) == places
+        assert buttons()["H"].is_refused == session.is_solved
+        session.timeline.go_to_start()
+        assert list(buttons()) == places
+    session.timeline.go_to_now()
+    assert [key for key, button in buttons().items() if button.turns_page] == places[-1:]

@@ -51,6 +51,11 @@ class LessonPane(Drawn):
         """Whether the text continues below the pane."""
         return self._top + self._max_lines < len(self._lines)
 
+    @property
+    def first_line(self) -> int:
+        """The line of a long text at which the shown part begins."""
+        return self._top
+
     def show_more(self) -> None:
         """Go to the next part of a long text; its last line was covered by the prompt."""
         self._top += self._max_lines - 1

@@ -4,9 +4,17 @@ import { hasTouch } from "./terminal.js";
 
 /** @import { Terminal } from "@xterm/xterm" */
 
-/** @typedef {{ key: string, label: string, is_on?: boolean, is_refused?: boolean }} Button */
+/**
+ * @typedef {object} Button
+ * @property {string} key
+ * @property {string} label
+ * @property {boolean} [is_on]
+ * @property {boolean} [is_refused]
+ * @property {boolean} [is_disabled]
+ * @property {boolean} [turns_page]
+ */
 /** @typedef {{ text: string, is_prompt: boolean }} TextField */
-/** @typedef {{ buttons: Button[], more: Button[], field: TextField | null }} Bar */
+/** @typedef {{ buttons: Button[], more: Button[], field: TextField | null, page: string }} Bar */
 
 /**
  * What a terminal sends for the keys that have a name. Any other key is a character.
@@ -30,6 +38,11 @@ const SEQUENCES = {
 const CLEAR_FIELD = "\x05\x15"; // Ctrl-E and Ctrl-U
 const ARROWS = { left: "←", up: "↑", down: "↓", right: "→" };
 
+/** A tap this soon after a lesson has turned its page was meant for the page before. */
+const NEW_PAGE_MS = 500;
+/** How long to wait for the next page, in case the key was lost with the connection. */
+const PAGE_TIMEOUT_MS = 10_000;
+
 /**
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag
@@ -44,24 +57,30 @@ function element(tag, properties) {
  * A button shows its key too, because lessons and hints name keys.
  * @param {Button} button
  */
-function keyButton({ key, label, is_on, is_refused }) {
-  const button = element("button", { type: "button", value: key });
+function keyButton({ key, label, is_on, is_refused, is_disabled, turns_page }) {
+  const button = element("button", { type: "button", value: key, disabled: Boolean(is_disabled) });
   button.append(element("kbd", { textContent: key }), element("span", { textContent: label }));
   button.classList.toggle("refused", Boolean(is_refused));
+  button.classList.toggle("turns-page", Boolean(turns_page));
   if (is_on) button.ariaPressed = "true";
   return button;
 }
 
 /**
- * Leaves unchanged buttons alone, since replacing one under a finger would lose the tap.
+ * Updates the button of a key in place, since replacing one under a finger would lose the tap.
  * @param {HTMLElement} group
  * @param {Button[]} buttons
  */
 function fill(group, buttons) {
   buttons.map(keyButton).forEach((button, index) => {
-    const old = group.children[index];
+    const old = /** @type {HTMLButtonElement | undefined} */ (group.children[index]);
     if (!old) group.append(button);
-    else if (!old.isEqualNode(button)) old.replaceWith(button);
+    else if (old.value !== button.value) old.replaceWith(button);
+    else if (!old.isEqualNode(button)) {
+      const { className, disabled, ariaPressed } = button;
+      Object.assign(old, { className, disabled, ariaPressed });
+      old.replaceChildren(...button.children);
+    }
   });
   while (group.children.length > buttons.length) group.lastChild?.remove();
 }
@@ -84,6 +103,8 @@ export class ButtonBar {
   #typed = null;
   /** @type {Button[]} */
   #moreButtons = [];
+  #page = "";
+  #pauseTimer = 0;
 
   /** @param {Terminal} terminal */
   constructor(terminal) {
@@ -92,7 +113,7 @@ export class ButtonBar {
     this.element.addEventListener("click", ({ target }) => {
       const button = /** @type {Element} */ (target).closest("button");
       if (button === this.#more) this.#showSheet(Boolean(this.#sheet.hidden));
-      else if (button) this.#press(button.value);
+      else if (button) this.#tap(button);
     });
     this.element.addEventListener("mousedown", (event) => {
       if (event.target !== this.#field) event.preventDefault(); // the focus stays where it is
@@ -106,7 +127,11 @@ export class ButtonBar {
   }
 
   /** @param {Bar} bar */
-  show({ buttons, more, field }) {
+  show({ buttons, more, field, page }) {
+    if (this.#page && page !== this.#page && (page || this.#actions.ariaBusy)) {
+      this.#pause(NEW_PAGE_MS);
+    }
+    this.#page = page;
     fill(this.#actions, buttons);
     this.#actions.dataset.count = String(buttons.length);
     this.#moreButtons = more;
@@ -125,6 +150,23 @@ export class ButtonBar {
     );
     pad.append(keyButton({ key: "escape", label: "close" }), ...arrows, this.#more);
     return pad;
+  }
+
+  /** @param {HTMLButtonElement} button */
+  #tap(button) {
+    if (this.#actions.ariaBusy && this.#actions.contains(button)) return;
+    if (button.matches(".turns-page")) this.#pause(PAGE_TIMEOUT_MS);
+    this.#press(button.value);
+  }
+
+  /**
+   * Ignores taps on the console's buttons, so that one too many does not skip a page.
+   * @param {number} milliseconds
+   */
+  #pause(milliseconds) {
+    this.#actions.ariaBusy = "true";
+    window.clearTimeout(this.#pauseTimer);
+    this.#pauseTimer = window.setTimeout(() => (this.#actions.ariaBusy = null), milliseconds);
   }
 
   /** @param {string} key */
