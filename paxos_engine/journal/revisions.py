@@ -1,11 +1,12 @@
 """Earlier revisions of the protocol. A recording is replayed under the revision that wrote it.
 
 Like a wrong rule, each is a subclass of the roles. It undoes the changes of the next revision.
+Revision 3 needs none, because it differs only in the parameters that `EarlierConfig` sets.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any, Final
 
@@ -19,12 +20,13 @@ from paxos_engine.roles.history.transfer import TRANSFER_STALLS, SnapshotFetch, 
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.messages import Admit
+from paxos_engine.roles.network.resend import ALWAYS_EAGER
 from paxos_engine.roles.new_disks.disks import DiskTable
 
 FIRST_REVISION: Final = 1
 """The protocol up to version 0.3.0, whose recordings name no revision."""
 
-CURRENT_REVISION: Final = 3
+CURRENT_REVISION: Final = 4
 
 
 class ForgetfulSender(SnapshotSender):
@@ -84,6 +86,9 @@ class EarlierConfig(ProtocolConfig):
     """The configuration of a run under an earlier revision, whatever rules it switches to."""
 
     revision: int = FIRST_REVISION
+    # The behaviour up to revision 3. Later recordings store these parameters.
+    eager_bytes: int = field(default=ALWAYS_EAGER, kw_only=True)
+    polls_peers: bool = field(default=False, kw_only=True)
 
     @property
     def classes(self) -> Rules:
@@ -93,5 +98,7 @@ class EarlierConfig(ProtocolConfig):
 
 @cache
 def _revised(rules: Rules, revision: int) -> Rules:
+    if revision not in LEADERS:
+        return rules
     leader = type(rules.leader.__name__, (LEADERS[revision], rules.leader), {})
     return replace(rules, leader=leader)

@@ -104,6 +104,7 @@ class PaxosLeader(Role):
         self.quorums = quorums
         self.timing = timing
         self._phase_one_class = phase_one
+        self._eager_bytes = config.eager_bytes
         self._rng = rng
 
         # Who leads. `number` only grows. It is ours while preparing or primary, and stale after.
@@ -134,9 +135,10 @@ class PaxosLeader(Role):
         self._probe = QuorumProbe(quorums)
         self._gaps = GapTimer(timing.gap_fill_after)
 
-        self._proposals = Proposals(retransmit_timers(quorums.acceptors, timing, rng), config.batch)
+        timers = retransmit_timers(quorums.acceptors, timing, rng, config.eager_bytes)
+        self._proposals = Proposals(timers, config.batch)
         self._phase_two = PhaseTwo(quorums, config, self.learner, self._proposals, self._heartbeats)
-        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, config.retain)
+        self._request_handler = RequestHandler(self.peers, self.log, self._proposals, config)
 
     # --- queries -------------------------------------------------------------------------
 
@@ -202,6 +204,7 @@ class PaxosLeader(Role):
         """Start or recover: reset the timers, and drop stale liveness data and requests."""
         self.election.start(now)
         self._heartbeats.restart(now)
+        self.learner.poll.postpone(now)
         self._probe.clear()
         self._request_handler.restart()
         return self._effects()
@@ -234,7 +237,15 @@ class PaxosLeader(Role):
                 self._send_heartbeat(now, effects)
             self._proposals.retransmit(now, self.peers, self.log.chosen_up_to, effects)
         self.learner.tick(self.election.primary, now, effects)
+        self._poll_peers(now, effects)
         return self._finish(effects, now)
+
+    def _poll_peers(self, now: float, effects: Effects) -> None:
+        """Ask a peer what is chosen, unless this leader is a working primary or hears one."""
+        if self.state is PRIMARY and self._heartbeats.has_quorum(now):
+            self.learner.poll.postpone(now)
+        elif not self.is_joining:  # a new disk needs the primary anyway
+            self.learner.poll_peer(now, effects)
 
     # --- orders from the operator -----------------------------------------------------------
 
@@ -345,7 +356,7 @@ class PaxosLeader(Role):
         else:
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
-            self._request_handler.send_replies(applied, effects)
+            self._request_handler.send_replies(applied, now, effects)
         if self.state is PRIMARY and self.log.applied_up_to >= self._phase_two.recover_last:
             # What earlier primaries left open is applied, so the log recognises repeated commands.
             for node, command in self._request_handler.drain_deferred():
@@ -384,7 +395,9 @@ class PaxosLeader(Role):
 
         # One prepare serves all instances from the first that we do not know as chosen (paper 3).
         first = self.log.chosen_up_to + 1
-        phase = self._phase_one_class(number, first, self.quorums, reason, admits)
+        phase = self._phase_one_class(
+            number, first, self.quorums, reason, admits, self._eager_bytes
+        )
         self._enter_phase_one(phase, now, effects)
         phase.send_prepares(now, self.timing, self._rng, effects)
 
@@ -414,7 +427,7 @@ class PaxosLeader(Role):
         # `PhaseOne.is_complete` tests, only when all its pages are here (P2c, paper 2.2).
         is_next_page = phase.on_promise(acceptor, promise, envelope.id)
         if is_next_page:
-            phase.request_missing_page(acceptor, effects)
+            phase.request_missing_page(acceptor, promise, now, effects)
 
     def _begin_when_caught_up(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Begin phase 2, unless an acceptor has compacted instances that we have not learned.
@@ -463,6 +476,7 @@ class PaxosLeader(Role):
             effects.send(sender, Rejoin(disk_of(self.disks, self.name)))
             self.learner.trust_instance(heartbeat.chosen_up_to)
         self.learner.on_peer_progress(heartbeat.chosen_up_to, now)
+        self.learner.poll.postpone(now)
         self.learner.compact(heartbeat.compacted, now, effects)
         snapshot = self.learner.snapshot_applied
         effects.send(sender, HeartbeatReply(heartbeat.number, heartbeat.number, snapshot))
@@ -568,6 +582,7 @@ class PaxosLeader(Role):
         mark = effects.record(self._disk)
         effects.emit(Admitted(disk, admit.number, admit.floor, mark, has_history=True))
         self.election.start(now)
+        self.learner.poll.postpone(now)
 
     def _has_history(self, floor: int) -> bool:
         return self.log.chosen_up_to >= floor
@@ -589,6 +604,6 @@ class PaxosLeader(Role):
     def _on_request(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         """Queue, answer, forward or redirect a command; return whether it was already pending."""
         if self.state is PRIMARY:
-            return self._request_handler.handle_as_primary(node, command, effects)
+            return self._request_handler.handle_as_primary(node, command, now, effects)
         self._request_handler.handle_as_follower(node, command, self.election.primary, now, effects)
         return False

@@ -39,6 +39,7 @@ from paxos_engine.roles.history.catch_up import (
     page_length,
 )
 from paxos_engine.roles.history.log import ReplicatedLog
+from paxos_engine.roles.history.peer_poll import PeerPoll
 from paxos_engine.roles.history.snapshot import Snapshot
 from paxos_engine.roles.history.transfer import SnapshotFetch, SnapshotSender, TransferProgress
 from paxos_engine.roles.history.window import RequestWindow
@@ -62,6 +63,7 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.network.coalesce import decisions
+from paxos_engine.roles.network.resend import PageTimer
 from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
@@ -109,6 +111,8 @@ class Learner:
         self._fetch: SnapshotFetch | None = None
         self._log_source: _LogSource | None = None
         self._pages: RequestWindow | None = None  # of a catch-up with large values
+        self._page_timer = PageTimer(config.eager_bytes)
+        self.poll = PeerPoll(peers if config.polls_peers else (), config.timing)
         self._sender = SnapshotSender()
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None  # when the catch-up timer expires
@@ -150,7 +154,7 @@ class Learner:
         sender = envelope.sender
         match envelope.message:
             case Accept() | Accepts() as accepts:
-                return self._on_accepts(accepts, effects)
+                return self._on_accepts(accepts, now, effects)
             case CatchUpReply() as reply:
                 return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
             case CatchUpRequest() as request:
@@ -160,7 +164,7 @@ class Learner:
                 self._send_snapshot(sender, request, now, effects)
         return []
 
-    def _on_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
+    def _on_accepts(self, accepts: Accept | Accepts, now: float, effects: Effects) -> list[int]:
         """Record proposed values, which votes do not carry; return the newly decided instances."""
         new: list[int] = []
         for accept in accepts.each():
@@ -169,6 +173,10 @@ class Learner:
             proposal = self.record(accept.instance).proposal(accept.number)
             if proposal.transition(AcceptSeen(accept.value)) is CHOSEN:
                 new += self._chosen(proposal, effects)
+        if type(accepts) is Accept:  # the next value may be as large, and take as long
+            self._page_timer.expected_bytes = entry_size(accepts.value)
+        if new:
+            self.poll.postpone(now)
         return new
 
     def on_votes(
@@ -191,6 +199,8 @@ class Learner:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 chosen_without_value = proposal.instance
+        if new:
+            self.poll.postpone(now)
         # Votes carry no value, so if the accept was lost, a peer has to supply it. A leader that
         # is cut off from the primary alone has no other sign that it is behind.
         if chosen_without_value:
@@ -370,9 +380,12 @@ class Learner:
                 for request in fetch.on_new_chunk(incoming.offset, now):
                     effects.send(peer, request)
                 self._last_chunk_at = now
-                self.ask_at = now + fetch.window.timeout
+                self._page_timer.on_page(len(incoming.data), now)
+                self._page_timer.on_request(now)
+                self.ask_at = now + max(fetch.window.timeout, self._page_timer.timeout)
             return None
         self._fetch = None
+        self._page_timer.on_page(len(incoming.data), now)
         if not self.log.install(snapshot):
             reason = f"the snapshot of {snapshot.applied} cannot be read"
             effects.emit(Refused(message, peer, reason))
@@ -429,13 +442,21 @@ class Learner:
             if self._keeps_fetching(fetch, now):
                 for request in fetch.on_timeout():
                     effects.send(fetch.source, request)
+                self._page_timer.on_request(now)
                 self.ask_at = now + fetch.window.timeout
                 return
             self._fetch = None  # the sender is down, or has a different snapshot by now
         if self._is_lagging() and self.log.chosen_up_to == self._asked_from:
             self._pages = None
+            self._page_timer.on_request(now)
             self._request_catch_up(self._next_peer(primary, now), effects)
         self.check_lag(now)
+
+    def poll_peer(self, now: float, effects: Effects) -> None:
+        """Ask a peer for the next instance, if a poll is due. Its reply shows any further lag."""
+        if self.ask_at is None and (peer := self.poll.next_peer(self._catch_up_timeout, now)):
+            first = self.log.chosen_up_to + 1
+            effects.send(peer, CatchUpRequest(first, first))
 
     def _keeps_fetching(self, fetch: SnapshotFetch, now: float) -> bool:
         """Return whether the snapshot is still needed, and its source may still answer."""
@@ -480,10 +501,12 @@ class Learner:
                 new.append(instance)
                 if instance in holes:
                     effects.emit(GapFilled(instance, "missed", "catch-up", value))
+        self._page_timer.on_page(sum(entry_size(value) for _, value in reply.entries), now)
         self.on_peer_progress(reply.chosen_up_to, now)
         if self._pages is not None:
             self._pages.on_reply(reply.first, now)
         if new and reply.chosen_up_to > self.log.chosen_up_to:
+            self._page_timer.on_request(now)
             self._request_next_pages(peer, reply, now, effects)
             self.ask_at = None
         self.check_lag(now)
@@ -513,7 +536,11 @@ class Learner:
     def _schedule_catch_up(self, now: float) -> None:
         """Set the catch-up timer, and remember the chosen prefix to detect progress."""
         self._asked_from = self.log.chosen_up_to
-        self.ask_at = now + self._timing.catch_up_after
+        self.ask_at = now + self._catch_up_timeout
+
+    @property
+    def _catch_up_timeout(self) -> float:
+        return max(self._timing.catch_up_after, self._page_timer.timeout)
 
     @property
     def _last_missing(self) -> int:

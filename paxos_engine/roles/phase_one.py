@@ -19,10 +19,11 @@ from paxos_engine.roles.events import PromiseDropped
 from paxos_engine.roles.leader_protocol import PromiseReceived
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.messages import AcceptedReport, Prepare, Promise
+from paxos_engine.roles.network.resend import EAGER_BYTES, PageTimer
 from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP
 from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import ProposalNumber, value_size
 
 MAX_UNANSWERED_ATTEMPTS: Final = 8
 """More unanswered prepares than a slow network explains; they take about four seconds."""
@@ -51,6 +52,7 @@ class PhaseOne:
         quorums: how many complete promises are enough.
         reason: why it is run, for the trace: "takeover", "gap", "on demand", "rejoin".
         admits: the new disk that this phase 1 is to admit, if any.
+        eager_bytes: see `Parameters`.
     """
 
     def __init__(
@@ -60,6 +62,7 @@ class PhaseOne:
         quorums: Quorums,
         reason: str,
         admits: DiskTable = (),
+        eager_bytes: int = EAGER_BYTES,
     ) -> None:
         self.number = number
         self.first = first
@@ -68,6 +71,7 @@ class PhaseOne:
         self.disks = admits  # merged with the tables of all promises so far
         self.attempts = 0
         self.retransmit_at = 0.0
+        self._page_timers = {name: PageTimer(eager_bytes) for name in quorums.acceptors}
         self._quorums = quorums
         self.needed = quorums.admission if admits else quorums.phase1
         self._cursor = dict.fromkeys(quorums.acceptors, first)
@@ -123,15 +127,21 @@ class PhaseOne:
         self, now: float, timing: Timing, rng: random.Random, effects: Effects
     ) -> None:
         """Ask for the next page of every promise that is not complete yet."""
-        for acceptor in self._cursor:
-            if acceptor not in self._complete:
+        for acceptor, timer in self._page_timers.items():
+            if acceptor not in self._complete and not timer.is_under_way(now):
+                timer.on_request(now)
                 effects.send(acceptor, self.next_prepare(acceptor))
         self.retransmit_at = now + timing.retransmit_timeout(self.attempts, rng)
         self.attempts += 1
 
-    def request_missing_page(self, acceptor: str, effects: Effects) -> None:
+    def request_missing_page(
+        self, acceptor: str, last_page: Promise, now: float, effects: Effects
+    ) -> None:
         """Ask for the rest of a long promise, which may hold the vote for a chosen value."""
         if acceptor not in self.promised_by:
+            timer = self._page_timers[acceptor]
+            timer.on_page(sum(value_size(report.value) for report in last_page.reported), now)
+            timer.on_request(now)
             effects.send(acceptor, self.next_prepare(acceptor))
 
     def next_prepare(self, acceptor: str) -> Prepare:

@@ -127,11 +127,13 @@ class PhaseTwo:
             return
         if proposal.state is not ProposalState.PREPARING:
             return
+        self._proposals.on_answer(envelope.sender, proposal.instance, now)
         report = promise.reported[0] if promise.reported else None
         received = PromiseReceived(envelope.sender, report, (envelope.id,))
         if proposal.transition(received) is ProposalState.PREPARED:
             assert proposal.number == number, "a number that was given up proposes nothing more"
             self._send_accept(proposal, now, effects)
+            self._proposals.on_sent(proposal, now)
 
     def _send_accept(self, proposal: PaxosLeaderProtocol, now: float, effects: Effects) -> None:
         """Phase 2a: fix the value of a prepared proposal, and ask the acceptors to accept it."""
@@ -149,6 +151,7 @@ class PhaseTwo:
         if self._thrifty:
             alive = self._heartbeats.active_acceptors(now)
             recipients = self._quorums.pick_phase2(instance, alive)
+            self._proposals.on_thrifty_accept(instance, recipients)
         else:
             recipients = self._quorums.acceptors
         send_proposal(proposal, recipients, self._learner.peers, self._log.chosen_up_to, effects)

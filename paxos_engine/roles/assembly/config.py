@@ -97,6 +97,7 @@ class ProtocolConfig(Parameters):
                 retry_after=self.timing.retry_after,
                 room=self.room,
                 client=client,
+                eager_bytes=self.eager_bytes,
             )
         leader = rules.leader(
             name,

@@ -8,6 +8,7 @@ from functools import lru_cache
 from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.history.transfer import window_for
 from paxos_engine.roles.leading.election import Timing
+from paxos_engine.roles.network.resend import EAGER_BYTES
 from paxos_engine.roles.quorum import Quorums, majority
 
 
@@ -32,6 +33,8 @@ class Parameters:
         retain: the maximum number of uncompacted instances while snapshots are missing.
         phase1: the phase 1 quorum size; 0 for a majority.
         phase2: the phase 2 quorum size; 0 for a majority.
+        eager_bytes: the most bytes that are sent again without evidence of their loss.
+        polls_peers: whether a leader that hears no primary asks its peers what is chosen.
     """
 
     leaders: int = 2
@@ -50,6 +53,8 @@ class Parameters:
     retain: int = 1_000_000
     phase1: int = 0
     phase2: int = 0
+    eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
+    polls_peers: bool = field(default=True, kw_only=True)
 
     @property
     def leader_names(self) -> tuple[str, ...]:

@@ -17,7 +17,8 @@ from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES, MAX_WINDOW, Flo
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, Refused, Retried, SessionOpened, Submitted
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
-from paxos_engine.roles.network.rtt import NEARLY_DUE_FRACTION, jittered
+from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector, Transmission
+from paxos_engine.roles.network.rtt import MIN_JITTER_FACTOR, NEARLY_DUE_FRACTION, jittered
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, utf8_size
 
 MAX_UTF8_CHAR_BYTES: Final = 4
@@ -29,6 +30,12 @@ MAX_STALE_TIMERS: Final = 512
 NO_PRIMARY_RETRY_DELAY: Final = 0.15
 """Seconds before a retry, after a redirect that names no usable primary."""
 
+REORDER_DELAY: Final = 0.02
+"""Seconds between evidence of loss and the repeats, in which overtaken replies can arrive."""
+
+REQUEST_OVERHEAD: Final = 32
+"""About the bytes of a request besides its value."""
+
 
 class _Outstanding(Struct, gc=False):  # never part of a reference cycle
     """A command that has no answer yet, and the history of its transmissions."""
@@ -36,13 +43,16 @@ class _Outstanding(Struct, gc=False):  # never part of a reference cycle
     command: Command
     submitted_at: float
     transmissions: int = 0
-    timeouts: int = 0  # how often its retry timer expired
+    timeouts: int = 0  # how often it was repeated after a timeout
     sent_to: str = ""  # the leader that it was last sent to
     sent_at: float = 0.0
     first_sent: float = 0.0
     acknowledged: bool = False  # the primary already had it at a retry: slow, not lost
     redirects: int = 0  # redirects followed since the last timeout
     cost: int = 0  # bytes counted against the in-flight limit
+    order: int = 0  # its place among the first copies to the leader `sent_to`
+    is_held: bool = False  # it has timed out, and waits for evidence of its loss
+    was_held: bool = False  # now or earlier
 
 
 class PaxosClient(Role):
@@ -60,6 +70,7 @@ class PaxosClient(Role):
         session: an open session to continue; 0 opens one with the first command.
         client: the client id in commands; defaults to `name`. Each new client of an existing log
             needs a fresh id, because its sequence numbers start at 1 again.
+        eager_bytes: see `Parameters`.
     """
 
     def __init__(
@@ -74,12 +85,18 @@ class PaxosClient(Role):
         room: int = MAX_IN_FLIGHT_BYTES,
         session: int = 0,
         client: str = "",
+        eager_bytes: int = EAGER_BYTES,
     ) -> None:
         self.name = name
         self.client = client or name
         self.leaders = tuple(leaders)
         self._rng = rng
         self.flow = FlowControl(retry_after, max_backoff, window, room)
+        # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
+        self._losses = LossDetector(eager_bytes, probes_early=True)
+        self._sent_count = 0
+        self._has_unreviewed = False  # whether commands were held since `_review_held`
+        self._last_reply_ended_probe = False
         self._sequence = 0
         self._session = session  # the instance of the command that opened it; 0 while there is none
         self._primary = self.leaders[-1]
@@ -194,19 +211,97 @@ class PaxosClient(Role):
         return effects
 
     def tick(self, now: float) -> Effects:
-        """Retransmit each timed-out command, to the primary and to one other leader."""
+        """Retransmit the timed-out commands: all if they are small, or else the lost ones."""
         effects = Effects()
         if len(self._retry_heap) > MAX_STALE_TIMERS + 2 * len(self._in_flight):
             self._prune_timers()
-        if late := self._pop_timed_out(now):
+        if not (late := self._pop_timed_out(now)):
+            return effects
+        under_way = {key: self._transmission(pending) for key, pending in self._in_flight.items()}
+        if self._losses.try_repeat_all(under_way.values(), now):
             self.flow.back_off()
-        for pending in late:
-            pending.timeouts += 1
-            pending.redirects = 0
-            self._retransmit(pending, now, effects, redirected=False)
-            if (other := self._fallback_leader(pending.timeouts)) != self._primary:
-                effects.send(other, Request(pending.command))
+            for pending in late:
+                self._retry_at_two_leaders(pending, now, effects)
+        else:
+            self._retry_lost(late, under_way, now, effects)
         return effects
+
+    def _retry_lost(
+        self,
+        late: list[_Outstanding],
+        under_way: dict[int, Transmission],
+        now: float,
+        effects: Effects,
+    ) -> None:
+        """Repeat what is lost or went to a former primary, or else probe (`resend.py`)."""
+        sequences = dict.fromkeys(pending.command.sequence for pending in late)
+        unsent = {key for key in sequences if self._in_flight[key].sent_to != self._primary}
+        for pending in late:
+            pending.is_held = True
+            pending.was_held = True
+        lost = self._losses.take_lost(sequences, under_way, unsent)
+        if lost:
+            self._losses.expect_loss()
+            for sequence in lost:
+                self._retry(self._in_flight[sequence], now, effects)
+        else:
+            self._probe(under_way, now, effects)
+        self._has_unreviewed = True
+        self._reschedule_held(late, now + NEARLY_DUE_FRACTION * self.flow.timeout)
+
+    def _probe(self, under_way: dict[int, Transmission], now: float, effects: Effects) -> None:
+        """Repeat one command, if the leaders have been silent for too long.
+
+        That is the oldest, so that a new primary gets the commands in order. If only the probe
+        was answered, the next one is the last that was sent, which shows the loss of the others.
+        """
+        if self._last_reply_ended_probe:
+            sequence = self._losses.last_sent(under_way)
+        else:
+            sequence = min(under_way)
+        wait = MIN_JITTER_FACTOR * self.flow.timeout  # one command needs no backoff
+        if self._losses.try_probe(under_way[sequence], under_way.values(), wait, now):
+            self._retry_at_two_leaders(self._in_flight[sequence], now, effects)
+
+    def _reschedule_held(self, commands: Iterable[_Outstanding], due: float) -> None:
+        for pending in commands:
+            if pending.is_held:
+                pending.transmissions += 1  # cancels its timer
+                timer = (due, pending.command.sequence, pending.transmissions)
+                heapq.heappush(self._retry_heap, timer)
+
+    def _retry(self, pending: _Outstanding, now: float, effects: Effects) -> None:
+        pending.timeouts += 1
+        pending.redirects = 0
+        self._retransmit(pending, now, effects, redirected=False)
+
+    def _retry_at_two_leaders(self, pending: _Outstanding, now: float, effects: Effects) -> None:
+        self._retry(pending, now, effects)
+        if (other := self._fallback_leader(pending.timeouts)) != self._primary:
+            effects.send(other, Request(pending.command))
+
+    def _transmission(self, pending: _Outstanding) -> Transmission:
+        size = self.flow.payload(utf8_size(pending.command.value)) + REQUEST_OVERHEAD
+        return Transmission(pending.order, pending.sent_at, size)
+
+    def _follow(self, leader: str, now: float) -> None:
+        """Send the next requests to `leader`, and soon those held for another."""
+        if leader != self._primary:
+            self._primary = leader
+            self._review_held(now)
+
+    def _review_held(self, now: float) -> None:
+        """Let the held commands time out soon, because there may be evidence of their loss."""
+        if self._has_unreviewed:
+            self._has_unreviewed = False
+            self._reschedule_held(self._in_flight.values(), now + REORDER_DELAY)
+
+    def _on_duplicate_reply(self, sender: str, now: float) -> None:
+        """Stay with the leader that has the held commands, if a follower was merely faster."""
+        self._losses.on_answer(None, now)
+        oldest = next(iter(self._in_flight.values()), None)
+        if oldest is not None and oldest.is_held and oldest.sent_to == sender:
+            self._primary = sender
 
     def _own_replies(self, replies: Iterable[Reply]) -> list[Reply]:
         return [reply for reply in replies if reply.client == self.client]
@@ -229,16 +324,22 @@ class PaxosClient(Role):
     def _reply(self, sender: str, reply: Reply, now: float, effects: Effects) -> None:
         pending = self._in_flight.pop(reply.sequence, None)
         if pending is None:
-            return  # a duplicate reply
-        self._primary = sender
+            self._on_duplicate_reply(sender, now)
+            return
+        self._follow(sender, now)
         self._in_flight_bytes -= pending.cost
-        if pending.acknowledged:
+        if pending.was_held:
+            rtt = None  # it has waited for a queue or for evidence, not for a round trip
+        elif pending.acknowledged:
             rtt = now - pending.first_sent  # the first request arrived, and was only slow
         elif pending.timeouts:
             rtt = None  # the reply may answer any copy of the request (Karn and Partridge, 1987)
         else:
             rtt = now - pending.sent_at
         self.flow.on_reply(rtt, utf8_size(reply.result))
+        self._last_reply_ended_probe = self._losses.on_answer(self._transmission(pending), now)
+        if self._last_reply_ended_probe or not pending.was_held:
+            self._review_held(now)
         if pending.command.opens_session:
             self._session = reply.instance
             effects.emit(SessionOpened(self.client, reply.instance))
@@ -268,7 +369,7 @@ class PaxosClient(Role):
         is_other_leader = primary in self.leaders and primary != pending.sent_to
         if is_other_leader and primary is not None and pending.redirects < len(self.leaders):
             pending.redirects += 1
-            self._primary = primary
+            self._follow(primary, now)
             self._retransmit(pending, now, effects, redirected=True)
         elif primary is None or is_other_leader:
             # There is no primary, or the leaders redirect to each other. Retry after a delay, or
@@ -323,6 +424,10 @@ class PaxosClient(Role):
     def _send(self, pending: _Outstanding, now: float, timeout: float, effects: Effects) -> None:
         if not pending.transmissions:
             pending.first_sent = now
+        if pending.sent_to != self._primary:
+            self._sent_count += 1
+            pending.order = self._sent_count
+        pending.is_held = False
         pending.transmissions += 1
         pending.sent_to = self._primary
         pending.sent_at = now

@@ -92,9 +92,13 @@ class FlowControl:
         """Reset the backoff, because a leader has responded."""
         self._rtt.reset_backoff()
 
+    def payload(self, size: int) -> int:
+        """Return `size`, or the expected bytes of the command's reply if that is larger."""
+        return max(size, int(self._reply_size))
+
     def cost(self, size: int) -> int:
         """Estimate the buffer bytes for a command of `size` bytes, or its reply if larger."""
-        return max(size, int(self._reply_size)) + DATAGRAM_OVERHEAD
+        return self.payload(size) + DATAGRAM_OVERHEAD
 
     def on_reply(self, rtt: float | None, size: int = 0) -> None:
         """Grow the window: by one per reply in slow start, then by one per full window.

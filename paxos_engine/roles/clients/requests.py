@@ -7,16 +7,18 @@ becomes primary.
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import Collection, Iterable
 from typing import Final
 
+from paxos_engine.roles.assembly.parameters import Parameters
 from paxos_engine.roles.clients.sessions import EXPIRED
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Applied
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.leading.proposer import Proposals
 from paxos_engine.roles.messages import Redirect, Reply, Request
-from paxos_engine.roles.values import ZERO, Command, ProposalNumber
+from paxos_engine.roles.values import ZERO, Command, ProposalNumber, utf8_size
 
 MAX_DEFERRED: Final = 4096
 """The maximum number of deferred commands; clients retry the others as usual."""
@@ -29,6 +31,33 @@ FORWARDING_PERIOD: Final = 5.0
 
 After that the client is redirected again, because its link may have healed.
 """
+
+REPLY_RATE: Final = 125_000
+"""The bytes per second at which a large reply is assumed to travel."""
+
+
+class RepliesUnderWay:
+    """The large replies that are too recent to be sent again.
+
+    A client repeats short commands freely, until it has seen that their replies are large.
+    """
+
+    def __init__(self, eager_bytes: int) -> None:
+        self._eager_bytes = eager_bytes
+        self._arrives_at: OrderedDict[tuple[str, int], float] = OrderedDict()
+
+    def add(self, applied: Iterable[Applied], now: float) -> None:
+        """Record the large results among `applied`, and forget those that have had their time."""
+        while self._arrives_at and next(iter(self._arrives_at.values())) <= now:
+            self._arrives_at.popitem(last=False)
+        for event in applied:
+            size = utf8_size(event.result or "")
+            if size > self._eager_bytes and (command := event.command) is not None:
+                self._arrives_at[command.client, command.sequence] = now + size / REPLY_RATE
+
+    def includes(self, command: Command, now: float) -> bool:
+        """Return whether the first reply to `command` may still be on its way."""
+        return now < self._arrives_at.get((command.client, command.sequence), now)
 
 
 class PendingReplies:
@@ -175,16 +204,17 @@ class RequestHandler:
         peers: the other leaders.
         log: the replicated log, which caches replies.
         proposals: the queue for new commands.
-        retain: the number of uncompacted instances above which new commands are refused.
+        config: the limits.
     """
 
     def __init__(
-        self, peers: tuple[str, ...], log: ReplicatedLog, proposals: Proposals, retain: int
+        self, peers: tuple[str, ...], log: ReplicatedLog, proposals: Proposals, config: Parameters
     ) -> None:
         self._peers = peers
         self._history = log
         self._proposer = proposals
-        self._retain = retain
+        self._retain = config.retain
+        self._under_way = RepliesUnderWay(config.eager_bytes)
         self._pending = PendingReplies()
         self._deferred = DeferredRequests()
         self._forwarder = Forwarder()
@@ -194,15 +224,14 @@ class RequestHandler:
         self._deferred.clear()
         self._forwarder.clear()
 
-    def handle_as_primary(self, node: str, command: Command, effects: Effects) -> bool:
+    def handle_as_primary(self, node: str, command: Command, now: float, effects: Effects) -> bool:
         """Queue a command or resend its cached reply; return whether it was already pending."""
         cached = self._history.reply(command)
         if node in self._peers:  # forwarded by a follower, which also replies to the client
             if cached is None and not self._is_full and self._pending.add("", command):
                 self._proposer.enqueue(command)
         elif cached is not None:
-            instance, result = cached
-            effects.send(node, Reply(command.client, command.sequence, instance, result))
+            self._repeat_reply(node, command, cached, now, effects)
         elif self._is_full:
             effects.send(node, Redirect(command.client, command.sequence, None))
         elif self._pending.add(node, command):
@@ -219,8 +248,7 @@ class RequestHandler:
             return  # the peer mistakes us for the primary; a heartbeat will correct it
         if (cached := self._history.reply(command)) is not None:
             self._forwarder.check_repeat(node, command, now)  # only the primary's reply was lost
-            instance, result = cached
-            effects.send(node, Reply(command.client, command.sequence, instance, result))
+            self._repeat_reply(node, command, cached, now, effects)
             return
         self._deferred.add(node, command)
         if primary in self._peers and self._forwarder.try_forward(node, command, now):
@@ -229,13 +257,21 @@ class RequestHandler:
             ask_next = None if self._is_full else primary
             effects.send(node, Redirect(command.client, command.sequence, ask_next))
 
+    def _repeat_reply(
+        self, node: str, command: Command, cached: tuple[int, str], now: float, effects: Effects
+    ) -> None:
+        if not self._under_way.includes(command, now):
+            instance, result = cached
+            effects.send(node, Reply(command.client, command.sequence, instance, result))
+
     @property
     def _is_full(self) -> bool:
         """Whether the log exceeds `retain`, so that new commands must wait for compaction."""
         return self._history.kept > self._retain
 
-    def send_replies(self, applied: Iterable[Applied], effects: Effects) -> None:
+    def send_replies(self, applied: Collection[Applied], now: float, effects: Effects) -> None:
         """Reply to the clients that wait for the `applied` commands."""
+        self._under_way.add(applied, now)
         self._pending.send_replies(applied, effects)
         self._forwarder.send_replies(applied, effects)
 

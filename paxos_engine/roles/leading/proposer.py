@@ -6,12 +6,15 @@ import math
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.leader_protocol import PREPARING, PaxosLeaderProtocol
 from paxos_engine.roles.leading.retransmit import RetransmitTimer
 from paxos_engine.roles.messages import Accept, Accepted, Envelope, Prepare
+from paxos_engine.roles.network.resend import Transmission
+from paxos_engine.roles.network.rtt import NEARLY_DUE_FRACTION
 from paxos_engine.roles.values import (
     MAX_COMMAND_BYTES,
     NOOP,
@@ -20,7 +23,11 @@ from paxos_engine.roles.values import (
     command_size,
     commands_of,
     value_of,
+    value_size,
 )
+
+PREPARE_BYTES: Final = 64
+"""About the size of a prepare of classic mode, with its promise."""
 
 
 @dataclass(slots=True)
@@ -39,6 +46,9 @@ class Proposals:
     _queue: deque[tuple[Command, int]] = field(default_factory=deque)  # each with its size
     _queued_bytes: int = 0
     _first_sent: dict[int, float] = field(default_factory=dict)  # the time, by instance
+    _transmissions: dict[int, Transmission] = field(default_factory=dict)  # by instance
+    _sent_count: int = 0
+    _skipped: dict[int, set[str]] = field(default_factory=dict)  # acceptors without a copy yet
     _next_check_at: float = math.inf  # no retransmission is due before this time
 
     @property
@@ -86,14 +96,27 @@ class Proposals:
         assert proposal.instance not in self.in_flight, "one proposal for each instance"
         self.in_flight[proposal.instance] = proposal
         self._first_sent[proposal.instance] = now
+        self.on_sent(proposal, now)
         for timer in self.retransmit_timers.values():
             if now + timer.timeout < self._next_check_at:
                 self._next_check_at = now + timer.timeout
+
+    def on_sent(self, proposal: PaxosLeaderProtocol, now: float) -> None:
+        """Record the first copy of a proposal's prepare or accept."""
+        size = PREPARE_BYTES if proposal.value is None else value_size(proposal.value)
+        self._sent_count += 1
+        self._transmissions[proposal.instance] = Transmission(self._sent_count, now, size)
+
+    def on_thrifty_accept(self, instance: int, recipients: Iterable[str]) -> None:
+        """Record that only `recipients` get the accept, so that a timeout sends it to the rest."""
+        self._skipped[instance] = set(self.retransmit_timers).difference(recipients)
 
     def on_decided(self, instance: int, value: Value) -> None:
         """Stop tracking a decided instance, and requeue our commands that it did not choose."""
         self.in_flight.pop(instance, None)
         self._first_sent.pop(instance, None)
+        self._transmissions.pop(instance, None)
+        self._skipped.pop(instance, None)
         self.requeue_displaced(instance, value)
 
     def requeue_displaced(self, instance: int, value: Value) -> None:
@@ -128,6 +151,8 @@ class Proposals:
         """Stop retransmitting under the old number, but keep the commands."""
         self.in_flight.clear()
         self._first_sent.clear()
+        self._transmissions.clear()
+        self._skipped.clear()
         self._next_check_at = math.inf
 
     def on_response(self, envelope: Envelope, now: float) -> None:
@@ -142,7 +167,16 @@ class Proposals:
             ours = proposal is not None and proposal.number == message.number
             sent = self._first_sent[instance] if ours else None
             timer.on_vote(envelope.id, message.intervals, sent, now)
+            self.on_answer(envelope.sender, instance if ours else 0, now)
         if timer.reset_backoff():
+            self._next_check_at = min(self._next_check_at, now)
+
+    def on_answer(self, acceptor: str, instance: int, now: float) -> None:
+        """Record a vote or a classic promise; `instance` is 0 if it is no longer awaited."""
+        timer = self.retransmit_timers[acceptor]
+        ends_probe = timer.losses.on_answer(self._transmissions.get(instance), now)
+        if ends_probe:
+            timer.expire()
             self._next_check_at = min(self._next_check_at, now)
 
     def retransmit(
@@ -157,8 +191,10 @@ class Proposals:
         unanswered = {acceptor: self._unanswered(acceptor) for acceptor in self.retransmit_timers}
         if any(self._due(acceptor, unanswered) <= now for acceptor in unanswered):
             resend = self._start_retransmission(unanswered, now)
+            # Nothing shows that a peer has lost its copy. If it has, it catches up.
+            learners = peers if self._is_eager() else ()
             for instance, acceptors in sorted(resend.items()):
-                send_proposal(self.in_flight[instance], acceptors, peers, chosen_up_to, effects)
+                send_proposal(self.in_flight[instance], acceptors, learners, chosen_up_to, effects)
         self._next_check_at = min(self._due(acceptor, unanswered) for acceptor in unanswered)
 
     def _start_retransmission(
@@ -172,11 +208,37 @@ class Proposals:
             for instance in unanswered[acceptor]:
                 if timer.nearly_due(first_sent[instance], now):
                     late.append(instance)
-                    resend.setdefault(instance, []).append(acceptor)
             if late:
+                for instance in self._select(acceptor, late, unanswered[acceptor], now):
+                    resend.setdefault(instance, []).append(acceptor)
                 newest = max(late, key=first_sent.__getitem__)
                 timer.on_retransmit(newest, first_sent[newest], now)
         return resend
+
+    def _is_eager(self) -> bool:
+        timer = next(iter(self.retransmit_timers.values()))
+        return timer.losses.is_eager(self._transmissions.values())
+
+    def _select(
+        self, acceptor: str, late: list[int], unanswered: Sequence[int], now: float
+    ) -> list[int]:
+        """Return those of the `late` instances that `acceptor` is sent again (`resend.py`)."""
+        timer = self.retransmit_timers[acceptor]
+        losses = timer.losses
+        under_way = {instance: self._transmissions[instance] for instance in unanswered}
+        unsent = {instance for instance in late if acceptor in self._skipped.get(instance, ())}
+        for instance in unsent:
+            self._skipped[instance].remove(acceptor)
+        if losses.try_repeat_all(under_way.values(), now):
+            return late
+        if lost := losses.take_lost(late, under_way, unsent):
+            if not unsent.issuperset(lost):
+                for other in self.retransmit_timers.values():  # they share the network
+                    other.losses.expect_loss()
+            return lost
+        probe = losses.last_sent({instance: under_way[instance] for instance in late})
+        wait = NEARLY_DUE_FRACTION * timer.timeout
+        return [probe] if losses.try_probe(under_way[probe], under_way.values(), wait, now) else []
 
     def _unanswered(self, acceptor: str) -> list[int]:
         return [

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.roles.leading.election import Timing
+from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector
 from paxos_engine.roles.network.rtt import NEARLY_DUE_FRACTION, RttEstimator, jittered
 
 Intervals: TypeAlias = Sequence[tuple[int, int]]
@@ -39,13 +40,15 @@ class RetransmitTimer:
     Args:
         timing: supplies the initial timeout and the cap on the backoff.
         rng: the source of jitter.
+        eager_bytes: see `Parameters`.
     """
 
-    def __init__(self, timing: Timing, rng: random.Random) -> None:
+    def __init__(self, timing: Timing, rng: random.Random, eager_bytes: int = EAGER_BYTES) -> None:
         initial = timing.retransmit_after
         max_backoff = timing.retransmit_at_most
         self._rtt = RttEstimator(initial, MIN_TIMEOUT_FRACTION * initial, max_backoff)
         self._rng = rng
+        self.losses = LossDetector(eager_bytes)
         self._retransmitted_at = float("-inf")
         self._retransmitted_up_to = float("-inf")  # proposals first sent by then were resent
         self._probe: _Probe | None = None
@@ -78,6 +81,10 @@ class RetransmitTimer:
             self._retransmitted_up_to = sent
         self._retransmitted_at = now
         self.timeout = jittered(self._rtt.timeout, self._rng)
+
+    def expire(self) -> None:
+        """Make the proposals that have timed out before due at once."""
+        self._retransmitted_at = float("-inf")
 
     def on_vote(self, message: str, intervals: Intervals, sent: float | None, now: float) -> None:
         """Take an RTT sample from a vote, if it is unambiguous.
@@ -114,7 +121,7 @@ def _contains(intervals: Intervals, instance: int) -> bool:
 
 
 def retransmit_timers(
-    acceptors: Iterable[str], timing: Timing, rng: random.Random
+    acceptors: Iterable[str], timing: Timing, rng: random.Random, eager_bytes: int
 ) -> dict[str, RetransmitTimer]:
     """Return a timer for each acceptor."""
-    return {acceptor: RetransmitTimer(timing, rng) for acceptor in acceptors}
+    return {acceptor: RetransmitTimer(timing, rng, eager_bytes) for acceptor in acceptors}

@@ -37,14 +37,23 @@ from paxos_engine.roles.values import ZERO
 TIMER_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote", "_probe"},
     Election: {"suspect_at", "_failed_claims", "_failure_detector", "_heard_at"},
-    Learner: {"ask_at", "_last_chunk_at", "_log_source", "_turn"},
-    Proposals: {"retransmit_timers", "_first_sent", "_next_check_at"},
-    PhaseOne: {"attempts", "retransmit_at"},
+    Learner: {"ask_at", "_last_chunk_at", "_log_source", "_page_timer", "_turn", "poll"},
+    Proposals: {
+        "retransmit_timers",
+        "_first_sent",
+        "_next_check_at",
+        "_sent_count",
+        "_skipped",
+        "_transmissions",
+    },
+    PhaseOne: {"attempts", "retransmit_at", "_page_timers"},
+    PaxosClient: {"_has_unreviewed", "_losses", "_last_reply_ended_probe", "_sent_count"},
+    RequestHandler: {"_under_way"},
 }
 """Timer state, ignored because the search lets any timer fire at any time."""
 
 CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosLeader: {"peers", "quorums", "timing", "_admissions", "_disk", "_rng"},
+    PaxosLeader: {"peers", "quorums", "timing", "_admissions", "_disk", "_eager_bytes", "_rng"},
     PaxosAcceptor: {"leaders", "disks", "is_joining"},
     PaxosClient: {"leaders", "_rng"},
     PaxosLeaderProtocol: {"quorums"},
