@@ -167,6 +167,7 @@ def play_seeds(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> Tally:
     """Simulate `seeds` one after another; this is the task that executors run.
 
@@ -176,13 +177,16 @@ def play_seeds(
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether promises are split into small pages.
+        liveness: whether only a core heals, or a burst meets narrow links.
     """
     tally = Tally()
     for seed in seeds:
         if stopping.is_set():
             break
         try:
-            outcome = run_plan(generate_plan(seed, rules, quorums, new_disks, small_pages))
+            outcome = run_plan(
+                generate_plan(seed, rules, quorums, new_disks, small_pages, liveness)
+            )
         except Exception as error:  # a bug in the simulator is a finding too
             tally.broke(seed, error)
         else:
@@ -201,6 +205,7 @@ def play_campaign(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> Tally:
     """Simulate `seeds` on an executor, and return the aggregated results.
 
@@ -215,6 +220,7 @@ def play_campaign(
         quorums: see `play_seeds`.
         new_disks: see `play_seeds`.
         small_pages: see `play_seeds`.
+        liveness: see `play_seeds`.
 
     Raises:
         CampaignBroken: the executor failed.
@@ -227,7 +233,9 @@ def play_campaign(
             capacity = 2 * workers - len(in_flight)
             for batch in itertools.islice(batches, capacity):
                 in_flight.add(
-                    executor.submit(play_seeds, batch, rules, quorums, new_disks, small_pages)
+                    executor.submit(
+                        play_seeds, batch, rules, quorums, new_disks, small_pages, liveness
+                    )
                 )
             if not in_flight:
                 break

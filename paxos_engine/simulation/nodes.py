@@ -339,7 +339,7 @@ class SimulatedNodes:
         if len(survivors) < max(quorums.phase1, quorums.phase2) or not leaders:
             return False
         dropped = self._dropped_without(name)
-        return any(self._snapshot_of(leader) >= dropped for leader in leaders)
+        return any(self.snapshot_of(leader) >= dropped for leader in leaders)
 
     def _dropped_without(self, lost: str) -> int:
         """Return the highest instance that acceptors may compact, now or after losing `lost`.
@@ -349,7 +349,7 @@ class SimulatedNodes:
         the remaining leaders into a majority.
         """
         for name in self.shape.leader_names:
-            held = self._snapshot_of(name)
+            held = self.snapshot_of(name)
             self._snapshots[name] = max(held, self._snapshots.get(name, 0))
         counted = set(self.shape.leader_names) - set(self.written_off)
         self._dropped = max(self._dropped, self._covered_by(counted))
@@ -358,7 +358,7 @@ class SimulatedNodes:
     def _covered_by(self, leaders: Iterable[str]) -> int:
         return covered_by_majority(self._snapshots[name] for name in leaders)
 
-    def _snapshot_of(self, leader: str) -> int:
+    def snapshot_of(self, leader: str) -> int:
         """Return the last instance in a leader's durable snapshot, or 0."""
         records = self.disks[leader].durable
         held = (r.snapshot.applied for r in records if isinstance(r, SnapshotRecord))

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.simulation.uplinks import BYTES_PER_MBIT, Bandwidth
 from paxos_engine.trace.wording import counted
 
 LATENCY: Final = (0.0002, 0.001)
@@ -59,6 +60,8 @@ class SimulationPlan:
         storm: the length of the fault period in seconds; then all recoverable faults heal.
         calm: the seconds allowed after healing for all commands to be answered.
         latency: the minimum and maximum one-way latency in seconds; unaffected by healing.
+        bandwidth: the limit of each host, if any; unaffected by healing.
+        heals_only_core: whether the faults outside a core stay (`core.py`).
     """
 
     seed: int
@@ -69,6 +72,8 @@ class SimulationPlan:
     storm: float = 4.0
     calm: float = 60.0
     latency: tuple[float, float] = LATENCY
+    bandwidth: Bandwidth | None = None
+    heals_only_core: bool = False
 
     @property
     def size(self) -> str:
@@ -77,4 +82,8 @@ class SimulationPlan:
         parts = [counted(config.leaders, "leader"), counted(config.acceptors, "acceptor")]
         parts += [counted(len(self.asks), "command"), counted(len(self.acts), "act")]
         network = "a perfect network" if self.faults == PERFECT else "a network with faults"
+        if self.heals_only_core:
+            network = "a network with lasting faults"
+        if self.bandwidth is not None:
+            network += f" at {self.bandwidth.bytes_per_second / BYTES_PER_MBIT:g} Mbit/s"
         return ", ".join([*parts, network])

@@ -37,6 +37,7 @@ def record_run(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> Tally:
     """Simulate one seed, write its trace, and return its tally.
 
@@ -48,12 +49,13 @@ def record_run(
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in the run.
         small_pages: whether promises are split into small pages.
+        liveness: whether only a core heals, or a burst meets narrow links.
 
     Raises:
         OSError: the file cannot be written.
     """
     tally = Tally()
-    plan = generate_plan(seed, rules, quorums, new_disks, small_pages)
+    plan = generate_plan(seed, rules, quorums, new_disks, small_pages, liveness)
     with RunWriter(path, plan.shape) as writer:
         try:
             outcome = run_plan(plan, (writer.observe,), command, writer.input_log.write)
@@ -94,13 +96,14 @@ def shrink_seed(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> Shrunk | None:
     """Simulate one seed and shrink its safety violation.
 
     Returns:
         The shrunk run, or None if no violation can be reproduced step by step.
     """
-    plan = generate_plan(seed, rules, quorums, new_disks, small_pages)
+    plan = generate_plan(seed, rules, quorums, new_disks, small_pages, liveness)
     outcome = run_plan(plan)
     if outcome.violation is None:
         return None
@@ -114,6 +117,7 @@ def smallest_of(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> tuple[int, Shrunk] | None:
     """Shrink the runs of several seeds, and return the smallest.
 
@@ -127,13 +131,14 @@ def smallest_of(
         quorums: see `record_run`.
         new_disks: see `record_run`.
         small_pages: see `record_run`.
+        liveness: see `record_run`.
 
     Returns:
         The seed and its shrunk run, or None if no run violates an invariant.
     """
     best: tuple[int, Shrunk] | None = None
     for seed in seeds:
-        small = shrink_seed(seed, rules, quorums, new_disks, small_pages)
+        small = shrink_seed(seed, rules, quorums, new_disks, small_pages, liveness)
         if small is not None and (best is None or small.deliveries < best[1].deliveries):
             best = (seed, small)
         if best is not None and best[1].deliveries <= enough:
@@ -165,6 +170,7 @@ def shrunken_plan(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> Stuck | None:
     """Shrink the plan of a seed whose run fails liveness.
 
@@ -172,7 +178,7 @@ def shrunken_plan(
         The shrunk plan; None if the run is unsafe or completes, or if the simulator raises.
     """
     try:
-        return shrink_stuck(generate_plan(seed, rules, quorums, new_disks, small_pages))
+        return shrink_stuck(generate_plan(seed, rules, quorums, new_disks, small_pages, liveness))
     except Exception:  # the original run has already reported the error
         return None
 

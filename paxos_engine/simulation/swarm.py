@@ -14,6 +14,7 @@ from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.simulation.liveness_plans import for_liveness
 from paxos_engine.simulation.new_disks import NewDiskPlanner
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 
@@ -71,6 +72,7 @@ def generate_plan(
     quorums: Quorums | None = None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> SimulationPlan:
     """Generate the plan for `seed`, deterministically.
 
@@ -80,6 +82,7 @@ def generate_plan(
         quorums: replaces the acceptors and quorum sizes that the seed would choose.
         new_disks: also lose and replace disks; this makes it a different run.
         small_pages: choose the page size from `PAGE_SIZES`; this makes it a different run.
+        liveness: whether only a core heals, or a burst meets narrow links.
     """
     rng = random.Random(f"{seed}/swarm")
     target = rng.choice((*TARGETS, ""))
@@ -111,7 +114,9 @@ def generate_plan(
         storm=duration,
         latency=_latency(seed, target),
     )
-    return plan if planner is None else planner.extend(plan)
+    if planner is not None:
+        plan = planner.extend(plan)
+    return for_liveness(plan) if liveness else plan
 
 
 def _latency(seed: int, target: str) -> tuple[float, float]:

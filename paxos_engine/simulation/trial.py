@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Final
 
 from paxos_engine.checks.linearizability import ClientHistory
@@ -25,6 +26,7 @@ from paxos_engine.roles.events import (
     Violation,
 )
 from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.simulation.core import Core
 from paxos_engine.simulation.coverage import Coverage, CoverageCollector
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
@@ -89,15 +91,15 @@ def run_plan(
     unsafe = world.run(plan.storm, lambda: checker.violation is not None)
     stuck = describe_defects(world)
     if not (unsafe or stuck):
-        world.heal()
+        unfinished = _heal(world)
         end = plan.storm + plan.calm + backward_jump_seconds(plan)
 
         def over() -> bool:
-            return checker.violation is not None or not describe_unfinished(world)
+            return checker.violation is not None or not unfinished()
 
         world.run(end, over)
         if checker.violation is None:
-            stuck = describe_defects(world) or describe_unfinished(world)
+            stuck = describe_defects(world) or unfinished()
     checker.finish()
     return RunResult(
         plan.seed,
@@ -109,6 +111,16 @@ def run_plan(
         world.steps,
         broke=bool(describe_defects(world)),
     )
+
+
+def _heal(world: World) -> Callable[[], str]:
+    """Heal what the plan says; return a function that describes the unfinished work."""
+    if world.plan.heals_only_core:
+        core = Core(world)
+        core.heal()
+        return core.describe_unfinished
+    world.heal()
+    return partial(describe_unfinished, world)
 
 
 class RunChecker:

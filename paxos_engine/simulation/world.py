@@ -20,6 +20,7 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
+from paxos_engine.simulation.uplinks import Uplink, host_of
 
 Sink = Callable[[Entry], None]
 
@@ -71,6 +72,9 @@ class World:
         self._base_faults = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
         self.cluster = SimulatedNodes(plan.shape, self._publish, self._transmit, write)
+        self.uplinks: dict[str, Uplink] = {}  # by host
+        if plan.bandwidth is not None:
+            self.uplinks = {host_of(name): Uplink(plan.bandwidth) for name in self.cluster.nodes}
         self._begin(command, **header)
 
     def _begin(self, command: str, **header: bool) -> None:
@@ -104,6 +108,8 @@ class World:
                     self._wake(payload, t)
                 case "arrive":
                     self._arrive(*payload)
+                case "depart":
+                    self._depart(payload)
                 case "ask":
                     self.submit(payload.client, payload.value)
                 case _:
@@ -117,12 +123,16 @@ class World:
 
     def heal(self) -> None:
         """End all faults and recover all nodes that can; deaf leaders stay cut off."""
-        self._triggers.clear()
         self._base_faults = PERFECT  # or a pending link repair would restore the faults
         self.faults.clear()
         self._cut_deaf_links()
+        self.recover(self.cluster.servers)
+
+    def recover(self, servers: Iterable[str]) -> None:
+        """Disarm the waiting faults, end the disks' delay, and recover `servers` if they can."""
+        self._triggers.clear()
         self._slow_disks(0.0)
-        for name in self.cluster.servers:
+        for name in servers:
             self.inject(PlannedFault(self.now, "recover", (name,)))
             self.inject(PlannedFault(self.now, "clock", (name,), 1.0))
 
@@ -235,7 +245,26 @@ class World:
     # --- the network ---------------------------------------------------------------------
 
     def _transmit(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
+        if not self.uplinks or host_of(sender) == host_of(to):
+            self._carry(self.faults.fate(sender, to), sender, to, envelopes)
+            return
+        uplink = self.uplinks[host_of(sender)]
+        dropped = uplink.enqueue(sender, to, envelopes, self.now)
+        self._carry(Fate("loss", ()), sender, to, dropped)
+        self._schedule_departure(uplink)
+
+    def _schedule_departure(self, uplink: Uplink) -> None:
+        if (t := uplink.next_departure) is not None:
+            self._schedule(t, "depart", uplink)
+
+    def _depart(self, uplink: Uplink) -> None:
+        if uplink.next_departure != self.now:
+            return  # stale: another connection has taken a share since
+        envelopes = uplink.depart(self.now)
+        sender = envelopes[0].sender
+        to = envelopes[0].to
         self._carry(self.faults.fate(sender, to), sender, to, envelopes)
+        self._schedule_departure(uplink)
 
     def _carry(self, fate: Fate, sender: str, to: str, envelopes: list[Envelope]) -> None:
         if fate.lost:

@@ -111,6 +111,7 @@ def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: St
                 request.quorums,
                 request.has_new_disks,
                 request.small_pages,
+                request.liveness,
             )
         report.seconds = time.monotonic() - began
         for saved in _save_failures(report, workers, save, stop):
@@ -143,6 +144,7 @@ def explore_one(request: CampaignRequest, file: Path) -> CampaignReport:
         request.quorums,
         request.has_new_disks,
         request.small_pages,
+        request.liveness,
     )
     return CampaignReport(request, tally, time.monotonic() - began, recorded=str(file))
 
@@ -161,7 +163,12 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
     """
     began = time.monotonic()
     tally = play_seeds(
-        request.seeds, request.rules, request.quorums, request.has_new_disks, request.small_pages
+        request.seeds,
+        request.rules,
+        request.quorums,
+        request.has_new_disks,
+        request.small_pages,
+        request.liveness,
     )
     broken = next(iter(tally.failures), "")
     shrunk_run = (
@@ -172,6 +179,7 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
             request.quorums,
             request.has_new_disks,
             request.small_pages,
+            request.liveness,
         )[1]
         if broken
         else None
@@ -194,7 +202,8 @@ def file_name(request: CampaignRequest, seed: int) -> str:
     rule = f"-{request.rule}" if request.rule else ""
     disks = "-new-disks" if request.new_disks else ""
     pages = "-small-pages" if request.small_pages else ""
-    return f"failure-seed{seed}{rule}{disks}{pages}.jsonl.gz"
+    liveness = "-liveness" if request.liveness else ""
+    return f"failure-seed{seed}{rule}{disks}{pages}{liveness}.jsonl.gz"
 
 
 def _save_failures(
@@ -212,6 +221,7 @@ def _save_failures(
             request.quorums,
             request.has_new_disks,
             request.small_pages,
+            request.liveness,
         )
         while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
             pass
@@ -228,6 +238,7 @@ def shrink_failure(
     quorums: Quorums | None,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> tuple[int, Shrunk | Stuck | None]:
     """Shrink failing runs; return the seed of the smallest and its shrunk form.
 
@@ -241,10 +252,18 @@ def shrink_failure(
         quorums: see `CampaignRequest`.
         new_disks: see `CampaignRequest`.
         small_pages: see `CampaignRequest`.
+        liveness: see `CampaignRequest`.
     """
     if broken in (LIVENESS, BREAKS_OFF):
-        return seeds[0], shrunken_plan(seeds[0], rules, quorums, new_disks, small_pages)
-    best = smallest_of(seeds, rules, quorums=quorums, new_disks=new_disks, small_pages=small_pages)
+        return seeds[0], shrunken_plan(seeds[0], rules, quorums, new_disks, small_pages, liveness)
+    best = smallest_of(
+        seeds,
+        rules,
+        quorums=quorums,
+        new_disks=new_disks,
+        small_pages=small_pages,
+        liveness=liveness,
+    )
     return best or (seeds[0], None)
 
 
@@ -265,6 +284,7 @@ def _save(
                 request.quorums,
                 request.has_new_disks,
                 request.small_pages,
+                request.liveness,
             )
             return saved()
         case Stuck():
@@ -333,6 +353,7 @@ def explore_command(
     as_json: bool,
     new_disks: bool = False,
     small_pages: bool = False,
+    liveness: bool = False,
 ) -> int:
     """Run `paxos-tui explore`; return the exit code.
 
@@ -342,7 +363,7 @@ def explore_command(
     if runs != 1 and (record or shrunk):
         option = "--record" if record else "--shrunk"
         raise click.UsageError(f"{option} is about a single run: add --runs 1")
-    request = CampaignRequest(runs, seed, rule, quorums, new_disks, small_pages)
+    request = CampaignRequest(runs, seed, rule, quorums, new_disks, small_pages, liveness)
     try:
         if record is None:
             save.mkdir(parents=True, exist_ok=True)

@@ -23,6 +23,7 @@ class CampaignRequest:
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether each seed chooses a small size for the pages of promises.
+        liveness: whether only a core heals, or a burst meets narrow links.
     """
 
     runs: int
@@ -31,6 +32,7 @@ class CampaignRequest:
     quorums: Quorums | None = None
     new_disks: bool = False
     small_pages: bool = False
+    liveness: bool = False
 
     @property
     def has_new_disks(self) -> bool:
@@ -61,6 +63,7 @@ class CampaignRequest:
         words += ["--rule", self.rule] if self.rule else []
         words += ["--new-disks"] if self.new_disks else []
         words += ["--small-pages"] if self.small_pages else []
+        words += ["--liveness"] if self.liveness else []
         for option, size in self.sizes.items():
             words += [f"--{option}", str(size)]
         return shlex.join([*words, "--shrunk"] if shrunk else words)
@@ -135,6 +138,7 @@ class CampaignReport:
             **self.request.sizes,
             **({"new_disks": True} if self.request.has_new_disks else {}),
             **({"small_pages": True} if self.request.small_pages else {}),
+            **({"liveness": True} if self.request.liveness else {}),
             **tally,
             "seconds": round(self.seconds, 3),
             "runs_per_second": round(self.tally.runs / max(self.seconds, 1e-3), 1),

@@ -49,6 +49,8 @@ def _head(report: CampaignReport) -> Iterator[str]:
     if request.small_pages:
         split = tally.coverage.patterns["a promise is split into pages"]
         yield f"pages      small: {counted(split, 'promise')} took more than one"
+    if request.liveness:
+        yield "liveness   only a core heals, or a burst meets narrow links"
     if request.rule:
         yield from wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:
@@ -68,7 +70,7 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
     if report.abort_reason:
         yield from wrapped(f"BROKEN OFF {report.abort_reason}", 11)
     if not tally.failed:
-        yield f"verdict    {_good(tally)}"
+        yield f"verdict    {_good(tally, report.request.liveness)}"
         return
     yield f"verdict    {tally.failed:,} OF {tally.runs:,} RUNS FAILED"
     files = {saved.broken: saved for saved in report.saved}
@@ -83,14 +85,16 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
             yield f"             --record {shlex.quote(Path(saved.file).name)}"
 
 
-def _good(tally: Tally) -> str:
+def _good(tally: Tally, liveness: bool) -> str:
+    # With lasting faults, a client may have no path to the primary.
+    progress = "progress was made as required" if liveness else "every command was answered"
     match tally.runs:
         case 0:
             return "none: nothing was played"
         case 1:
-            return "safe, and every command was answered"
+            return f"safe, and {progress}"
         case runs:
-            return f"all {runs:,} runs safe, and every command was answered"
+            return f"all {runs:,} runs safe, and {progress}"
 
 
 def _failure(broken: str, failures: Failures) -> Iterator[str]:

@@ -215,6 +215,11 @@ def campaign_options(command: F) -> F:
             "--small-pages", is_flag=True, help="Vary the page size, so that promises are split."
         ),
         click.option(
+            "--liveness",
+            is_flag=True,
+            help="Test progress under lasting faults, and after a burst on narrow links.",
+        ),
+        click.option(
             "--jobs",
             type=click.IntRange(1, 4_096),
             help="How many processes; by default, one for each processor.",

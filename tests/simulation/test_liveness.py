@@ -1,0 +1,125 @@
+"""`explore --liveness` passes the right rules, and fails those that wait for everything to heal."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from paxos_engine import Rules, read_trace
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.clients.requests import Forwarder
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leading.election import Election, Timing
+from paxos_engine.roles.network.resend import ALWAYS_EAGER
+from paxos_engine.simulation import local_players, play_campaign, play_seeds
+from paxos_engine.simulation.executors import processors
+from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
+from paxos_engine.simulation.swarm import generate_plan
+from paxos_engine.simulation.trial import run_plan
+from paxos_engine.simulation.world import World
+from tests.tui.command import call
+
+BURST_SEED = 208
+CUT_LINK_SEED = 109
+
+
+class NoForwarder(Forwarder):
+    """Forwards nothing."""
+
+    def try_forward(self, node, command, now):
+        return False
+
+
+class NeverForwards(PaxosLeader):
+    """Only redirects its clients."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self._request_handler._forwarder = NoForwarder()
+
+
+class NoVeto(Election):
+    """Claims although an acceptor hears the primary."""
+
+    def on_indirect_heartbeat(self, number, at):
+        return False
+
+
+def test_the_right_rules_make_progress() -> None:
+    assert play_seeds(range(6), liveness=True).sorted_failures() == []
+
+
+@pytest.mark.soak
+def test_many_seeds_make_progress() -> None:
+    with local_players(processors()) as players:
+        tally = play_campaign(range(1_000), players.executor, players.workers, liveness=True)
+    assert tally.sorted_failures() == []
+
+
+def test_only_the_option_draws_cores_narrow_links_thrift_and_default_timeouts() -> None:
+    def features(liveness):
+        for seed in range(20):
+            plan = generate_plan(seed, liveness=liveness)
+            config = plan.shape
+            yield plan.heals_only_core, plan.bandwidth, config.thrifty, config.timing == Timing()
+
+    assert not any(map(any, features(False)))
+    assert all(map(any, zip(*features(True), strict=True)))
+
+
+@pytest.mark.parametrize(
+    ("rules", "seed", "verdict"),
+    [
+        (Rules(leader=NeverForwards, election=NoVeto), 1, "elections go on"),
+        (Rules(leader=NeverForwards), 14, "has no answer"),
+    ],
+)
+def test_a_core_fails_leaders_that_pass_when_everything_heals(rules, seed, verdict) -> None:
+    assert verdict in run_plan(generate_plan(seed, rules, liveness=True)).stuck
+    assert run_plan(generate_plan(seed, rules)).good
+    assert run_plan(generate_plan(seed, liveness=True)).good
+
+
+def test_a_core_fails_a_leader_that_never_polls_its_peers() -> None:
+    plan = generate_plan(CUT_LINK_SEED, liveness=True)
+    assert run_plan(plan).good
+    without_polls = replace(plan, shape=replace(plan.shape, polls_peers=False))
+    assert "L3 stays behind L1" in run_plan(without_polls).stuck
+
+
+@pytest.mark.slow
+def test_a_burst_fails_nodes_that_repeat_everything_at_each_timeout() -> None:
+    plan = generate_plan(BURST_SEED, liveness=True)
+    assert run_plan(plan).good
+    assert run_plan(replace(plan, shape=replace(plan.shape, eager_bytes=ALWAYS_EAGER))).stuck
+
+
+@pytest.mark.parametrize(
+    ("cut_from", "options"),
+    [
+        (["L3", "A3", "A2"], {}),
+        (["L3"], {"distinguished": True}),
+        (["L3", "A1", "A2", "A3"], {"snapshot_every": 2}),
+    ],
+)
+def test_a_leader_catches_up_from_any_peer_that_it_reaches(cut_from, options) -> None:
+    asks = tuple(PlannedCommand(1 + n / 2, "C1", "incr n") for n in range(8))
+    config = ProtocolConfig(leaders=3, acceptors=3, **options)
+    world = World(SimulationPlan(1, config, asks=asks), [])
+    world.run(1.2)
+    for other in cut_from:
+        world.faults.cut("L2", other)
+        world.faults.cut(other, "L2")
+    world.run(7)
+    assert [world.node(name).role.log.applied_up_to for name in config.leader_names] == [9] * 3
+
+
+def test_the_command_in_a_recording_repeats_the_run(tmp_path) -> None:
+    path = tmp_path / "run.jsonl"
+    words = ("explore", "--runs", "1", "--seed", "1", "--liveness")
+    report = json.loads(call(*words, "--json", "--record", str(path)).stdout)
+    assert report["liveness"]
+    assert report["events"] == play_seeds(range(1, 2), liveness=True).events
+    assert next(iter(read_trace(path))).event.command == " ".join(("paxos-tui", *words))
