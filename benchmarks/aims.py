@@ -12,6 +12,7 @@ from benchmarks.grading import grade
 from benchmarks.headline import Metric
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
+from benchmarks.protocol import congestion
 from benchmarks.report import Results, format_spread, markdown, number
 from benchmarks.ui import console, console_memory, jumps, keys, old_moments
 from paxos_tui.console.handlers.submit import MAX_RATE
@@ -115,6 +116,20 @@ STATE_MEMORY: Final = Metric(
 )
 FETCH: Final = Metric("a new disk fetches 50 MB", "fetch", fetch.TITLE, "50 MB", fetch.UNTIL_UP)
 SWIPE: Final = Metric(console.SWIPE_TITLE, "console", console.SWIPE_TITLE, console.FOLDED, "ms")
+BURST_BYTES: Final = Metric(
+    "a burst at 2 to 100 Mbit/s",
+    "congestion",
+    congestion.BYTES_TITLE,
+    congestion.WORST,
+    congestion.BYTES,
+)
+BURST_WAITS: Final = Metric(
+    "a burst during a load of 60 %",
+    "congestion",
+    congestion.WAITS_TITLE,
+    congestion.WORST,
+    congestion.WAITS,
+)
 
 AIMS: Final = (
     Aim(headline.KEY_TO_PAINT, "at most", 3, console.IDLE),
@@ -125,6 +140,8 @@ AIMS: Final = (
     Aim(_folded_story(keys.P95), "at most", 3, console.IDLE),
     Aim(_folded_story(keys.SLOWEST), "at most", 150),
     Aim(SWIPE, "at most", 1_000),
+    Aim(BURST_BYTES, "at most", 1.5),
+    Aim(BURST_WAITS, "at most", 1.1),
     Aim(_far_jump(console.WORKLOAD), "at most", 1, BASELINE),
     Aim(_far_jump(console.HIGHEST_LOAD), "at most", 1, BASELINE),
     Aim(_left_alone(console.IDLE, console.PERCENT), "at most", 1, BASELINE),

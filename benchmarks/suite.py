@@ -15,6 +15,7 @@ from benchmarks.measuring.scale import Scale
 from benchmarks.profiles import cpu_profile, threads
 from benchmarks.protocol import (
     burst,
+    congestion,
     floor,
     growth,
     latency,
@@ -53,6 +54,7 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "fetch": Benchmark("a leader with a new disk fetches 50 MB under load", fetch.measure),
     "backup": Benchmark("a backup of 50 MB under load, and its restore", backup.measure),
     "loss": Benchmark("answers over a bad network, on a virtual clock", loss.measure),
+    "congestion": Benchmark("a burst on narrow links, on a virtual clock", congestion.measure),
     "recovery": Benchmark("restart, catch-up and snapshot", recovery.measure),
     "simulator": Benchmark("against a bare heap loop, checks off and on", simulator.measure),
     "recordings": Benchmark("check, explain and --ladder on 20,000 commands", recordings.measure),
