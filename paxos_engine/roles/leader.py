@@ -36,7 +36,9 @@ from paxos_engine.roles.leading.quorum_probe import PhaseOneRequest, QuorumProbe
 from paxos_engine.roles.leading.retransmit import retransmit_timers
 from paxos_engine.roles.learner import Learner
 from paxos_engine.roles.messages import (
+    Accept,
     Accepted,
+    Accepts,
     Admit,
     Compacted,
     Decision,
@@ -59,7 +61,7 @@ from paxos_engine.roles.new_disks.rejoin import Admissions
 from paxos_engine.roles.phase_one import PhaseOne
 from paxos_engine.roles.phase_two import PhaseTwo
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.roles.values import ZERO, Command
+from paxos_engine.roles.values import ZERO, Command, value_size
 
 # Python 3.11 looks up a member of an enum as slowly as it calls a function.
 FOLLOWING: Final = LeaderState.FOLLOWING
@@ -343,6 +345,8 @@ class PaxosLeader(Role):
         elif type(message) is TakeSnapshot:
             self.learner.snapshot_up_to(message.up_to, effects)
         else:
+            if self.state is not FOLLOWING and isinstance(message, Accept | Accepts):
+                self._on_rival_accepts(message)
             decided = self.learner.receive(envelope, now, effects)
             self._phase_two.on_decided(decided, effects)
 
@@ -490,6 +494,15 @@ class PaxosLeader(Role):
         if self.election.heeds(heartbeat.number):
             self.election.on_heartbeat(sender, heartbeat.number, now)
             self._request_handler.on_primary(sender, heartbeat.number, effects)
+
+    def _on_rival_accepts(self, accepts: Accept | Accepts) -> None:
+        """Suspect later next time, if the outbid primary's heartbeats waited behind large values.
+
+        Otherwise leaders on narrow links could replace each other before any value arrives.
+        """
+        size = sum(value_size(accept.value) for accept in accepts.each())
+        if accepts.number < self.number and size > self._eager_bytes:
+            self.election.on_false_suspicion()
 
     def _on_pre_vote_reply(
         self, acceptor: str, reply: PreVoteReply, now: float, effects: Effects

@@ -91,6 +91,14 @@ def test_that_holds_on_a_link_that_was_wide_until_now() -> None:
     assert world.bytes_for(LARGE, 20) <= 1.5 * needed
 
 
+def test_leaders_stop_replacing_each_other_if_a_value_outlasts_the_election_timeout() -> None:
+    world = NarrowWorld(2, ProtocolConfig(pipeline=1))
+    for node in ("A1", "A2"):  # they would hear the primary on their own host
+        world.inject(PlannedFault(world.now, "fail", (node,)))
+    world.bytes_for(LARGE, 4)
+    assert max(world.waits) < 10
+
+
 def test_revision_3_floods_the_link() -> None:
     assert congestion.burst(10, 40_000, 10, REVISION_3)[BYTES] > 3
 

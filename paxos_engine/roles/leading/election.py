@@ -114,6 +114,10 @@ class FailureDetector:
         self._last_heartbeat_at = now
         self._grace_used = False
 
+    def on_false_suspicion(self) -> None:
+        """Tolerate twice the silence, until steady heartbeats shorten the timeout again."""
+        self._longest_gap = 2 * self.timeout
+
     def reset(self) -> None:
         """Forget the time of the last heartbeat, but keep the longest gap."""
         self._last_heartbeat_at = None
@@ -229,6 +233,10 @@ class Election:
         """
         if number == self.primary_number and self.primary != self.name:
             self.suspect_at = max(self.suspect_at, now + self._failure_detector.timeout)
+
+    def on_false_suspicion(self) -> None:
+        """Record that this leader has claimed against a primary that was only busy."""
+        self._failure_detector.on_false_suspicion()
 
     def suspects(self, now: float) -> bool:
         """Return whether the election timer has expired, so that the primary is suspected.
