@@ -167,15 +167,19 @@ class Environment:
                 ) from error
 
     def _foreign_constraints(self) -> list[str]:
-        """Return the installed versions, and our own pins for the other packages."""
-        pins = CONSTRAINTS.read_text(encoding="utf-8").splitlines()
+        """Return the installed versions, and our own pins if they agree: a mix may not resolve."""
         folders = [str(folder) for folder in self._folder.glob("lib/*/site-packages")]
-        for package in distributions(path=folders):
-            if package.read_text("METADATA") or package.read_text("PKG-INFO"):
-                pins.append(f"{package.name}=={package.version}")
-        by_name = {re.sub(r"[-_.]+", "-", pin.split("==")[0]).lower(): pin for pin in pins}
-        by_name.pop("paxos-tui", None)
-        return list(by_name.values())
+        versions = {
+            _normalize(package.name): package.version
+            for package in distributions(path=folders)
+            if package.read_text("METADATA") or package.read_text("PKG-INFO")
+        }
+        versions.pop("paxos-tui", None)
+        pins = (line.split("==") for line in CONSTRAINTS.read_text(encoding="utf-8").splitlines())
+        ours = {_normalize(name): version for name, version in pins}
+        if all(versions[name] == ours[name] for name in versions.keys() & ours.keys()):
+            versions |= ours
+        return [f"{name}=={version}" for name, version in versions.items()]
 
     def _run_module(self, module: str, *arguments: str) -> None:
         variables = dict(os.environ)
@@ -203,6 +207,10 @@ class Environment:
             (self._folder / MARKER).touch()  # one of an earlier release is known by its stamps
         for stamp in (self._stamp(""), *self._folder.glob(f"{self._stamp_prefix}extra-*")):
             stamp.unlink(missing_ok=True)
+
+
+def _normalize(package: str) -> str:
+    return re.sub(r"[-_.]+", "-", package).lower()
 
 
 @contextlib.contextmanager

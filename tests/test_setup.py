@@ -185,12 +185,13 @@ def create_with(tool, *requested):
         (info / "METADATA").write_text(f"Name: {name}\nVersion: 1.0\n")
 
 
-def test_a_users_environment_is_used_and_keeps_its_versions():
+@pytest.mark.parametrize(("our_pin", "others"), [("1.0", ["rich==15.0"]), ("4.0", [])])
+def test_a_users_environment_is_used_and_keeps_its_versions(our_pin, others):
     create_with("virtualenv", "typing_extensions", "paxos_tui")
-    Path("constraints.txt").write_text("Typing-Extensions==4.0\nrich==15.0\n")
+    Path("constraints.txt").write_text(f"Typing-Extensions=={our_pin}\nrich==15.0\n")
     environment = OfflineEnvironment(VENV)
     environment.provide("")
-    assert environment.pins == ["typing_extensions==1.0", "rich==15.0"]
+    assert environment.pins == ["typing-extensions==1.0", *others]
     assert provide() is None
 
 
