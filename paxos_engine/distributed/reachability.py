@@ -66,8 +66,3 @@ def control_ports_text(spec: ClusterSpec, names: Iterable[str]) -> str:
         f"{host} ({'port' if len(ports) == 1 else 'ports'} {', '.join(ports)})"
         for host, ports in by_host.items()
     )
-
-
-def service_ports_text(spec: ClusterSpec, names: Iterable[str]) -> str:
-    """Name the ports at which programs call some nodes, as in "C1 at db1:7417, C2 at db2:7420"."""
-    return ", ".join(f"{name} at {spec.nodes[name].for_port('service')}" for name in names)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, Final, NamedTuple, TypeVar
 
 import msgspec
@@ -227,6 +227,11 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
                 if response.id == number:
                     return response.result(reply_type)
         raise Unreachable(f"{self.node} does not answer at {self.address}")
+
+
+def addresses_text(clients: Iterable[RpcClient]) -> str:
+    """Name the addresses that were tried, as in "C1 at db1:7417, C2 at db2:7420"."""
+    return ", ".join(sorted(f"{client.node} at {client.address}" for client in clients))
 
 
 def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:

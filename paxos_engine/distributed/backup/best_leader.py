@@ -15,8 +15,7 @@ import zmq
 from paxos_engine.distributed.backup.read_index import Unavailable
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
-from paxos_engine.distributed.reachability import service_ports_text
-from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError
+from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.config import ConfigError
 
@@ -66,5 +65,5 @@ def ask_leaders(spec: ClusterSpec, key: ClusterKey, timeout: float) -> dict[str,
     raise Unavailable(
         "no leader that answers has any history"
         if applied
-        else f"no leader has answered for {timeout:g} s ({service_ports_text(spec, spec.leaders)})"
+        else f"no leader has answered for {timeout:g} s ({addresses_text(waiting)})"
     )

@@ -24,8 +24,13 @@ from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.process.services import unpack_value
-from paxos_engine.distributed.reachability import service_ports_text
-from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, TooManyClients
+from paxos_engine.distributed.rpc import (
+    POLL_MILLISECONDS,
+    RpcClient,
+    RpcError,
+    TooManyClients,
+    addresses_text,
+)
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.async_condition import AsyncCondition
 from paxos_engine.runtime.failures import ClusterFailed
@@ -83,7 +88,6 @@ class RemoteSubscription(BaseSubscription):
         leaders: Sequence[str] = (),
     ) -> None:
         super().__init__(from_instance)
-        self._spec = spec
         first = PRESENT if from_instance == "now" else from_instance
         self._fetcher = _Fetcher(first, answered, monitor, loop, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)
@@ -98,7 +102,7 @@ class RemoteSubscription(BaseSubscription):
     @property
     def unreachable_note(self) -> str:
         """The end of an error message, with any leaders to which there is no connection."""
-        ports = service_ports_text(self._spec, self._fetcher.unreachable)
+        ports = addresses_text(self._fetcher.unreachable)
         return f": this machine cannot reach {ports}" if ports else ""
 
     @property
@@ -197,7 +201,7 @@ class _Fetcher:
         self.snapshot_progress = (0, 0)  # bytes received, and in all
         self.has_ended = False
         self.failure = ""
-        self.unreachable: list[str] = []  # leaders, when one last had nothing to send
+        self.unreachable: list[RpcClient] = []  # leaders, when one last had nothing to send
         self.pid = os.getpid()
         self._loop = loop
         self._answered = answered
@@ -271,9 +275,7 @@ class _Fetcher:
                 waiting_since = time.monotonic()
                 continue
             misses += 1
-            self.unreachable = sorted(
-                leader.node for leader in leaders if not leader.is_connected()
-            )
+            self.unreachable = [leader for leader in leaders if not leader.is_connected()]
             # Try every leader first: one of them may still have commands to send.
             if misses >= len(leaders):
                 self._ask_supervisors(index, waiting_since)

@@ -32,8 +32,7 @@ from paxos_engine.distributed.process.services import (
     pack_value,
     unpack_value,
 )
-from paxos_engine.distributed.reachability import service_ports_text
-from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients
+from paxos_engine.distributed.rpc import RpcClient, RpcError, TooManyClients, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import MAX_QUEUED, READABLE
 from paxos_engine.roles.clients.client import check_value
@@ -156,7 +155,7 @@ class Submitter:
         if refusal := self._refusal():
             is_full = any(link.is_full for link in self._links)
             raise (ConnectionError if is_full else ConfigError)(refusal)
-        nodes = service_ports_text(self._spec, self._spec.clients)
+        nodes = addresses_text(link.rpc for link in self._links)
         hint = silence_hint(self._spec.nodes[name].host for name in self._spec.clients)
         raise ConnectionError(f"no client node answers ({nodes}): {hint}")
 
