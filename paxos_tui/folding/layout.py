@@ -34,7 +34,7 @@ class Layout:
     def __init__(self, outline: Outline, headlines: Headlines) -> None:
         self._outline = outline
         self._incidents = headlines.incidents
-        self._dropped = headlines.dropped
+        self._headlines = headlines
 
     def fit(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
         """Return `room` lines from row `first` up to `following`. Violations can make them more."""
@@ -51,11 +51,18 @@ class Layout:
 
         spare = room - (len(starts) - 1) - newest.height(Rank.STEP)
         commands = self._key_rows(Importance.COMMAND, first, starts[-1], max(0, spare))
-        if spare > len(commands):
-            starts = self._without_newest_that_fit(starts, spare - len(commands))
-            commands = [row for row in commands if row.seq < starts[-1].seq]
-            newest = self._detail(starts[-1], following)
-        earlier = self._sentences(starts, commands)
+        spare -= len(commands)
+        details: list[RowOrFold] = []  # of the sections before the newest that have room for them
+        while spare > 0 and len(starts) > 1:
+            detail = self._detail(starts[-2], starts[-1])
+            if detail.min_height() > spare + 1:
+                break
+            lines = detail.fit(min(spare + 1, detail.height(Rank.STEP)))
+            details[:0] = lines
+            spare -= len(lines) - 1
+            starts.pop()
+        commands = [row for row in commands if row.seq < starts[-1].seq]
+        earlier = [*self._sentences(starts, commands), *details]
         return [*earlier, *newest.fit(room + len(violations) - len(earlier))]
 
     def fit_after_cursor(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
@@ -73,16 +80,6 @@ class Layout:
         commands = self._key_rows(Importance.COMMAND, fold.first, fold.following, MAX_OPENED_LINES)
         return self._sentences([*starts, fold.following], commands)
 
-    def _without_newest_that_fit(self, starts: list[Row], spare: int) -> list[Row]:
-        """Drop the starts of the newest sections, as long as `spare` lines hold their detail."""
-        starts = starts.copy()
-        while len(starts) > 1:
-            spare -= self._detail(starts[-2], starts[-1]).height(Rank.STEP) - 1
-            if spare < 0:
-                break
-            starts.pop()
-        return starts
-
     def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
         return Detail(self._outline.excerpt(first, following, max_each), following)
 
@@ -95,7 +92,7 @@ class Layout:
 
     def _fold(self, first: Row, following: Row) -> IncidentFold:
         numbers = self._incidents_between(first, following)
-        count = len(numbers) if first.totals.rows else len(numbers) + self._dropped
+        count = len(numbers) if first.totals.rows else len(numbers) + self._headlines.dropped
         commands = self._outline.positions(Importance.COMMAND, self._outline.span(first, following))
         fold = IncidentFold(
             first, following, first, incident_count=count, command_count=len(commands)
@@ -103,7 +100,8 @@ class Layout:
         is_complete = count == len(numbers) and first.seq >= self._outline.faults_from
         begin_together = len(self._section_starts(first, following, 1)) == 1
         if numbers and is_complete and (count == 1 or begin_together):
-            fold.incidents = self._incidents[numbers.start : numbers.stop]
+            named = self._incidents[numbers.start : numbers.stop]
+            fold.incidents = [self._headlines.with_own_effects(it, following.seq) for it in named]
             fold.overlaps = self._overlaps_previous(numbers.start)
         return fold
 

@@ -263,14 +263,8 @@ def _note(text: str) -> LadderLine:
 def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
     """Return the keys of a folded log, in ever shorter words."""
     arrows = "↑↓" if glyphs is GLYPHS else "up, down"
-    if timeline.log.opened:
-        return [f"{arrows} select  enter opens or explains  escape closes", "escape closes"]
-    opens = f"enter opens {glyphs.focus} {glyphs.folded}"
-    return [
-        f"{arrows} select  {opens} or explains  escape closes",
-        f"{arrows} select  {opens}  escape closes",
-        f"{opens}  escape closes",
-    ]
+    keys = "enter opens  escape closes" if timeline.log.opened else "enter opens a line"
+    return [f"{arrows} select  {keys}", keys]
 
 
 def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Part]:

@@ -59,6 +59,17 @@ def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
 
 
+def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
+    actions = {
+        1: methodcaller("fail", "A1"),
+        3: methodcaller("fail", "A2"),
+        4: lambda cluster: [cluster.recover(name) for name in ("A1", "A2")],
+        6: methodcaller("fail", "A3"),
+    }
+    shown = text(page(at_end(loaded_run(8, 5, actions)), 6))
+    assert "A1 was down for 3.0 s\nmeanwhile A2 was down for 1.0 s: no quorum" in shown
+
+
 def test_the_past_does_not_know_how_an_incident_ends():
     timeline = indexed(six_faults())
     timeline.go_to_time(7.9)
