@@ -32,7 +32,7 @@ class _Clause(NamedTuple):
 
 def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
     """Return ways to say what went wrong in a stretch, the fullest first."""
-    clauses = list(_outages(stretch.incidents))
+    clauses = list(_outages(stretch))
     if not any(it.kind in OUTAGES and _spans(it, stretch) for it in stretch.incidents):
         clauses += _faults(view, stretch)
     if clauses:
@@ -44,8 +44,8 @@ def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
 
 def outage_remark(view: ClusterView, instance: int) -> str:
     """Return a remark such as "no quorum" if an outage has held up an instance; else ""."""
-    clauses = _outages(view.incidents.between(instance, instance))
-    return next((clause.shortest for clause in clauses), "")
+    kinds = (incident.kind for incident in view.incidents.between(instance, instance))
+    return next((kind.value for kind in kinds if kind in OUTAGES), "")
 
 
 def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
@@ -56,16 +56,21 @@ def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
         yield clauses[0].shortest
 
 
-def _outages(incidents: Sequence[Incident]) -> Iterator[_Clause]:
+def _outages(stretch: Stretch) -> Iterator[_Clause]:
+    """Yield the outages. Of several rows that share one, only the first gives its duration."""
     for kind in (IncidentKind.NO_QUORUM, IncidentKind.NO_LEADER):
-        match [incident for incident in incidents if incident.kind is kind]:
-            case [outage] if outage.end is not None and not outage.is_partial:
-                duration = format_seconds(outage.seconds(outage.end))
-                yield _Clause(f"{kind} for {duration}", f"{kind} {duration}", kind)
-            case [_]:
-                yield _Clause(kind, shortest=kind)
-            case [_, *_]:
-                yield _Clause(f"{kind} at times", shortest=kind)
+        outages = [incident for incident in stretch.incidents if incident.kind is kind]
+        if not outages:
+            continue
+        outage = outages[0]
+        is_whole = any(_spans(it, stretch) for it in outages)
+        shortest = kind.value if is_whole else "some waited"
+        is_timed = len(outages) == 1 and outage.first >= stretch.first and not outage.is_partial
+        if is_timed and outage.end is not None:
+            duration = format_seconds(outage.seconds(outage.end))
+            yield _Clause(f"{kind} for {duration}", f"{kind} {duration}", shortest)
+        else:
+            yield _Clause(kind.value if is_whole else f"{kind} at times", shortest=shortest)
 
 
 def _faults(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:

@@ -95,11 +95,19 @@ def _open_cell(view: ClusterView, instances: range, name: str, glyphs: Glyphs) -
     return share_cell(Share(held, len(instances) - held), glyphs.accepted, glyphs)
 
 
+def _without_fresh_proposals(view: ClusterView, stretch: Stretch) -> Stretch:
+    """Leave out open instances that are merely under way: their count would flicker."""
+    due = range(stretch.first, min(stretch.last, view.incidents.progress.overdue_up_to) + 1)
+    has_overdue = view.matrix.coverage.chosen.count(due.start, due.stop - 1) < len(due)
+    return stretch if has_overdue or not stretch.chosen else stretch._replace(open=0)
+
+
 def _label(view: ClusterView, stretch: Stretch, width: int) -> list[Part]:
     """Return the fullest label that fits. Who was away matters more than proposal numbers."""
     size = stretch.last - stretch.first + 1
     origin = view.matrix.coverage.origins.span_of(stretch.first)
-    counts = [describe_counts(stretch), describe_counts(stretch, with_numbers=False)]
+    settled = _without_fresh_proposals(view, stretch)
+    counts = [describe_counts(settled), describe_counts(settled, with_numbers=False)]
     if origin is None or origin.last < stretch.last or outage_remark(view, stretch.first):
         remarks = stretch_remarks(view, stretch)
     elif origin.label == NO_OP:

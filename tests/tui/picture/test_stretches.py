@@ -123,6 +123,14 @@ def test_nothing_is_missed_at_any_moment_of_a_calm_run(thrifty: bool) -> None:
     assert remarks == ({"not every acceptor was asked"} if thrifty else set())
 
 
+def test_a_stretch_counts_an_open_instance_once_it_is_overdue() -> None:
+    view = view_of(outage_run()[:1])
+    choose(view, [1, 2, 4, 5])
+    assert stretch_texts(view, 2)[0].endswith("3 chosen under 1.L2")
+    choose(view, range(6, 40))
+    assert stretch_texts(view, 2)[0].endswith(", 1 open")
+
+
 def test_forgetting_old_numbers_chooses_no_open_instance(monkeypatch) -> None:
     monkeypatch.setattr(coverage, "MAX_SPANS", 8)
     view = view_of(outage_run()[:1])

@@ -282,8 +282,8 @@ class IncidentRecord:
         explained = max((it.last for it in self if it.can_cost(name)), default=0)
         not_missed = max(explained, view.before_trace, view.nodes[name].applied_up_to)
         start = max(not_missed + 1, lacking.run_start(first - 1))
-        unasked = view.matrix.coverage.unasked[name].bounds(start, first)
-        return min(first, start if unasked is None else unasked[1] + 1)
+        unasked = view.matrix.coverage.unasked[name]
+        return next((at for at in range(start, first) if at not in unasked), first)
 
 
 def _next_undecided(view: ClusterState) -> int:
