@@ -71,7 +71,7 @@ def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
 
 def _has_delayed(incident: Incident, stretch: Stretch, outages: list[Incident]) -> bool:
     if incident.lost_quorum:
-        return any(incident.overlaps(outage) for outage in outages)
+        return any(incident.overlaps(outage) for outage in outages[-MAX_LISTED_INCIDENTS:])
     if incident.longest_wait < MIN_NOTABLE_WAIT or incident.kind is IncidentKind.WIPED:
         return False
     is_lasting = incident.kind in (IncidentKind.BAD_NETWORK, IncidentKind.SLOW_DISK)

@@ -66,7 +66,7 @@ class Coverage:
             lacking.discard(instance)
         else:
             lacking.add(instance)
-        if is_held or is_outvoted:
+        if is_held or is_outvoted:  # its accept may be among missing events
             self.unasked[node].discard(instance)
         if is_outvoted:
             self.outvoted[node].add(instance)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Set
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.trace.view.cluster import ClusterView
@@ -38,19 +40,21 @@ class Holes:
     """
 
     def __init__(
-        self, view: ClusterView, node: NodeView, instances: range, incidents: Iterable[Incident]
+        self, view: ClusterView, node: NodeView, instances: range, incidents: list[Incident]
     ) -> None:
         self._view = view
         self._node = node
         self._coverage = view.matrix.coverage
-        self._incidents = [it for it in incidents if it.can_cost(node.name)]
+        self._incidents = incidents
         self._seen = [instances]
         if not (node.role == "acceptor" and node.has_lost_its_disk):
             first = max(instances.start, first_needed(node), first_seen(view))
-            unseen = (it for it in self._incidents if it.kind is IncidentKind.UNSEEN)
-            self._seen = _without([range(first, instances.stop)], (it.instances for it in unseen))
-        recent = range(self._first_under_way(), instances.stop)
-        absences = (it.instances for it in self._incidents if it.kind in ABSENCES)
+            self._seen = _within(self._seen, range(first, instances.stop))
+            if view.skipped:
+                self._seen = _without(self._seen, self._during(incidents, {IncidentKind.UNSEEN}))
+        first_recent = self._first_under_way()
+        recent = range(first_recent, instances.stop)
+        absences = self._during([it for it in incidents if it.last >= first_recent], ABSENCES)
         self._under_way = _without(_within(self._seen, recent), absences)
         self._settled = _without(self._seen, self._under_way)
 
@@ -92,7 +96,14 @@ class Holes:
                 assert bounds is not None, "what is missed is lacking"
                 yield Miss(self._node.name, incident, amount, *bounds)
 
+    def _during(self, incidents: list[Incident], kinds: Set[IncidentKind]) -> list[range]:
+        """Return the instances of the node's own incidents of some kinds."""
+        name = self._node.name
+        return [it.instances for it in incidents if name in it.nodes and it.kind in kinds]
+
     def _is_cause(self, incident: Incident) -> bool:
+        if not incident.can_cost(self._node.name):
+            return False
         if incident.kind is IncidentKind.BAD_NETWORK and self._node.role == "acceptor":
             return self._view.tells_messages  # otherwise it may not have been asked
         return incident.kind in _PRECEDENCE
@@ -130,17 +141,25 @@ def _precedence(incident: Incident) -> tuple[int, int]:
     return _PRECEDENCE.index(incident.kind), -incident.id if is_wipe else incident.id
 
 
-def _within(ranges: Iterable[range], bounds: range) -> list[range]:
-    parts = (range(max(it.start, bounds.start), min(it.stop, bounds.stop)) for it in ranges)
+def _overlapping(ranges: list[range], bounds: range) -> slice:
+    """Return where those of the ascending `ranges` stand that reach into `bounds`."""
+    begin = bisect_right(ranges, bounds.start, key=attrgetter("stop"))
+    return slice(begin, bisect_left(ranges, bounds.stop, key=attrgetter("start")))
+
+
+def _within(ranges: list[range], bounds: range) -> list[range]:
+    """Return the parts of ascending `ranges` that lie in `bounds`."""
+    touched = ranges[_overlapping(ranges, bounds)]
+    parts = (range(max(it.start, bounds.start), min(it.stop, bounds.stop)) for it in touched)
     return list(filter(None, parts))
 
 
 def _without(ranges: list[range], others: Iterable[range]) -> list[range]:
     """Return the parts of ascending `ranges` that lie in none of `others`."""
+    left = ranges.copy()
     for other in filter(None, others):
-        if not ranges:
-            break
-        if other.stop > ranges[0].start:
-            before = _within(ranges, range(other.start))
-            ranges = before + _within(ranges, range(other.stop, ranges[-1].stop))
-    return ranges
+        where = _overlapping(left, other)
+        if touched := left[where]:
+            ends = range(touched[0].start, other.start), range(other.stop, touched[-1].stop)
+            left[where] = filter(None, ends)
+    return left
