@@ -11,7 +11,10 @@ from paxos_tui.activity.intervals import Interval, Mark
 from paxos_tui.activity.series import Outage, OutageEnd
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.picture.activity_parts import format_duration, format_rate, is_long
+from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, visible
+
+_LONGEST_WAIT: Final = "longest wait"
 
 _ENDINGS: Final[dict[OutageEnd, str]] = {
     "answered": "",
@@ -47,12 +50,18 @@ def interval_summary(window: ActivityWindow, index: int) -> list[str]:
     return phrases + ([f"{interval.given_up:,} given up"] if interval.given_up else [])
 
 
+def painted_phrases(phrases: Sequence[str], interval: Interval) -> list[list[Part]]:
+    """Return the phrases about an interval, of which a long wait stands out."""
+    wait_paint = "fault" if is_long(interval.longest or 0.0) else "plain"
+    return [[Part(it, wait_paint if it.startswith(_LONGEST_WAIT) else "plain")] for it in phrases]
+
+
 def _waits(interval: Interval, note: str = "") -> list[str]:
     if interval.longest is None:
         return []
     waits = {f"p{percent}": interval.latencies.percentile(percent) for percent in (50, 99)}
     return [
-        f"longest wait {format_duration(interval.longest)}{note}",
+        f"{_LONGEST_WAIT} {format_duration(interval.longest)}{note}",
         *(f"{name} {format_duration(wait)}" for name, wait in waits.items() if wait is not None),
     ]
 

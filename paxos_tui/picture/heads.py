@@ -9,7 +9,7 @@ from typing import Final
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.incidents.incident import IncidentKind
-from paxos_engine.trace.view.reachability import required_quorum
+from paxos_engine.trace.view.reachability import Reachability, required_quorum
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.heartbeats import heartbeat_clock, labelled_strip
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
@@ -86,7 +86,7 @@ def heads(
 
 
 def partition_sides(view: ClusterView) -> list[list[str]]:
-    """Return the sides of the partition, most acceptors first; empty if there is none.
+    """Return the sides of the partition, the main one first; empty if there is none.
 
     Clients that no group names reach every side, and are omitted.
     """
@@ -97,7 +97,8 @@ def partition_sides(view: ClusterView) -> list[list[str]]:
     rest = [node.name for node in (*view.leaders, *view.acceptors) if node.name not in named]
     acceptors = {node.name for node in view.acceptors}
     sides = [group for group in (*groups, rest) if group]
-    return sorted(sides, key=lambda side: -len(acceptors.intersection(side)))
+    main = Reachability(view).main_side(sides)
+    return sorted(sides, key=lambda side: (side != main, -len(acceptors.intersection(side))))
 
 
 def _names(

@@ -115,6 +115,9 @@ def _story(
             yield _Episode(newer.first, newer.first, MINOR if is_new_primary else SLIGHT)
         if older.last + 1 < newer.first <= first_certain(view):  # those between were not seen
             yield _Episode(older.last + 1, newer.first, MINOR)
+    if coverage.chosen.spans and first_seen(view) > 1:  # nothing was seen before the first
+        start = coverage.chosen.spans[0].first
+        yield _Episode(start, start, MINOR)
     for start in (first_seen(view), *(node.floor + 1 for node in view.acceptors)):
         yield _Episode(start, start)
     for incident in incidents:

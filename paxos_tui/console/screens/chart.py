@@ -17,6 +17,7 @@ from paxos_tui.picture.activity_text import (
     describe_marks,
     explain_interval,
     interval_summary,
+    painted_phrases,
     run_summary,
 )
 from paxos_tui.picture.parts import ASCII, Glyphs, Part, width_of
@@ -103,7 +104,7 @@ class ActivityChart(DrawnLines):
         elif self._timeline.is_damaged:
             phrases.insert(0, "the rest is damaged")
         return _fitting(
-            [Part(" activity chart ", "title")], [[Part(phrase)] for phrase in phrases], width
+            [Part(" activity chart ", "title")], painted_phrases(phrases, self.window.total), width
         )
 
     def _details(self, width: int, max_lines: int) -> list[list[Part]]:
@@ -111,7 +112,7 @@ class ActivityChart(DrawnLines):
         cursor = self.cursor
         interval = window.intervals[cursor]
         when, *values = interval_summary(window, cursor)
-        summary = _fitting([Part(f" {when}", "key")], [[Part(value)] for value in values], width)
+        summary = _fitting([Part(f" {when}", "key")], painted_phrases(values, interval), width)
         marks = describe_marks(interval.marks, interval.omitted_marks)
         if self.explains:
             headline, details = explain_interval(window, cursor)
