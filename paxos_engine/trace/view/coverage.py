@@ -17,7 +17,7 @@ NO_OP: Final = "no-op"
 
 
 class Coverage:
-    """The part of the matrix that is never evicted: at most three bits for each node and instance.
+    """The part of the matrix that is never evicted: at most a few bits for each node and instance.
 
     Args:
         members: the names of the leaders and acceptors.
@@ -29,9 +29,10 @@ class Coverage:
         self.disputed: set[int] = set()  # more than one value is chosen
         # The chosen instances whose value a node was not seen to accept or learn, or has lost.
         self.lacking = {name: InstanceBitmap() for name in members}
-        # Two parts of those: it has voted for another value, or no accept was sent to it.
+        # Parts of those: it voted for another value, was not asked, or lost an unsynced record.
         self.outvoted = {name: InstanceBitmap() for name in self.lacking}
         self.unasked = {name: InstanceBitmap() for name in self.lacking}
+        self.rolled_back = {name: InstanceBitmap() for name in self.lacking}
 
     def copy(self) -> Coverage:
         """Return an independent copy."""
@@ -39,9 +40,10 @@ class Coverage:
         clone.chosen = self.chosen.copy()
         clone.origins = self.origins.copy()
         clone.disputed = self.disputed.copy()
-        clone.lacking = {name: instances.copy() for name, instances in self.lacking.items()}
-        clone.outvoted = {name: instances.copy() for name, instances in self.outvoted.items()}
-        clone.unasked = {name: instances.copy() for name, instances in self.unasked.items()}
+        clone.lacking = _copied(self.lacking)
+        clone.outvoted = _copied(self.outvoted)
+        clone.unasked = _copied(self.unasked)
+        clone.rolled_back = _copied(self.rolled_back)
         return clone
 
     def choose(self, instance: int, number: ProposalNumber, value: Value) -> None:
@@ -66,18 +68,25 @@ class Coverage:
             lacking.discard(instance)
         else:
             lacking.add(instance)
-        if is_held or is_outvoted:  # its accept may be among missing events
+        if is_held or is_outvoted:
+            self.rolled_back[node].discard(instance)
             self.unasked[node].discard(instance)
         if is_outvoted:
             self.outvoted[node].add(instance)
         else:
             self.outvoted[node].discard(instance)
 
+    def note_rollback(self, node: str, instance: int) -> None:
+        """Record that a power cut is why `node` lacks an instance, if it does."""
+        if instance in self.lacking.get(node, ()) and instance not in self.outvoted[node]:
+            self.rolled_back[node].add(instance)
+
     def wipe(self, node: str) -> None:
         """Record that `node` has lost everything."""
         if node in self.lacking:
             self.outvoted[node] = InstanceBitmap()
             self.unasked[node] = InstanceBitmap()
+            self.rolled_back[node] = InstanceBitmap()
             for span in self.chosen.spans:
                 self.lacking[node].add_range(span.first, span.last)
 
@@ -87,3 +96,7 @@ class Coverage:
             if older.last + 1 == newer.first:
                 spans[at : at + 2] = [Span(older.first, newer.last, None)]
                 return
+
+
+def _copied(bitmaps: dict[str, InstanceBitmap]) -> dict[str, InstanceBitmap]:
+    return {name: instances.copy() for name, instances in bitmaps.items()}

@@ -276,6 +276,7 @@ class Matrix:
                 self._cover(node, written.instance, written.before)
             elif written.vote is None and self.coverage.chosen.span_of(written.instance):
                 self.coverage.mark(node, written.instance, is_held=False)
+            self.coverage.note_rollback(node, written.instance)
         self._unsynced_ranges[node].clear()
         self.version += 1
         return votes

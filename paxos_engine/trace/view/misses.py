@@ -91,7 +91,10 @@ class Holes:
             left = _without(left, [instances])
         lacking = self._coverage.lacking[self._node.name]
         for incident, covered in by_incident.items():
-            if amount := self._count_undelivered(covered):
+            amount = self._count_undelivered(covered)
+            if incident.kind is not IncidentKind.DOWN:  # these had arrived, until a power cut
+                amount -= self._coverage.rolled_back[self._node.name].count_in(covered)
+            if amount:
                 bounds = lacking.bounds(covered[0][0], covered[-1][-1])
                 assert bounds is not None, "what is missed is lacking"
                 yield Miss(self._node.name, incident, amount, *bounds)
