@@ -447,6 +447,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self._heartbeat_step = step
         if self._scheduler.key_waits:
             return  # it came during this frame
+        if self.timeline.is_seeking and self._frame_rate.is_typing:
+            return  # the key has painted, and the cursor may be about to arrive
         faults = fault_fingerprint(self.timeline.view)
         is_paused = not self.timeline.is_flowing
         if self._frame_rate.is_due(

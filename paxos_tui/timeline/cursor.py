@@ -21,7 +21,7 @@ CACHED_ENTRIES: Final = 4_096
 """Number of entries cached around the cursor."""
 
 NEAR_SPACING: Final = 512
-"""Entries between checkpoints near the cursor; a step back replays at most this many."""
+"""Entries between checkpoints next to the cursor. The gaps double with the distance from it."""
 
 MAX_NEAR_CHECKPOINTS: Final = 8
 
@@ -122,7 +122,7 @@ class Cursor:
         self._ladder: Ladder
         self._ladder_place: Place  # at or after `_place`
         self._shares_ladder: bool  # with a checkpoint, so it is copied before it changes
-        self._near_due: int
+        self._near_line: int  # of the last checkpoint that was restored or saved
         self._restore(next(iter(index.checkpoints))[1])
         self._cache = EntryCache(source)
         self._near: Checkpoints[ViewCheckpoint] = Checkpoints()
@@ -223,7 +223,7 @@ class Cursor:
         self._view = index.copy_view()
         self._ladder = ladder
         self._shares_ladder = True
-        self._near_due = index.place.line + NEAR_SPACING
+        self._near_line = index.place.line
         self.follows = False
 
     def step(self) -> bool:
@@ -367,8 +367,10 @@ class Cursor:
             for entry in entries:
                 self._ladder.apply(entry)
             self._ladder_place = following
-        if self._place.line >= self._near_due and line - self._place.line < CACHED_ENTRIES:
-            self._near_due = self._place.line + NEAR_SPACING
+        remaining = line - self._place.line
+        gap = self._place.line - self._near_line
+        if remaining < CACHED_ENTRIES and gap >= max(NEAR_SPACING, remaining):
+            self._near_line = self._place.line
             ladder = self._ladder if self._shares_ladder else self._ladder.copy(ROWS_KEPT)
             here = ViewCheckpoint(self._place, self._view.copy(), ladder, self._ladder_place)
             self._near.add(self._place.line, here)
@@ -393,12 +395,13 @@ class Cursor:
         self._restore(best)
 
     def _restore(self, checkpoint: ViewCheckpoint) -> None:
+        is_shared = not checkpoint.is_packed  # unpacking makes new objects
         view, self._ladder = checkpoint.load()
         self._place = checkpoint.place
-        self._view = view.copy()
+        self._view = view.copy() if is_shared else view
         self._ladder_place = checkpoint.ladder_place
-        self._shares_ladder = True
-        self._near_due = self._place.line + NEAR_SPACING
+        self._shares_ladder = is_shared
+        self._near_line = self._place.line
 
     def _violation_line(self, rule: str) -> int | None:
         broken = self.index.violation_lines

@@ -47,7 +47,7 @@ class Packable(Generic[T]):
         return isinstance(self._content, _Pickle)
 
     def load(self) -> T:
-        """Return the value, which the caller must not change."""
+        """Return the value, which the caller may change only if it was packed before."""
         content = self._content
         if not isinstance(content, _Pickle):
             return content

@@ -68,7 +68,8 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
 
 
 @pytest.mark.parametrize("entries_replayed", [0, 5, 50])
-def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed: int) -> None:
+def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed, monkeypatch):
+    monkeypatch.setattr("paxos_tui.timeline.cursor.NEAR_SPACING", EVERYTHING)  # so seeks are long
     timeline = RecordedTimeline(sources.MemorySource(played("S02", False).entries), "S02")
     timeline.go_to_now()
     timeline.finish_seek()
