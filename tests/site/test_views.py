@@ -170,6 +170,13 @@ def test_a_load_is_folded(page):
     page.see("chosen in")
 
 
+def test_the_site_has_the_lower_limit_on_temporary_files(page):
+    page.open("lab")
+    imports = "from __main__ import send; from paxos_engine.trace.store.quota import QUOTA"
+    page.send("run", f"{imports}; send('limit', QUOTA.total_bytes)")
+    assert page.take("limit") == 32 << 20
+
+
 def test_a_report_and_alt_change_nothing_in_the_live_cluster(page):
     assert page.open("live") == "live"
     page.see(" is primary")

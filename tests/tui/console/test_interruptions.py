@@ -55,6 +55,7 @@ async def test_a_jump_to_events_that_were_not_stored_names_the_cause(monkeypatch
     monkeypatch.setattr(archive, "BLOCK_ENTRIES", 50)
     monkeypatch.setattr(sources, "RECENT", 50)
     async with open_console((80, 24)) as console:
+        await console.wait_for_status("The past reaches back to")
         await console.submit("x")
         await console.until(lambda: console.position > 300)
         for target in ("event 100", "0.05s", "1"):
