@@ -32,6 +32,12 @@ def test_a_takeover_and_its_wait_follow_only_from_the_fault_that_caused_them() -
     ]
 
 
+def test_a_brief_fault_is_not_blamed_for_the_wait_of_the_next() -> None:
+    run = led().command(0.99, 2).plan(1, groups=[["L2"]]).plan(1.003).add(1.003, "L2", ev.Failed())
+    waits = [it.longest_wait for it in view_of(run.leads(2.9, "L1").entries).incidents]
+    assert waits == pytest.approx([0.003, 1.987])
+
+
 def test_nodes_that_fail_together_are_one_incident() -> None:
     run = led().command(2, 8)
     for t, node in ((1, "A1"), (1.3, "A2")):

@@ -156,8 +156,12 @@ class IncidentRecord:
         """Credit a command's wait to the incidents that have held it up."""
         if not (self._blocked_until or self._slowed_until):
             return
+        last_block = max(self._blocked_until.values(), default=inf)
         for incident in self.obstacles(since):
-            seconds = now - max(since, incident.start)
+            until = self._blocked_until.get(incident.id, inf)
+            # Once it stopped blocking and another went on, the rest of the wait is the other's.
+            end = until if since <= until < last_block else now
+            seconds = end - max(since, incident.start)
             if seconds > incident.longest_wait:
                 self._store(incident._replace(longest_wait=seconds))
 
