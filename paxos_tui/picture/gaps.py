@@ -45,6 +45,8 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
     gaps = _by_importance(view.gap_ranges)
     count = _count(view)
+    if count and 1 < height <= len(gaps):  # the rows add up to less
+        count += " in all"
     note = count
     if key and not view.open_gaps:  # the footer has no room for this key at 80 columns
         note = f"{count}  {key} makes one".lstrip()

@@ -17,6 +17,7 @@ from paxos_engine.trace.view.incidents.incident import (
 from paxos_engine.trace.view.incidents.summary import MIN_NOTABLE_WAIT, format_seconds
 from paxos_engine.trace.view.stretch import Stretch, causes_of
 from paxos_tui.picture.parts import Part
+from paxos_tui.text import counted
 
 MAX_EXAMINED: Final = 24
 """A stretch with more incidents only gets counts, so that a frame's cost stays bounded."""
@@ -32,9 +33,12 @@ class _Clause(NamedTuple):
 
 def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
     """Return ways to say what went wrong in a stretch, the fullest first."""
-    clauses = list(_outages(stretch))
-    if not any(it.kind in OUTAGES and _spans(it, stretch) for it in stretch.incidents):
-        clauses += _faults(view, stretch)
+    outages = [incident for incident in stretch.incidents if incident.kind in OUTAGES]
+    clauses = [_outage(outage, stretch) for outage in outages if _spans(outage, stretch)]
+    if not clauses:
+        clauses = list(_faults(view, stretch))
+        if outages:  # they held up only a part, and are not the cause of what was missed
+            clauses.append(_Clause(counted(len(outages), "outage")))
     if clauses:
         return [Part(text, "fault") for text in _wordings(clauses)]
     if any(share.unasked for share in stretch.shares.values()):
@@ -43,9 +47,9 @@ def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
 
 
 def outage_remark(view: ClusterView, instance: int) -> str:
-    """Return a remark such as "no quorum" if an outage has held up an instance; else ""."""
+    """Return a remark such as "waited: no quorum" if an outage has held up an instance; else ""."""
     kinds = (incident.kind for incident in view.incidents.between(instance, instance))
-    return next((kind.value for kind in kinds if kind in OUTAGES), "")
+    return next((f"waited: {kind}" for kind in kinds if kind in OUTAGES), "")
 
 
 def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
@@ -56,21 +60,15 @@ def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
         yield clauses[0].shortest
 
 
-def _outages(stretch: Stretch) -> Iterator[_Clause]:
-    """Yield the outages. Of several rows that share one, only the first gives its duration."""
-    for kind in (IncidentKind.NO_QUORUM, IncidentKind.NO_LEADER):
-        outages = [incident for incident in stretch.incidents if incident.kind is kind]
-        if not outages:
-            continue
-        outage = outages[0]
-        is_whole = any(_spans(it, stretch) for it in outages)
-        shortest = kind.value if is_whole else "some waited"
-        is_timed = len(outages) == 1 and outage.first >= stretch.first and not outage.is_partial
-        if is_timed and outage.end is not None:
-            duration = format_seconds(outage.seconds(outage.end))
-            yield _Clause(f"{kind} for {duration}", f"{kind} {duration}", shortest)
-        else:
-            yield _Clause(kind.value if is_whole else f"{kind} at times", shortest=shortest)
+def _outage(outage: Incident, stretch: Stretch) -> _Clause:
+    """Word an outage. Of several rows that share it, only the first gives its duration."""
+    kind = outage.kind.value
+    if not stretch.chosen:
+        return _Clause(kind)
+    if outage.end is None or outage.is_partial or outage.first < stretch.first:
+        return _Clause(f"waited: {kind}", shortest="waited")
+    duration = format_seconds(outage.seconds(outage.end))
+    return _Clause(f"{kind} for {duration}", f"{kind} {duration}", "waited")
 
 
 def _faults(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
@@ -101,7 +99,7 @@ def _faults(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
         yield from _mended(view, stretch)
     if outvoted := [name for name, share in stretch.shares.items() if share.outvoted]:
         who = " ".join(outvoted)
-        yield _Clause(f"{who} voted for other values", "other votes")
+        yield _Clause(f"{who} voted for other values", f"{who} outvoted")
     yield from _delays(stretch)
 
 

@@ -327,7 +327,7 @@ class Instances(InstanceTable):
         if not self._stretches:
             return []
         if not self._is_active:
-            return ["a click opens"]
+            return ["click to open"]
         if self.follow:
             return ["↑ selects" if self.glyphs is GLYPHS else "<up> selects", "enter opens"]
         is_closed = self.stretch_at_cursor not in (None, *self._opened)

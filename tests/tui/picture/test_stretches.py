@@ -98,7 +98,9 @@ def test_a_lost_quorum_has_a_row() -> None:
         1: lambda cluster: [cluster.fail(node) for node in ("A1", "A2")],
         2: lambda cluster: [cluster.recover(node) for node in ("A1", "A2")],
     }
-    texts = stretch_texts(view_of(loaded_run(4, 10, actions)))
+    view = view_of(loaded_run(4, 10, actions))
+    assert stretch_texts(view, rows=2)[0].endswith("1 outage")
+    texts = stretch_texts(view)
     assert re.fullmatch("#12… .* 10 chosen under 1.L2 no quorum for 1.0 s", texts[1])
 
 
