@@ -23,7 +23,7 @@ from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.client import until
-from tests.web.phone import PAGE_TEXT, SIDEWAYS, UPRIGHT, on_phone
+from tests.web.phone import SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = [
     pytest.mark.slow,
@@ -166,8 +166,9 @@ async def test_every_lesson_is_solved_and_progress_survives_a_reload(site, tmp_p
 async def test_a_lesson_is_solved_by_taps(site, tmp_path):
     async with on_phone(tmp_path, f"{site}#lesson=log") as phone:
         await phone.see("page 1 of")
-        assert await phone.keys_sent_by_double_tap(".actions [value=enter]") == ["\r"]
-        await phone.until(f"!{PAGE_TEXT}.includes('many decisions become')")
+        await phone.double_tap(".actions [value=enter]")
+        await phone.until("!document.querySelector('.actions').ariaBusy")
+        await phone.see("page 2 of")
         assert not await phone.has_soft_keyboard()
         await phone.solve(SOLUTIONS["log"][0])
         assert not await phone.has_soft_keyboard()
@@ -180,6 +181,7 @@ async def test_a_lesson_is_solved_by_taps(site, tmp_path):
 
 
 @pytest.mark.soak
+@pytest.mark.timeout(900)  # the buttons ignore taps for half a second on each new page
 async def test_every_lesson_is_solved_by_taps(site, tmp_path):
     async with on_phone(tmp_path, f"{site}#course") as phone:
         for lesson in COURSE.lessons:

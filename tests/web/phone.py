@@ -11,8 +11,6 @@ from benchmarks.browser.chromium import TIMEOUT, Page, chromium
 UPRIGHT = (390, 844)
 SIDEWAYS = (844, 390)
 
-PAGE_TEXT = "document.querySelector('#reading')?.textContent"
-
 CENTRE = """((selector) => {
   const element = document.querySelector(selector);
   if (element?.closest(":disabled, .actions[aria-busy]")) return false;
@@ -27,15 +25,6 @@ LINE_CENTRE = """((text) => {
   const row = lines.findIndex((line) => line.textContent.includes(text));
   const { x, y, width, height } = document.querySelector(".xterm-screen").getBoundingClientRect();
   return row >= 0 && { x: x + width / 2, y: y + ((row + 0.5) * height) / lines.length };
-})"""
-
-DOUBLE_TAP = """((selector) => {
-  const sent = [];
-  const listener = terminal.onData((data) => sent.push(data));
-  document.querySelector(selector).click();
-  document.querySelector(selector).click();
-  listener.dispose();
-  return sent;
 })"""
 
 SMALL_CONTROLS = """[...document.querySelectorAll("header a, summary, button, #buttons input")]
@@ -79,10 +68,10 @@ class Phone(Page):
         await self._touch("touchStart", await self.until(f"{CENTRE}({json.dumps(selector)})"))
         await self._touch("touchEnd")
 
-    async def keys_sent_by_double_tap(self, selector):
-        """Tap twice with no time in between, and return what the console gets."""
+    async def double_tap(self, selector):
+        """Tap twice with no time in between, however busy the machine is."""
         await self.until(f"{CENTRE}({json.dumps(selector)})")
-        return await self.evaluate(f"{DOUBLE_TAP}({json.dumps(selector)})")
+        await self.evaluate(f"document.querySelector({json.dumps(selector)}).click();" * 2)
 
     async def tap_key(self, key):
         """Tap the button of a key, by way of "more" if the bar has no room for it."""
@@ -121,11 +110,10 @@ class Phone(Page):
 
     async def read_introduction(self):
         """Tap through the pages of a lesson, up to its task."""
-        while "Task:" not in (page := await self.until(PAGE_TEXT)):
-            key = "1" if "Answer with" in page else "enter"
+        # Only the bar is asked, since the text for screen readers may be a page behind.
+        button = ".actions:not([aria-busy]) :is([value=H], .turns-page:enabled)"
+        while (key := await self.until(f"document.querySelector('{button}')?.value")) != "H":
             await self.tap(f'#buttons .actions [value="{key}"]')
-            await self.until(f"{PAGE_TEXT} !== {json.dumps(page)}")
-        await self.until("Boolean(document.querySelector('.actions [value=H]'))")
 
     async def solve(self, keys):
         """Read a lesson's introduction, and tap the keys of its solution."""
