@@ -3,7 +3,7 @@
 from inspect import Signature, signature
 from typing import Any
 
-from paxos_engine.journal.checkpoints import Checkpoints
+from paxos_engine.journal.checkpoints import MemoryCheckpoints
 from paxos_engine.journal.throttle import Throttle
 from paxos_engine.ladder.label_parts import LabelPart
 from paxos_engine.ladder.labels import message_label, row_label
@@ -34,6 +34,6 @@ Letter = RowMessage
 Piece = LabelPart
 Rung = Row
 Seldom = Throttle
-Waypoints = Checkpoints
+Waypoints = MemoryCheckpoints
 tell_letter = message_label
 tell_rung = row_label

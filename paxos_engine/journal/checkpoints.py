@@ -100,22 +100,46 @@ class MemoryCheckpoints(Checkpoints[T]):
     """Checkpoints that all stay in memory, so their number may grow only logarithmically.
 
     Args:
-        spacing: the gap between the newest. Older ones lie further apart.
+        spacing: the gap between the newest. Older ones lie further apart. With None, only
+            `thin_to` drops any.
     """
 
     AGE_PER_GAP: Final = 5
 
-    def __init__(self, spacing: int) -> None:
+    def __init__(self, spacing: int | None) -> None:
         super().__init__()
+        self.keep = -1  # the last checkpoint up to this position is never thinned out
         self._spacing = spacing
 
     def add(self, place: int, moment: T) -> None:
-        """Add a checkpoint, and drop those whose neighbours are close enough for their age."""
+        """Add or replace the checkpoint at position `place`; older ones may be thinned out."""
+        count = len(self)
         super().add(place, moment)
+        if self._spacing is not None and len(self) > count:
+            self._thin_out(self._spacing)
+
+    def thin_to(self, count: int, keep: int) -> None:
+        """Drop the checkpoints that leave the smallest gaps for their age, until `count` are left.
+
+        The newest stays, and so does the last one before position `keep`.
+        """
+        while len(self._positions) > max(count, 2):
+            at = [0, *self._positions]
+            _, index = min(
+                ((at[i + 1] - at[i - 1]) / (at[-1] - at[i]) ** 0.5, i - 1)
+                for i in range(1, len(at) - 1)
+                if not at[i] <= keep < at[i + 1]
+            )
+            del self._positions[index], self._checkpoints[index]
+
+    def _thin_out(self, spacing: int) -> None:
+        """Drop each checkpoint whose neighbours are close enough together for its age."""
         positions = self._positions
+        now = self._positions[-1]
         for index in range(len(positions) - 2, 0, -1):
-            max_gap = max(self._spacing, (positions[-1] - positions[index]) // self.AGE_PER_GAP)
-            if positions[index + 1] - positions[index - 1] <= max_gap:
+            max_gap = max(spacing, (now - positions[index]) // self.AGE_PER_GAP)
+            is_kept = positions[index] <= self.keep < positions[index + 1]
+            if positions[index + 1] - positions[index - 1] <= max_gap and not is_kept:
                 del positions[index], self._checkpoints[index]
 
 
