@@ -42,7 +42,7 @@ MAY_IMPORT = {
         "roles", "trace", "checks", "faults", "ladder", "journal", "simulation", "scenarios",
         "tomlfile",
     },
-    "lessons": {"roles", "trace", "scenarios", "lab"},
+    "lessons": {"roles", "trace", "checks", "scenarios", "lab"},
     "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
 }  # fmt: skip
 """Engine package -> the other engine packages that it may import."""

@@ -197,7 +197,7 @@ def test_the_course_goes_on_where_it_was_left_and_reports_a_result(page):
 
 def test_the_course_is_finished_without_its_optional_chapter(page):
     statuses = {lesson.scenario.id: "solved" for lesson in FIRST_TWENTY}
-    assert page.open("course", statuses=statuses, last_lesson="new-disk") == "lesson=raft"
+    assert page.open("course", statuses=statuses, last_lesson="new-disk") == "lesson=vote-promises"
     page.press("U", "You have finished the course")
 
 
@@ -299,7 +299,7 @@ def test_what_a_browser_lacks_fails_these_tests(tmp_path, code, complaint):
 
 def test_a_phone_that_is_turned_and_turned_back_at_once_is_repainted(page):
     page.open("lesson", "highest", has_touch=True)
-    assert page.take("buttons")["buttons"][0]["label"] == "continue"
+    assert page.take("buttons")["buttons"][-1]["label"] == "continue"
     page.see("page 1 of")
     page.send("resize", [106, 26])
     page.send("resize", [120, 32])
