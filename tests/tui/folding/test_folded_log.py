@@ -45,7 +45,7 @@ def labels(lines):
 
 def summaries(lines):
     folds = [line for line in lines if isinstance(line, Fold)]
-    return [each.summary() for fold in folds for each in (fold, *fold.omitted)]
+    return [part.summary() for fold in folds for part in (fold, *fold.omitted)]
 
 
 def test_rows_and_folds_add_up_to_the_whole_run():

@@ -135,7 +135,7 @@ def test_a_frame_makes_no_more_calls_after_many_incidents():
     assert max(costs[-5:]) <= 1.03 * max(costs[half : half + 5])
 
 
-@pytest.mark.parametrize("max_lines", [8, 2_000])
+@pytest.mark.parametrize("max_lines", [2, 2_000])
 def test_a_violation_is_never_folded(monkeypatch, max_lines):
     monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", max_lines)
     entries = six_faults().copy()
