@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Sequence
-from math import inf
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -15,9 +14,6 @@ from paxos_tui.folding.lines import SEQ
 
 RECENT_HEADLINES: Final = 8
 """The newest ones are read again whenever the record changes, the others only if they have."""
-
-MIN_BLAMED_SECONDS: Final = 0.1
-"""A shorter incident does not explain a wait by itself."""
 
 
 class Headlines(NamedTuple):
@@ -40,8 +36,6 @@ class Headlines(NamedTuple):
         kinds = {other.kind for other in self.recorded[start:stop]}
         if incident.lost_quorum and IncidentKind.NO_QUORUM not in kinds:
             return incident._replace(lost_quorum=False, longest_wait=0.0)
-        if incident.seconds(inf) < MIN_BLAMED_SECONDS:
-            return incident._replace(longest_wait=0.0)
         return incident
 
 
