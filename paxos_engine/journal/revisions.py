@@ -89,6 +89,7 @@ class EarlierConfig(ProtocolConfig):
     # The behaviour up to revision 3. Later recordings store these parameters.
     eager_bytes: int = field(default=ALWAYS_EAGER, kw_only=True)
     polls_peers: bool = field(default=False, kw_only=True)
+    final_veto: bool = field(default=False, kw_only=True)
 
     @property
     def classes(self) -> Rules:

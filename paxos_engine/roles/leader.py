@@ -114,7 +114,7 @@ class PaxosLeader(Role):
         self.number = ZERO
         rank = everyone.index(name) + 1
         self.election = election(name, rank, len(everyone), timing, rng)
-        self._pre_vote = PreVotePoll(self.election, quorums, rng)
+        self._pre_vote = PreVotePoll(self.election, quorums, rng, config.final_veto)
         self._heartbeats = HeartbeatTracker(quorums, timing)
 
         # What is chosen. Every leader keeps this up to date, in every state.

@@ -317,6 +317,7 @@ def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
         # Saved steps name repeated messages and event numbers, so these must stay the same.
         eager_bytes=ALWAYS_EAGER,
         polls_peers=False,
+        final_veto=False,
         leaders=start.leaders,
         acceptors=start.acceptors,
         clients=start.clients,

@@ -23,6 +23,7 @@ from tests.tui.command import call
 
 BURST_SEED = 208
 CUT_LINK_SEED = 109
+LATE_VETO_SEED = 500_009
 
 
 class NoForwarder(Forwarder):
@@ -80,6 +81,13 @@ def test_a_core_fails_leaders_that_pass_when_everything_heals(rules, seed, verdi
     assert verdict in run_plan(generate_plan(seed, rules, liveness=True)).stuck
     assert run_plan(generate_plan(seed, rules)).good
     assert run_plan(generate_plan(seed, liveness=True)).good
+
+
+def test_a_core_fails_a_leader_that_claims_after_a_late_veto() -> None:
+    plan = generate_plan(LATE_VETO_SEED, liveness=True)
+    assert run_plan(plan).good
+    overruled = replace(plan, shape=replace(plan.shape, final_veto=False))
+    assert "elections go on" in run_plan(overruled).stuck
 
 
 def test_a_core_fails_a_leader_that_never_polls_its_peers() -> None:

@@ -18,7 +18,7 @@ from tests.simulation.replaying import first_difference
 from tests.trace.verdicts import agreed_verdict
 from tests.tui.command import call
 
-PAGED_SEED = 148
+PAGED_SEED = 5
 """A run in which a new primary proposes values from later pages."""
 
 

@@ -35,6 +35,7 @@ class Parameters:
         phase2: the phase 2 quorum size; 0 for a majority.
         eager_bytes: the most bytes that are sent again without evidence of their loss.
         polls_peers: whether a leader that hears no primary asks its peers what is chosen.
+        final_veto: whether a pre-vote's veto also calls off a claim that is overdue.
     """
 
     leaders: int = 2
@@ -55,6 +56,7 @@ class Parameters:
     phase2: int = 0
     eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
     polls_peers: bool = field(default=True, kw_only=True)
+    final_veto: bool = field(default=True, kw_only=True)
 
     @property
     def leader_names(self) -> tuple[str, ...]:

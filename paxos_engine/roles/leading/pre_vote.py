@@ -31,9 +31,13 @@ class PreVotePoll:
         election: the leader's election state.
         quorums: the acceptors and the quorum sizes.
         rng: the source of jitter.
+        final_veto: see `Parameters`.
     """
 
-    def __init__(self, election: Election, quorums: Quorums, rng: random.Random) -> None:
+    def __init__(
+        self, election: Election, quorums: Quorums, rng: random.Random, final_veto: bool = True
+    ) -> None:
+        self._final_veto = final_veto
         self._election = election
         self._quorums = quorums
         self._rng = rng
@@ -85,6 +89,8 @@ class PreVotePoll:
         """
         election = self._election
         if election.on_indirect_heartbeat(reply.number, now - reply.ago / 1000):
+            if self._final_veto:
+                self._attempts = 0  # or the other replies, with the same news, would make a quorum
             return True
         self._answered.add(acceptor)
         if self._attempts and self._reaches_quorum:
