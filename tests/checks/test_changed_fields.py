@@ -29,7 +29,7 @@ BURST = SimulationPlan(
 )
 """A run whose commands share messages."""
 
-SEEDS = ((0, False), (148, False), (15, True), (33, True))
+SEEDS = ((0, False), (5, False), (15, True), (33, True))
 """Short runs with decisions, batches, pages and restarts, and whether they replace disks."""
 
 CASES = [(subject, field) for subject in LIES for field in LIES[subject]]
