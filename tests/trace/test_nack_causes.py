@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 import pytest
+from msgspec import structs
 
-from paxos_engine import ClusterView, Evidence, explain_event, explain_instance, explain_node
+from paxos_engine import (
+    ClusterView,
+    Evidence,
+    SafetyChecker,
+    explain_event,
+    explain_instance,
+    explain_node,
+)
 from paxos_engine.lab import Lab
 from paxos_engine.ladder.fold import Ladder
-from paxos_engine.roles.events import Rejected
+from paxos_engine.roles.events import Rejected, Restarted
+from paxos_engine.roles.values import ZERO
 
 
 def after_the_vote(*moves, wrong_rule=""):
@@ -46,3 +55,17 @@ def test_the_checker_names_the_vote(message, deed):
     text = lab.violations[0].text
     assert text.startswith(f"A3 {deed} 1.L1")
     assert text.endswith("although it had voted under 1.L2")
+
+
+@pytest.mark.parametrize(
+    ("acceptor", "ending"), [("A2", "had promised 1.L2"), ("A3", "had voted under it")]
+)
+def test_a_forgetful_restart_names_what_had_bound_the_acceptor(acceptor, ending):
+    lab = after_the_vote(f"crash {acceptor}", f"recover {acceptor}")
+    entries = [*lab.history(), *lab.entries]
+    *_, restart = (entry for entry in entries if isinstance(entry.event, Restarted))
+    checker = SafetyChecker.of(entries[0].event)
+    for entry in entries[: entries.index(restart)]:
+        assert checker.observe(entry) is None
+    forgetful = structs.replace(restart, event=structs.replace(restart.event, promised=ZERO))
+    assert checker.observe(forgetful).text.endswith(ending)
