@@ -71,7 +71,7 @@ def _highest_load(unit: str) -> Metric:
 
 
 def _folded_story(unit: str) -> Metric:
-    label = f"key to paint on a folded story, {keys.ALL}"
+    label = f"key to paint on a folded log, {keys.ALL}"
     return Metric(label, "console", console.KEYS_TITLE, console.FOLDED, unit, keys.ALL)
 
 

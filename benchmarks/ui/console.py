@@ -60,7 +60,7 @@ STARTS: Final = 5
 RUN_SECONDS: Final = 60.0
 """The length of a run before a far jump. Its start has left the caches by then."""
 
-STORY_SECONDS: Final = 30.0
+FOLDED_SECONDS: Final = 30.0
 """The length of the run with a failover, on whose folds keys and the wheel are measured."""
 
 MIB: Final = 2**20
@@ -68,7 +68,7 @@ MIB: Final = 2**20
 IDLE: Final = "console, idle"
 WORKLOAD: Final = "console, 20 commands/s"
 HIGHEST_LOAD: Final = f"console, W {MAX_RATE}"
-FOLDED: Final = "console, folded story"
+FOLDED: Final = "console, folded log"
 REACHED: Final = "commands/s reached"
 LEFT_ALONE: Final = "commands/s left alone"
 JUMP_TITLE: Final = "a far jump"
@@ -139,7 +139,7 @@ def _jump_table(scale: Scale, progress: Progress) -> Table:
 
 
 def _swipe_table(scale: Scale, progress: Progress) -> Table:
-    samplers = {FOLDED: partial(key_after_swipe, _shortened(STORY_SECONDS, scale))}
+    samplers = {FOLDED: partial(key_after_swipe, _shortened(FOLDED_SECONDS, scale))}
     return Table(SWIPE_TITLE, make_rows(interleave(samplers, scale.capped_rounds(1), progress)))
 
 
@@ -154,7 +154,7 @@ def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
     consoles: dict[str, Callable[[int], dict[str, Sample]]] = {
         **{loaded(load): partial(key_to_paint, load=load) for load in loads},
         HIGHEST_LOAD: key_to_paint_at_highest_load,
-        FOLDED: partial(key_to_paint_on_folds, seconds=_shortened(STORY_SECONDS, scale)),
+        FOLDED: partial(key_to_paint_on_folds, seconds=_shortened(FOLDED_SECONDS, scale)),
     }
     for _ in range(scale.capped_rounds(1)):
         for row, measure_keys in consoles.items():
@@ -164,7 +164,7 @@ def _key_tables(scale: Scale, progress: Progress) -> Iterator[Table]:
     process = results.pop(PROCESS)
     rows = [row for name, samples in results.items() for row in make_rows(samples, [IDLE], name)]
     count = tours * sum(bool(step.name) for step in keys.tour())
-    yield Table(KEYS_TITLE, rows, [f"{count} keys in each console; the folded story has its own"])
+    yield Table(KEYS_TITLE, rows, [f"{count} keys in each console; the folded log has its own"])
     yield Table("the console while those keys are pressed", make_rows(process))
 
 

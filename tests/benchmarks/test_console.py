@@ -119,7 +119,7 @@ def test_the_counted_rate_stands_beside_every_figure_for_keys(monkeypatch) -> No
         monkeypatch.setattr(console, name, lambda *_, **__: figures)
     results = {"console": [*console._key_tables(USUAL, lambda step: None)]}
     verdicts = aims.as_markdown(results).strip().splitlines()[2:]
-    assert sum("folded story" in line for line in verdicts) == 2
+    assert sum("folded log" in line for line in verdicts) == 2
     assert all(" at 120 commands/s" in line for line in verdicts)
     assert " at 120 commands/s" in headline.as_markdown(results, USUAL)
 
