@@ -30,7 +30,7 @@ class Ladder:
 
     Args:
         most: how many rows are kept.
-        pulse: whether heartbeats have rows, too.
+        pulse: whether heartbeats and polls have rows, too.
     """
 
     def __init__(self, most: int = MAX_ROWS, *, pulse: bool = False) -> None:
@@ -156,7 +156,7 @@ class Ladder:
             ev.FellSilent: (leaders.on_fell_silent,),
             ev.SnapshotMade: (leaders.on_snapshot,),
             ev.GapFound: (leaders.on_gap,),
-            ev.CatchUpAsked: (leaders.on_catch_up,),
+            ev.CatchUpAsked: (leaders.on_catch_up, messages.polls.on_catch_up),
             ev.Learned: (leaders.on_learned,),
             ev.Overflowed: (faults.on_overflow,),
             **dict.fromkeys((ev.Failed, ev.Paused, ev.Crashed), on_down),

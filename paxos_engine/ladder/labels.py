@@ -29,7 +29,15 @@ from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS, req
 from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.ladder.violation_labels import violation_label
 from paxos_engine.roles.events import BecamePrimary
-from paxos_engine.roles.messages import Admit, Prepare, PreVoteReply, Redirect, Rejoin, TakeSnapshot
+from paxos_engine.roles.messages import (
+    Admit,
+    CatchUpReply,
+    Prepare,
+    PreVoteReply,
+    Redirect,
+    Rejoin,
+    TakeSnapshot,
+)
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.trace.event_text import LOSSES
 from paxos_engine.trace.value_text import text_of
@@ -77,6 +85,8 @@ def _content(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
             return _reply(row)
         case "pre-vote-reply":
             return _pre_vote_reply(row, messages)
+        case "catch-up-reply" if not row.instances:
+            return _empty_catch_up_reply(row)
         case "redirect":
             return _redirect(row, messages)
         case "rejoin" | "take-snapshot" | "admit":
@@ -342,6 +352,16 @@ def _pre_vote_reply(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]
     yield LabelPart(f"{ago / 1000:.1f} s ago", "why")
 
 
+def _empty_catch_up_reply(row: Row) -> Iterator[LabelPart]:
+    reply = row.messages[0].body
+    assert isinstance(reply, CatchUpReply)
+    if reply.compacted:
+        yield LabelPart("has only a snapshot of", "what", "has dropped")
+    else:
+        yield LabelPart("has nothing to send for", "what", "nothing for")
+    yield LabelPart(f"#{reply.first}", "number")
+
+
 _PHRASES: Final = {
     "pre-vote": ("asks who is primary", "heartbeats are missing"),
     "decision": ("says that", ""),
@@ -355,10 +375,7 @@ _PHRASES: Final = {
 DESCRIBED_KINDS: Final = frozenset({*_PHRASES, "redirect", "pre-vote-reply"})
 """The kinds whose rows say what the message means, instead of its name."""
 
-_PHRASES_WITHOUT_INSTANCE: Final = {
-    "snapshot": "fetches a snapshot",
-    "catch-up-reply": "has only a snapshot of that",
-}
+_PHRASES_WITHOUT_INSTANCE: Final = {"snapshot": "fetches a snapshot"}
 """The leading text for rows that name no instance."""
 
 _SHORT_PHRASES: Final = {"catch-up-request": "asks for", "catch-up-reply": "sends"}

@@ -15,6 +15,7 @@ from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
 from paxos_engine.ladder.labels import DOWN_REASONS
 from paxos_engine.ladder.merging import RowMerger
+from paxos_engine.ladder.polls import PollFilter
 from paxos_engine.ladder.reasons import ProposalReasons
 from paxos_engine.ladder.rounds import (
     MAX_MESSAGE_GAP,
@@ -64,7 +65,7 @@ class MessageRows:
         votes: counts for the rows of promises and votes.
         reasons: explains the rows of accept messages.
         clients: knows about retries and latency, for the rows of requests and replies.
-        show_heartbeats: whether heartbeats have rows, too.
+        show_heartbeats: whether heartbeats and polls have rows, too.
     """
 
     def __init__(
@@ -83,6 +84,7 @@ class MessageRows:
         self._show_heartbeats = show_heartbeats
         self._merger = RowMerger(table)
         self.nack_causes = NackCauses()
+        self.polls = PollFilter()
         self.senders: dict[str, None] = {}  # an ordered set of the nodes that have sent
         self._rounds: BoundedDict[Hashable, Round] = BoundedDict(MAX_TOPICS)  # the latest per topic
         # By message id: the message, and the first entry of the last row that shows it.
@@ -93,6 +95,7 @@ class MessageRows:
         """Take over the state of `source`; `messages` has copies of those in flight, by `seq`."""
         self._merger.copy_from(source._merger)
         self.nack_causes.copy_from(source.nack_causes)
+        self.polls.copy_from(source.polls)
         self.senders.update(source.senders)
         self._rounds = source._rounds.copy()
         self._finished = source._finished.copy()
@@ -109,7 +112,8 @@ class MessageRows:
     def on_sent(self, entry: ev.Entry, event: ev.Sent) -> None:
         """Add a message to the row of its round, or begin a new round."""
         body = event.body
-        if type(body) in HEARTBEAT_TYPES and not self._show_heartbeats:
+        is_periodic = type(body) in HEARTBEAT_TYPES or self.polls.observe(entry.node, event)
+        if is_periodic and not self._show_heartbeats:
             return
         self.senders[entry.node] = None
         message = RowMessage(entry.seq, entry.t, event.message, entry.node, event.to, body)

@@ -207,6 +207,8 @@ def timeout_text(event: ev.Event) -> str:
 
 def message_name(body: msg.Message) -> str:
     """Return the kind of a message as a noun phrase: "an accept"."""
+    if isinstance(body, msg.CatchUpReply) and not body.entries:
+        return "a catch-up reply without values"
     return MESSAGE_NAMES.get(type(body), f"a {msg.KINDS[type(body)]}")
 
 

@@ -139,13 +139,28 @@ def _pre_vote_or_catch_up(
         case msg.PreVoteReply():
             title = because("tells who leads", [entry], acceptor=entry.node, leader=to)
             return Explanation(title, (because("one hears it", leader=to),))
-        case msg.CatchUpRequest(first=first):
-            fields = {"leader": entry.node, "other": to, "first": first}
-            title = because("asks what was chosen", [entry], **fields)
-        case msg.CatchUpReply(first=first):
-            fields = {"leader": to, "other": entry.node, "first": first}
-            title = because("tells what was chosen", [entry], **fields)
-    return Explanation(title, (because("has to catch up", leader=fields["leader"]),))
+        case msg.CatchUpRequest():
+            return _catch_up_request(entry, to, body)
+        case msg.CatchUpReply():
+            return _catch_up_reply(entry, to, body)
+
+
+def _catch_up_request(entry: ev.Entry, to: str, request: msg.CatchUpRequest) -> Explanation:
+    fields = {"leader": entry.node, "other": to, "first": request.first}
+    if request.first == request.last:  # it may be a poll, for an instance that is still open
+        title = because("asks whether chosen", [entry], **fields)
+        return Explanation(title, (because("when a leader asks"),))
+    title = because("asks what was chosen", [entry], **fields)
+    return Explanation(title, (because("has to catch up", leader=entry.node),))
+
+
+def _catch_up_reply(entry: ev.Entry, to: str, reply: msg.CatchUpReply) -> Explanation:
+    fields = {"leader": to, "other": entry.node, "first": reply.first}
+    if not reply.entries and not reply.compacted:
+        title = because("has nothing to send", [entry], **fields)
+        return Explanation(title, (because("when a leader asks"),))
+    kind = "tells what was chosen" if reply.entries else "has only a snapshot"
+    return Explanation(because(kind, [entry], **fields), (because("has to catch up", leader=to),))
 
 
 def _redirect(

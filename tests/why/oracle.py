@@ -24,7 +24,7 @@ assert all((
 
 GENERAL_KINDS: Final = {
     "until", "would take over", "nobody told", "what a promise is",
-    "snapshot rule", "history rule", "why dropped",
+    "snapshot rule", "history rule", "why dropped", "when a leader asks",
 }  # fmt: skip
 """Sentence kinds that describe Paxos in general and make no claim about the run."""
 

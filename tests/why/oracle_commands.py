@@ -165,24 +165,40 @@ def _tells_who_leads(moment: TracePrefix, given: SentenceFields) -> bool:
     return (given["acceptor"], given["leader"]) in stated
 
 
-@confirms("asks what was chosen")
+@confirms("asks what was chosen", "asks whether chosen")
 def _asks_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
     observed = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
     asked = [(node, to, b.first) for node, to, b in observed if isinstance(b, CatchUpRequest)]
     return (given["leader"], given["other"], given["first"]) in asked
 
 
+def _catch_up_replies(moment: TracePrefix, given: SentenceFields) -> list[CatchUpReply]:
+    link = (given["other"], given["leader"])
+    sent = [event.body for e, event in moment.all(ev.Sent) if (e.node, event.to) == link]
+    return [it for it in sent if isinstance(it, CatchUpReply) and it.first == given["first"]]
+
+
 @confirms("tells what was chosen")
 def _tells_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
-    observed = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
-    stated = [(node, to, b.first) for node, to, b in observed if isinstance(b, CatchUpReply)]
-    return (given["other"], given["leader"], given["first"]) in stated
+    return any(reply.entries for reply in _catch_up_replies(moment, given))
+
+
+@confirms("has nothing to send")
+def _has_nothing_to_send(moment: TracePrefix, given: SentenceFields) -> bool:
+    return any(not (it.entries or it.compacted) for it in _catch_up_replies(moment, given))
+
+
+@confirms("has only a snapshot")
+def _has_only_a_snapshot(moment: TracePrefix, given: SentenceFields) -> bool:
+    return any(reply.compacted >= reply.first for reply in _catch_up_replies(moment, given))
 
 
 @confirms("has to catch up")
 def _has_to_catch_up(moment: TracePrefix, given: SentenceFields) -> bool:
-    asked = [e.node for e, event in moment.all(ev.Sent) if isinstance(event.body, CatchUpRequest)]
-    return given["leader"] in asked
+    behind = [entry.node for entry, _ in moment.all(ev.CatchUpAsked)]
+    sent = [event.body for _, event in moment.all(ev.Sent) if event.to == given["leader"]]
+    replies = [body for body in sent if isinstance(body, CatchUpReply)]
+    return given["leader"] in behind or any(it.entries or it.compacted for it in replies)
 
 
 @confirms("asks for promises")

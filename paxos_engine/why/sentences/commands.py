@@ -48,6 +48,13 @@ SENTENCES: Final = {
     ),
     "asks what was chosen": "{leader} asks {other} what was chosen from #{first} on.",
     "tells what was chosen": "{other} sends {leader} what was chosen from #{first} on.",
+    "asks whether chosen": "{leader} asks {other} whether it has a chosen value for #{first}.",
+    "has nothing to send": "{other} has nothing to send {leader} for #{first}.",
+    "has only a snapshot": "{other} tells {leader} that it has #{first} only in a snapshot.",
+    "when a leader asks": (
+        "A leader asks when it is behind. It may also ask while it hears no working primary,"
+        " to find out whether it is behind."
+    ),
     "has to catch up": (
         "{leader} had missed some values. It applies commands in order, so it needs all of them"
         " before it can continue."

@@ -7,6 +7,7 @@ import random
 import pytest
 
 from paxos_engine import Ladder
+from paxos_engine.ladder.polls import PollFilter
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_tui.folding.fold import Fold, Summary
@@ -54,9 +55,14 @@ class Facts:
     def _losses(self):
         under_way = {}
         down = set()
+        polls = PollFilter()
         for entry in self.entries:
             match entry.event:
                 case ev.Sent(body=Heartbeat() | HeartbeatReply()):
+                    pass
+                case ev.CatchUpAsked():
+                    polls.on_catch_up(entry, entry.event)
+                case ev.Sent() if polls.observe(entry.node, entry.event):
                     pass
                 case ev.Sent(message=message, to=to):
                     under_way[message] = to
