@@ -96,8 +96,12 @@ def load_note(
 
 def recovery_hint(view: ClusterView) -> list[Part]:
     """Return the sentence that names the key to recover nodes, if any node can be recovered."""
-    statuses = {view.nodes[name].standing for name in _down_names(view)}
-    return [Part("Press r to recover.", "dim")] if statuses - {"wiped", "broken"} else []
+    down = _down_names(view)
+    recoverable = [name for name in down if view.nodes[name].standing not in ("wiped", "broken")]
+    if not recoverable:
+        return []
+    which = "" if recoverable == down else f" {names(recoverable)}"
+    return [Part(f"Press r to recover{which}.", "dim")]
 
 
 def active_faults(view: ClusterView) -> Iterator[str]:

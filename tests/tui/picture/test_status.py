@@ -124,6 +124,13 @@ def test_the_key_that_recovers_nodes_is_named_where_there_is_room() -> None:
         assert " ".join(part.text for part in shown).endswith(f"A1 is down.{hint}")
 
 
+def test_the_key_that_recovers_nodes_is_not_offered_for_a_wiped_one() -> None:
+    events = [(0.0, "cluster", HEADER), (0.0, "A3", ev.Crashed("wipe", ""))]
+    assert not recovery_hint(view_of(*events))
+    view = view_of(*events, (0.0, "A2", ev.Paused()))
+    assert text_of(recovery_hint(view)) == "Press r to recover A2."
+
+
 def test_the_narrowest_columns_call_a_failed_node_down() -> None:
     view = view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed()), (0.0, "A2", ev.Failed()))
     columns = Columns({"L2": 8, "A1": 12, "A2": 16, "A3": 20}, 4, 23, 80)
