@@ -21,7 +21,7 @@ from paxos_engine.trace.view.incidents.summary import (
     describe,
     headlines,
 )
-from paxos_engine.trace.view.misses import Miss
+from paxos_engine.trace.view.misses import Miss, miss_verb
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.stretch import Stretch, causes_of, count_stretch, describe_counts
 from paxos_engine.trace.wording import counted
@@ -57,6 +57,8 @@ def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
     """Yield the outages of a stretch with their causes, and what else held up its commands."""
     outages = [it for it in stretch.incidents if it.kind in OUTAGES]
     others = [it for it in stretch.incidents if _has_delayed(it, stretch, outages)]
+    outages = [_with_effects_on(stretch, it) for it in outages]
+    others = [_with_effects_on(stretch, it) for it in others]
     told = sorted([*outages, *headlines(others)], key=lambda it: it.id)
     for incident in told[-MAX_LISTED_INCIDENTS:]:
         # An outage speaks for its causes, which may have had other effects in other stretches.
@@ -69,13 +71,27 @@ def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
         yield because("incidents dropped", instance=view.incidents.dropped.last)
 
 
+def _with_effects_on(stretch: Stretch, incident: Incident) -> Incident:
+    """Return an incident with only the wait that belongs to the instances of a stretch."""
+    if incident.kind in OUTAGES and not incident.is_over and stretch.open:
+        return incident  # its commands still wait
+    wait = incident.longest_wait_in(stretch.instances)
+    if incident.lost_leaders:
+        outages = (it for it in stretch.incidents if it.kind is IncidentKind.NO_LEADER)
+        if any(map(incident.overlaps, outages)):  # the outage tells the wait
+            wait = 0.0
+    return incident._replace(longest_wait=wait, lost_leaders=False)
+
+
 def _has_delayed(incident: Incident, stretch: Stretch, outages: list[Incident]) -> bool:
+    listed = outages[-MAX_LISTED_INCIDENTS:]
     if incident.lost_quorum:
-        return any(incident.overlaps(outage) for outage in outages[-MAX_LISTED_INCIDENTS:])
-    if incident.longest_wait < MIN_NOTABLE_WAIT or incident.kind is IncidentKind.WIPED:
-        return False
-    is_lasting = incident.kind in (IncidentKind.BAD_NETWORK, IncidentKind.SLOW_DISK)
-    return is_lasting or incident.first >= stretch.first
+        return any(map(incident.overlaps, listed))
+    if incident.lost_leaders and any(map(incident.overlaps, listed)):
+        return True
+    if incident.kind in (IncidentKind.BAD_NETWORK, IncidentKind.SLOW_DISK):
+        return incident.longest_wait >= MIN_NOTABLE_WAIT
+    return incident.longest_wait_in(stretch.instances) >= MIN_NOTABLE_WAIT
 
 
 def _misses(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
@@ -110,7 +126,9 @@ def _missed_in(view: ClusterView, incident: Incident, misses: list[Miss]) -> Ite
     for miss in misses:
         amount = _amount(view.nodes[miss.node], miss.amount)
         span = _span(miss.first, miss.last)
-        yield _citing(kind, incident, node=miss.node, missed=amount, span=span)
+        yield _citing(
+            kind, incident, node=miss.node, verb=miss_verb(view), missed=amount, span=span
+        )
 
 
 def _caught_up(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:

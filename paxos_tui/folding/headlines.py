@@ -35,7 +35,9 @@ class Headlines(NamedTuple):
         stop = bisect_left(self.recorded, next_seq, key=SEQ)
         kinds = {other.kind for other in self.recorded[start:stop]}
         if incident.lost_quorum and IncidentKind.NO_QUORUM not in kinds:
-            return incident._replace(lost_quorum=False, longest_wait=0.0)
+            incident = incident._replace(lost_quorum=False, longest_wait=0.0)
+        if incident.lost_leaders and IncidentKind.NO_LEADER not in kinds:
+            incident = incident._replace(lost_leaders=False, longest_wait=0.0)
         return incident
 
 

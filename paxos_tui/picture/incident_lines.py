@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from paxos_engine.trace.view.incidents.summary import consequences, describe, format_seconds
+from paxos_engine.trace.view.incidents.summary import (
+    consequences,
+    describe,
+    describe_since,
+    format_seconds,
+)
 from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.text import counted, visible
@@ -32,9 +37,8 @@ def incident_label(fold: IncidentFold, width: int) -> list[Part]:
 def _named(fold: IncidentFold) -> Iterator[Part]:
     lead_in = "meanwhile " if fold.overlaps else ""
     for incident in fold.incidents:
-        clause = visible(describe(incident), full=True)
-        since = "" if incident.is_over else ", since then"
-        yield Part(f"{lead_in}{clause}{since}", "fault")
+        clause = describe(incident) if incident.is_over else describe_since(incident)
+        yield Part(f"{lead_in}{visible(clause, full=True)}", "fault")
         lead_in = "; "
         for at, phrase in enumerate(consequences(incident)):
             yield Part(f"{',' if at else ':'} {visible(phrase, full=True)}", "strong")

@@ -15,6 +15,7 @@ from paxos_engine.trace.view.incidents.incident import (
     IncidentKind,
 )
 from paxos_engine.trace.view.incidents.summary import MIN_NOTABLE_WAIT, format_seconds
+from paxos_engine.trace.view.misses import miss_verb
 from paxos_engine.trace.view.stretch import Stretch, causes_of
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted
@@ -86,7 +87,7 @@ def _faults(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
     if is_all_bad:
         yield _Clause("on a bad network", "bad network")
     for state, names in names_by_cause.items():
-        yield _absent(stretch, names, state)
+        yield _absent(view, stretch, names, state)
     if mixed:
         yield from _counts(view, stretch, [*mixed, *unlucky])
     elif not is_all_bad and (count := _count_chosen_during(view, stretch, networks)):
@@ -118,14 +119,14 @@ def _sole_cause(view: ClusterView, stretch: Stretch, name: str) -> str:
     return states.pop() if is_covered and len(states) == 1 else _MIXED
 
 
-def _absent(stretch: Stretch, names: Sequence[str], state: str) -> _Clause:
+def _absent(view: ClusterView, stretch: Stretch, names: Sequence[str], state: str) -> _Clause:
     who = " ".join(names)
     if len(names) > 1:
         return _Clause(f"{who} were {state}", f"{who} {state}", f"{len(names)} were {state}")
     share = stretch.shares[who]
     plain = f"{who} was {state}"
     if share.missed and share.held and state != IncidentKind.WIPED:
-        missed = f"missed {share.missed:,}"
+        missed = f"{miss_verb(view)} {share.missed:,}"
         return _Clause(f"{plain}, {missed}", f"{who} {missed}", plain)
     return _Clause(plain, shortest=f"{who} {state}")
 
@@ -134,9 +135,8 @@ def _counts(view: ClusterView, stretch: Stretch, names: Sequence[str]) -> Iterat
     """Yield how much these nodes have missed, without a cause."""
     counts = {name: it.missed for name, it in stretch.shares.items() if it.missed and name in names}
     if counts:
-        verb = "missed" if view.tells_messages else "lacks"
         worst, *others = sorted(counts, key=counts.__getitem__, reverse=True)
-        first = f"{worst} {verb} {counts[worst]:,}"
+        first = f"{worst} {miss_verb(view)} {counts[worst]:,}"
         yield _Clause(", ".join([first, *(f"{name} {counts[name]:,}" for name in others)]), first)
 
 
@@ -159,22 +159,22 @@ def _mended(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
         if states and share.held and share.held + share.pending == stretch.chosen:
             names_by_state[states.pop() if len(states) == 1 else "away"].append(name)
     for state, names in names_by_state.items():
-        clause = _absent(stretch, names, state)
+        clause = _absent(view, stretch, names, state)
         if all(view.nodes[name].role == "leader" for name in names):  # acceptors fetch nothing
             clause = _Clause(f"{clause.full}, and caught up", f"{' '.join(names)} caught up")
         yield clause
 
 
 def _delays(stretch: Stretch) -> Iterator[_Clause]:
-    """Yield slow disks, and the longest wait for a takeover."""
+    """Yield slow disks, and the longest wait of these instances in a failover or a bad network."""
     delaying = [it for it in stretch.incidents if it.longest_wait >= MIN_NOTABLE_WAIT]
     if any(it.kind is IncidentKind.SLOW_DISK and _spans(it, stretch) for it in delaying):
         yield _Clause("slow disk")
-    # The instances of a wipe begin with the first of all, and not with those that waited.
-    failovers = [it for it in delaying if it.takeover and it.kind is not IncidentKind.WIPED]
-    direct = [it for it in failovers if it.kind in NODE_FAULTS | BARRIERS]
-    if waits := [it.longest_wait for it in direct if it.first >= stretch.first]:
-        duration = format_seconds(max(waits))
+    causes = [it for it in _absences(stretch) if it.takeover]
+    causes += [it for it in delaying if it.kind is IncidentKind.BAD_NETWORK]
+    wait = max((it.longest_wait_in(stretch.instances) for it in causes), default=0.0)
+    if wait >= MIN_NOTABLE_WAIT:
+        duration = format_seconds(wait)
         yield _Clause(f"commands waited {duration}", f"wait {duration}")
 
 

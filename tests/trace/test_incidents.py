@@ -38,6 +38,14 @@ def test_a_brief_fault_is_not_blamed_for_the_wait_of_the_next() -> None:
     assert waits == pytest.approx([0.003, 1.987])
 
 
+def test_the_wait_for_a_takeover_belongs_to_the_loss_of_every_leader() -> None:
+    run = led().add(1, "L1", ev.Failed()).add(1, "L2", ev.Failed()).add(4, "L1", ev.Recovered())
+    run.command(1, 5).leads(5.9, "L1")
+    assert [it.longest_wait for it in view_of(run.entries).incidents] == [5, 5, 5]
+    run.add(4.1, "A1", ev.Failed()).add(4.1, "A2", ev.Failed()).add(5.8, "A2", ev.Recovered())
+    assert told(run.entries)[0] == "L1 was down for 3.0 s; no leader; commands waited 3.0 s"
+
+
 def test_nodes_that_fail_together_are_one_incident() -> None:
     run = led().command(2, 8)
     for t, node in ((1, "A1"), (1.3, "A2")):

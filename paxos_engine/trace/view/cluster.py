@@ -411,7 +411,7 @@ class ClusterView(HistoryView):
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
         command = self.pending.on_answered(event)
         if command is not None:
-            self.incidents.note_wait(command.since, entry.t)
+            self.incidents.note_wait(command.since, entry.t, event.instance)
         if event.outcome == "chosen":
             self.answered += 1
             self.latencies.append(event.seconds)

@@ -127,6 +127,11 @@ class Holes:
         return min(first, lacking.run_start(self._view.matrix.highest_chosen))
 
 
+def miss_verb(view: ClusterView) -> str:
+    """Return "missed", or "lacks" if the trace does not show whether a node was asked."""
+    return "missed" if view.tells_messages else "lacks"
+
+
 def first_seen(view: ClusterView) -> int:
     """Return the instance from which on no events are missing."""
     return max(view.before_trace + 1, view.matrix.complete_from)

@@ -7,8 +7,8 @@ from typing import Final
 SENTENCES: Final = {
     "stretch": "{span}: {counts}.",
     "stretch complete": "Every node has all that is chosen here.",
-    "missed while absent": "{node} missed {missed} in {span}: it was {cause} from {t} {until}.",
-    "missed while silent": "{node} missed {missed} in {span}. No recorded fault explains it.",
+    "missed while absent": "{node} {verb} {missed} in {span}: it was {cause} from {t} {until}.",
+    "missed while silent": "{node} {verb} {missed} in {span}. No recorded fault explains it.",
     "lost with the disk": "{node} lacks {missed} in {span}: its disk was wiped at {t}.",
     "made up for": "{node} was {cause} at {t}, but has what is chosen in {span} by now.",
     "missed on a bad network": (

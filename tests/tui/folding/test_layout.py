@@ -44,7 +44,7 @@ def test_a_small_screen_tells_six_faults_in_order():
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
-        "A1 is paused, since then",
+        "A1 has been paused since then",
         r"L\d fails",
         "commands wait for .*",
         r"L\d leads",
@@ -70,11 +70,22 @@ def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
     assert "A1 was down for 3.0 s\nmeanwhile A2 was down for 1.0 s: no quorum" in shown
 
 
+def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
+    actions = {
+        1: methodcaller("fail", "L1"),
+        3: methodcaller("fail", "L2"),
+        4: methodcaller("recover", "L2"),
+        7: methodcaller("fail", "A3"),
+    }
+    shown = text(page(at_end(loaded_run(9, 5, actions)), 6))
+    assert "L1 has been down since then\nmeanwhile L2 was down for 1.0 s: no leader, comm" in shown
+
+
 def test_the_past_does_not_know_how_an_incident_ends():
     timeline = indexed(six_faults())
     timeline.go_to_time(7.9)
     timeline.finish_seek()
-    assert "A3 is down, since then" in text(page(timeline, 8))
+    assert "A3 has been down since then" in text(page(timeline, 8))
 
 
 def test_an_incident_with_too_many_rows_for_the_room_keeps_its_sentence():

@@ -103,7 +103,7 @@ def check_remark(truth: Truth, row: range, text: str) -> None:
             covered = truth.during(truth.faults(state, node), row)
             assert covered, text
             assert truth.missed(node, row) <= covered, text
-    for node, count in re.findall(r"(A\d)(?: was [a-z ]+,)? missed (\d+)", text):
+    for node, count in re.findall(r"(A\d)(?: was [a-z ]+,)? (?:missed|lacks) (\d+)", text):
         assert int(count) == len(truth.missed(node, row)), text
     if found := re.search(r"(?:(\d+) chosen )?on a bad network", text):
         claimed = int(found[1] or len(truth.chosen_at.keys() & row))

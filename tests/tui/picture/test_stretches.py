@@ -6,12 +6,13 @@ import re
 
 import pytest
 
-from paxos_engine import ClusterView, Command, Entry, ProposalNumber
+from paxos_engine import ClusterView, Command, Entry, ProposalNumber, TraceLevel
 from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP
 from paxos_engine.trace.view import coverage
 from paxos_engine.trace.view.stretch import Share, count_stretch
+from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.picture.parts import GLYPHS
 from paxos_tui.picture.stretch_layout import divide
 from paxos_tui.picture.stretch_remarks import stretch_remarks
@@ -91,6 +92,37 @@ def test_a_bad_network_has_a_row_and_mixed_causes_only_a_count() -> None:
     (text,) = [text for text in stretch_texts(view) if "network" in text]
     assert re.fullmatch(r"#22… .* 20 chosen under 1.L2 on a bad network", text)
     assert re.search(r"L2 A1 missed \d+$", stretch_texts(view, rows=2)[0])
+
+
+def told(view: ClusterView, first: int, last: int) -> tuple[str, str]:
+    """Return the fullest remark of a stretch, and its explanation."""
+    remark = stretch_remarks(view, count_stretch(view, first, last))[0]
+    return remark.text, " ".join(it.text for it in explain_stretch(view, first, last).reasons)
+
+
+def test_a_stretch_tells_only_a_wait_of_its_own_instances() -> None:
+    actions = {
+        1: lambda cluster: cluster.faults.partition([["L2", "A1"]]),
+        4: lambda cluster: cluster.faults.set_link("L1", "A2", LinkFaults(loss=1)),
+        8: lambda cluster: cluster.faults.set_link("L1", "A2", LinkFaults()),
+    }
+    entries = loaded_run(11, 5, actions)
+    before = view_of(entries, until=4)
+    after = view_of(entries)
+    last = before.matrix.highest_chosen
+    (wait,) = re.findall(r"commands waited \S+", told(before, 1, last)[0])
+    assert all(wait in text for text in told(after, 1, last))
+    for text in told(after, last + 1, after.highest_instance):
+        assert re.search(r"commands waited [3-6]\.", text)
+
+
+def test_a_trace_without_messages_says_lacks_also_where_the_cause_is_known() -> None:
+    run = loaded_run(
+        2, 10, {1: lambda cluster: cluster.fail("A1")}, trace_level=TraceLevel.PROTOCOL
+    )
+    remark, explanation = told(view_of(run), 1, 20)
+    assert remark == "A1 was down, lacks 9"
+    assert "A1 lacks 9 votes" in explanation
 
 
 def test_a_lost_quorum_has_a_row() -> None:

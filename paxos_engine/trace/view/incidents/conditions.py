@@ -64,6 +64,12 @@ class Diagnosis:
         """Return whether no quorum is left, and `condition` is one of the reasons."""
         return self._lacks_quorum and self._takes_acceptors(condition)
 
+    def costs_leaders(self, condition: Condition) -> bool:
+        """Return whether no leader is left, and `condition` is one of the reasons."""
+        if self._live_leaders or condition.kind not in NODE_FAULTS:
+            return False
+        return self._view.nodes[condition.nodes[0]].role == "leader"
+
     def blocks(self, condition: Condition) -> bool:
         """Return whether `condition` is a reason why commands cannot be answered now."""
         if condition.kind in OUTAGES or self.costs_quorum(condition):

@@ -37,6 +37,9 @@ ABSENCES: Final = NODE_FAULTS | BARRIERS | {IncidentKind.SILENT, IncidentKind.UN
 OUTAGES: Final = frozenset({IncidentKind.NO_QUORUM, IncidentKind.NO_LEADER})
 """The kinds that follow from other incidents, and in which no command can be answered."""
 
+MAX_PEAK_WAITS: Final = 32
+"""An incident with more keeps the first ones and the longest."""
+
 
 class Condition(NamedTuple):
     """Something that is wrong at one moment. An incident lasts as long as its condition."""
@@ -55,6 +58,13 @@ class PrimaryChange(NamedTuple):
     seconds: float | None  # since the incident took the old primary away, if it did
 
 
+class Wait(NamedTuple):
+    """How long an incident held up the command that was chosen in `instance`."""
+
+    instance: int
+    seconds: float
+
+
 class Incident(NamedTuple):
     """A fault or an outage. The instances from `first` to `last` were under way during it."""
 
@@ -71,9 +81,11 @@ class Incident(NamedTuple):
     last_chosen: int = MAX_INSTANCE  # the highest that was chosen by its end
     is_partial: bool = False  # its real start or end may be among missing events
     lost_quorum: bool = False
+    lost_leaders: bool = False  # it took a leader away, and no other was up
     takeover: PrimaryChange | None = None  # the first
     takeover_count: int = 0
     longest_wait: float = 0.0  # of the commands that it held up
+    peak_waits: tuple[Wait, ...] = ()  # of answered commands, each longer than all before it
 
     @property
     def is_over(self) -> bool:
@@ -93,6 +105,19 @@ class Incident(NamedTuple):
     def seconds(self, now: float) -> float:
         """Return the duration, up to `now` if the incident is not over."""
         return max(0.0, (now if self.end is None else self.end) - self.start)
+
+    def with_wait(self, seconds: float, instance: int) -> Incident:
+        """Return the incident after a command's wait. `instance` is 0 if it is not known."""
+        incident = self._replace(longest_wait=seconds) if seconds > self.longest_wait else self
+        peak = self.peak_waits[-1].seconds if self.peak_waits else 0.0
+        if not instance or seconds <= peak:
+            return incident
+        kept = self.peak_waits[: MAX_PEAK_WAITS - 1]
+        return incident._replace(peak_waits=(*kept, Wait(instance, seconds)))
+
+    def longest_wait_in(self, instances: range) -> float:
+        """Return the longest wait that is known to belong to one of `instances`, or 0."""
+        return max((it.seconds for it in self.peak_waits if it.instance in instances), default=0.0)
 
     def overlaps(self, other: Incident) -> bool:
         """Return whether both incidents lasted at some moment."""

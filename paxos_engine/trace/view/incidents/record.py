@@ -152,18 +152,30 @@ class IncidentRecord:
                 self.primary = ""
         self._review(entry, view)
 
-    def note_wait(self, since: float, now: float) -> None:
-        """Credit a command's wait to the incidents that have held it up."""
+    def note_wait(self, since: float, now: float, instance: int = 0) -> None:
+        """Credit a command's wait to the incidents that have held it up, and to its instance."""
         if not (self._blocked_until or self._slowed_until):
             return
-        last_block = max(self._blocked_until.values(), default=inf)
         for incident in self.obstacles(since):
             until = self._blocked_until.get(incident.id, inf)
             # Once it stopped blocking and another went on, the rest of the wait is the other's.
-            end = until if since <= until < last_block else now
+            end = until if self._is_superseded(incident, since) else now
             seconds = end - max(since, incident.start)
-            if seconds > incident.longest_wait:
-                self._store(incident._replace(longest_wait=seconds))
+            credited = incident.with_wait(seconds, instance)
+            if credited is not incident:
+                self._store(credited)
+
+    def _is_superseded(self, incident: Incident, since: float) -> bool:
+        """Return whether an incident stopped blocking after `since`, while another went on."""
+        until = self._blocked_until.get(incident.id, inf)
+        if not since <= until < inf:
+            return False
+        ends = reversed(self._blocked_until.items())
+        others = (self._incidents[key] for key, end in ends if end > until)
+        if incident.lost_leaders or incident.kind is IncidentKind.NO_LEADER:
+            # The old primary blocks until the takeover, which is still part of the same outage.
+            return any(not other.lost_leaders or other.start >= until for other in others)
+        return any(others)
 
     def _waiting_since(self, view: ClusterState) -> float:
         waiting = (it for it in view.pending.values() if it.seq > self._crash_seqs.get(it.node, -1))
@@ -206,6 +218,8 @@ class IncidentRecord:
                 self._slowed_until[key] = inf
             if diagnosis.costs_quorum(condition) and not self._incidents[key].lost_quorum:
                 self._store(self._incidents[key]._replace(lost_quorum=True))
+            if diagnosis.costs_leaders(condition) and not self._incidents[key].lost_leaders:
+                self._store(self._incidents[key]._replace(lost_leaders=True))
 
     def _silences(self, view: ClusterState, faults: list[Condition]) -> list[Condition]:
         """Return a condition for each node that takes no part, though no fault can be to blame."""

@@ -55,6 +55,7 @@ def _joined(earlier: Incident, later: Incident) -> Incident:
         last=last_to_end.last,
         is_partial=earlier.is_partial or later.is_partial,
         lost_quorum=earlier.lost_quorum or later.lost_quorum,
+        lost_leaders=earlier.lost_leaders or later.lost_leaders,
         takeover=earlier.takeover or later.takeover,
         takeover_count=earlier.takeover_count + later.takeover_count,
         longest_wait=max(earlier.longest_wait, later.longest_wait),
@@ -73,9 +74,21 @@ def describe(incident: Incident) -> str:
     return f"{clause} for {duration}"
 
 
+def describe_since(incident: Incident) -> str:
+    """Return a clause such as "A5 has been down since then", for an incident that lasts."""
+    if incident.kind is IncidentKind.WIPED:
+        verb = "are" if len(incident.nodes) > 1 else "is"
+        return f"{state_clause(incident)} and {verb} still out"
+    clause = _clause(incident, "has been", "have been")
+    return f"{clause.replace('been not seen', 'not been seen')} since then"
+
+
 def state_clause(incident: Incident, *, is_past: bool = True) -> str:
     """Return a clause such as "A1 A2 were down"."""
-    singular, plural = ("was", "were") if is_past else ("is", "are")
+    return _clause(incident, "was", "were") if is_past else _clause(incident, "is", "are")
+
+
+def _clause(incident: Incident, singular: str, plural: str) -> str:
     who = " ".join(incident.nodes)
     verb = plural if len(incident.nodes) > 1 else singular
     match incident.kind:
@@ -103,6 +116,8 @@ def state_clause(incident: Incident, *, is_past: bool = True) -> str:
 def consequences(incident: Incident) -> list[str]:
     """Return a phrase for each thing that followed from an incident."""
     phrases = ["no quorum"] if incident.lost_quorum else []
+    if incident.lost_leaders:
+        phrases.append("no leader")
     if incident.takeover_count > 1:
         phrases.append(f"{incident.takeover_count:,} takeovers")
     elif takeover := incident.takeover:
