@@ -460,7 +460,8 @@ class Learner:
 
     def _keeps_fetching(self, fetch: SnapshotFetch, now: float) -> bool:
         """Return whether the snapshot is still needed, and its source may still answer."""
-        return self.fetching is not None and now <= self._last_chunk_at + fetch.stall_timeout
+        first_repeat_at = self._last_chunk_at + self._page_timer.timeout
+        return self.fetching is not None and now <= first_repeat_at + fetch.stall_timeout
 
     def _on_catch_up_request(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
         """Send `peer` as many of the requested log entries as fit one message."""
