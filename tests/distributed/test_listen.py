@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import errno
+import ipaddress
 import random
 import socket
 from contextlib import closing
@@ -36,16 +38,25 @@ def listening_hosts(pid):
 
 @pytest.fixture
 def names(monkeypatch):
-    """The addresses of each host name. No name server is asked."""
+    """The addresses of each host name. No name server is asked, and only loopback is local."""
     table = {}
     original = socket.getaddrinfo
+    real_try_bind = Address.try_bind
 
     def getaddrinfo(host, *arguments, **options):
         if not is_ip_address(host) and host not in table:
             raise socket.gaierror(socket.EAI_NONAME, "no such name")
         return [original(ip, *arguments, **options)[0] for ip in table.get(host, [host])]
 
+    def try_bind(address):
+        # Some virtual machines do have an address that is reserved for examples.
+        ip = ipaddress.ip_address(address.resolve().host)
+        if not (ip.is_loopback or ip.is_unspecified):
+            raise OSError(errno.EADDRNOTAVAIL, "not on this machine")
+        real_try_bind(address)
+
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
+    monkeypatch.setattr(Address, "try_bind", try_bind)
     return table
 
 
@@ -117,7 +128,8 @@ def test_all_of_ipv6_does_not_include_ipv4():
     ],
 )
 def test_mistakes(tmp_path, names, arguments, words, monkeypatch):
-    names.update(one=["192.0.2.1"], two=["192.0.2.2"])  # only a local bind is tried
+    names.update(one=["192.0.2.1"], two=["192.0.2.2"])
+    monkeypatch.setattr(StatusPoller, "__init__", lambda *_: pytest.fail("it would dial the peers"))
     monkeypatch.setattr(preflight, "check_not_held", lambda *_: None)
     run("init", tmp_path, "--hosts", "one,two")
     command, *options = arguments.split()
