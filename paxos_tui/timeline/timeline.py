@@ -32,7 +32,7 @@ from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.player import Narration, TimelinePlayer
-from paxos_tui.timeline.rereading import Steps, gather_evidence
+from paxos_tui.timeline.rereading import Steps, gather_evidence, needs_reading, read_instance
 from paxos_tui.timeline.sources import Source
 from paxos_tui.timeline.verdict import SafetyVerdict
 
@@ -318,6 +318,12 @@ class Timeline:
         evidence, entries = yield from gather_evidence(self.cursor, instance)
         evidence.rules = self.rules_played
         return evidence, entries
+
+    def read_evicted(self, instance: int) -> Steps[None] | None:
+        """Return the steps that bring an evicted instance back, or None if there are none."""
+        if not needs_reading(self.cursor, instance):
+            return None
+        return read_instance(self.cursor, instance)
 
     # --- moving --------------------------------------------------------------------------
 

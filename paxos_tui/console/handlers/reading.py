@@ -7,7 +7,6 @@ from typing import Final
 
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import Instances, InstanceTable
-from paxos_tui.timeline.rereading import needs_reading, read_instance
 
 _DONE: Final = object()
 
@@ -49,9 +48,8 @@ class Reading(Handler):
             return
         if isinstance(table, Instances) and table.stretch_at_cursor and not table.has_open_stretch:
             return
-        if needs_reading(self.timeline.cursor, table.instance_at_cursor):
-            self._steps = read_instance(self.timeline.cursor, table.instance_at_cursor)
-            self._is_for_key = False
+        self._steps = self.timeline.read_evicted(table.instance_at_cursor)
+        self._is_for_key = False
 
     def step(self) -> None:
         """Do a bit of the task."""
