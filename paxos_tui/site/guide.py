@@ -29,6 +29,9 @@ COLUMNS: Final = "Each column is a computer. A1 to A5 vote on values, such as or
 TOO_FEW: Final = (
     "Too many computers are down, so the rest have to wait. Press r to bring them back."
 )
+TOO_FEW_DISKS: Final = (
+    "Too many computers have lost their disks. Load the page again to start anew."
+)
 NO_LOAD: Final = "No new values are being sent. Press w to send more."
 
 
@@ -95,10 +98,16 @@ class Guide:
 
 def _obstacle(view: ClusterView, has_load: bool) -> str:
     """Return why no value can be chosen, if the visitor has seen to that; else ""."""
-    voters = sum(node.status == "up" for node in view.acceptors)
-    has_leader = any(node.status == "up" for node in view.leaders)
-    if view.nodes and (2 * voters <= len(view.acceptors) or not has_leader):
-        return TOO_FEW
+    nodes = view.nodes.values()
+    if nodes and not _can_choose(view, {node.name for node in nodes if node.status == "up"}):
+        with_disk = {node.name for node in nodes if not node.has_lost_its_disk}
+        return TOO_FEW if _can_choose(view, with_disk) else TOO_FEW_DISKS
     if view.fault_rules.is_partitioned:
         return "The network is cut, so the computers may have to wait. Press h to mend it."
     return "" if has_load else NO_LOAD
+
+
+def _can_choose(view: ClusterView, names: set[str]) -> bool:
+    """Return whether `names` include a leader and a majority of the acceptors."""
+    voters = sum(node.name in names for node in view.acceptors)
+    return 2 * voters > len(view.acceptors) and any(node.name in names for node in view.leaders)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine import ClusterConfig
-from paxos_tui.site.guide import NO_LOAD, TOO_FEW, Guide
+from paxos_tui.site.guide import NO_LOAD, TOO_FEW, TOO_FEW_DISKS, Guide
 from tests.runtime.driving import new_cluster, until
 
 
@@ -81,3 +81,9 @@ def test_it_says_why_nothing_is_chosen(visit):
     for node in ("A1", "A2", "A3"):
         visit.cluster.fail(node)
     visit.see(TOO_FEW)
+
+
+def test_it_does_not_offer_r_if_a_majority_is_wiped(visit):
+    for node in ("A1", "A2", "A3"):
+        visit.cluster.crash(node, "wipe")
+    visit.see(TOO_FEW_DISKS)
