@@ -52,4 +52,4 @@ def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:
         "aside",
     }
     assert defined == keys
-    assert set(Aside.__slots__) - {"line"} == {"when", "say", "under", "unless"}
+    assert set(Aside.__slots__) - {"line"} == {"when", "say", "under", "unless", "setback"}

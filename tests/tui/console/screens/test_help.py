@@ -91,7 +91,7 @@ def test_every_sign_and_every_colour_is_explained(signs: Glyphs) -> None:
 def test_the_help_of_a_lesson_has_only_the_keys_and_signs_that_are_introduced() -> None:
     first = at_task("1").timeline
     second = at_task("2").timeline
-    assert [key for key, _ in rows(first, "keys")][:3] == [".", "H", "V"]
+    assert [key for key, _ in rows(first, "keys")][:4] == [".", "home", "H", "V"]
     assert {sign for sign, _ in {*rows(second, "signs")} - {*rows(first, "signs")}} == {GLYPHS.lost}
 
 
