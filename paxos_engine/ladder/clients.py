@@ -16,6 +16,9 @@ from paxos_engine.trace.pending import PendingCommands
 SLOW_REPLY_SECONDS: Final = 0.2
 """The latency from which a reply row shows how long the client waited."""
 
+MAX_REQUESTS: Final = 4_000
+"""Commands that are remembered to recognise a retry: several full windows of a client."""
+
 
 class ClientRows:
     """Knows what clients have asked and received, and adds a row when one gives up."""
@@ -23,7 +26,7 @@ class ClientRows:
     def __init__(self, table: RowTable) -> None:
         self._table = table
         self._pending = PendingCommands()
-        self._requested: BoundedDict[tuple[str, str, int], None] = BoundedDict(4 * table.max_rows)
+        self._requested: BoundedDict[tuple[str, str, int], None] = BoundedDict(MAX_REQUESTS)
         self.replies: dict[str, RowMessage] = {}  # client -> its last delivered reply
 
     def copy_from(self, source: ClientRows, messages: Mapping[int, RowMessage]) -> None:

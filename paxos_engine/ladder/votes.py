@@ -18,6 +18,9 @@ from paxos_engine.trace.level import TraceLevel
 MAX_CHOSEN_TRACKED: Final = 500
 """The number of chosen instances whose votes are remembered."""
 
+MAX_TALLIES: Final = 2_000
+"""Proposals whose tallies are kept for later rows. Every checkpoint copies and packs them."""
+
 MAX_COUNTED: Final = 32
 """Instances of a row whose votes are all counted; of more, only the first and the last are."""
 
@@ -38,9 +41,7 @@ class VoteRows:
     def __init__(self, table: RowTable) -> None:
         self._table = table
         self._votes = VoteCounter(1, MAX_CHOSEN_TRACKED)
-        self._tallies: BoundedDict[tuple[int, ProposalNumber], VoteTally] = BoundedDict(
-            4 * table.max_rows
-        )
+        self._tallies: BoundedDict[tuple[int, ProposalNumber], VoteTally] = BoundedDict(MAX_TALLIES)
         self._unshown_choices: dict[int, _Choice] = {}  # chosen instances that no row shows yet
 
     def copy_from(self, source: VoteRows) -> None:
@@ -79,7 +80,8 @@ class VoteRows:
         counted = [spans[0][0], spans[-1][1]]
         if counted[1] - counted[0] < MAX_COUNTED:
             counted = [at for low, high in spans for at in range(low, high + 1)]
-        row.tallies = tuple([self._tally(instance, body.number) for instance in counted])
+        known = [instance for instance in counted if self._knows_votes(instance, body.number)]
+        row.tallies = tuple([self._tally(instance, body.number) for instance in known])
         row.quorum = self._table.header.quorum[1] if self._table.header else 0
         if self._unshown_choices:
             self._mark_chosen(row)
@@ -114,6 +116,10 @@ class VoteRows:
     def _has_messages(self) -> bool:
         header = self._table.header
         return header is None or header.level == TraceLevel.EVERYTHING
+
+    def _knows_votes(self, instance: int, number: ProposalNumber) -> bool:
+        """Return False if a missing tally may be a forgotten one."""
+        return (instance, number) in self._tallies or not self._votes.is_forgotten(instance)
 
     def _tally(self, instance: int, number: ProposalNumber) -> VoteTally:
         """Return the tally of a proposal's votes; promises use the negated first instance."""

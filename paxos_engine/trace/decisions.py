@@ -87,7 +87,7 @@ class VoteCounter:
             counted = []
             while written and written[0].mark <= event.mark:
                 vote = written.popleft()
-                if not self._is_gone(vote.instance):
+                if not self.is_forgotten(vote.instance):
                     counted.append(self._count(node, vote.instance, vote.number, vote.value))
             return counted
         elif type(event) is Restarted:
@@ -119,7 +119,8 @@ class VoteCounter:
         while len(self._votes) > self._max_instances + MAX_UNDECIDED:
             self._drop(next(iter(self._votes)))
 
-    def _is_gone(self, instance: int) -> bool:
+    def is_forgotten(self, instance: int) -> bool:
+        """Return whether the votes in `instance` are no longer counted."""
         return bisect_right(self._evicted, instance) % 2 == 1
 
     def _drop(self, instance: int) -> None:
@@ -128,7 +129,7 @@ class VoteCounter:
         if self._evicted and self._evicted[-1] == instance:  # the last range grows
             self._evicted[-1] += 1
             return
-        if self._is_gone(instance):
+        if self.is_forgotten(instance):
             return
         for bound in (instance, instance + 1):  # a bound shared by two ranges joins them
             at = bisect_left(self._evicted, bound)

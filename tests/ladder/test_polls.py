@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Evidence, explain_event
+from paxos_engine import ClusterView, Evidence, explain_event
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.messages import CatchUpReply, CatchUpRequest
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.trace.event_text import tell
-from tests.ladder.reading import label_text, ladder_of
+from tests.ladder.reading import label_text, ladder_of, trace
 from tests.why.simulated import SimulatedCluster
 
 NOTHING = CatchUpReply(5, (), 4)
@@ -26,11 +26,6 @@ def exchange(reply, count=1):
         ("L1", ev.Sent(f"L1.{count}", "L2", reply, 0, f"L2.{count}")),
         ("L2", ev.Delivered(f"L1.{count}", "L1")),
     ]
-
-
-def trace(*events):
-    header = ("cluster", ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {}))
-    return [Entry(seq, seq / 1000, *event) for seq, event in enumerate((header, *events))]
 
 
 def rounds(ladder):
