@@ -48,9 +48,10 @@ def _enter_button(session: LessonSession) -> Button:
     if not session.timeline.follows or (is_in_task and "enter" not in session.hidden_keys):
         return Button("enter", "explain")
     lacks_answer = bool(session.choices) and not session.marked
-    return Button(
-        "enter", session.next_step, is_disabled=is_in_task or lacks_answer, turns_page=True
-    )
+    # A replay turns the page by itself, so a tap at its end would turn a second one.
+    is_playing = bool(session.timeline.queued_moves)
+    is_disabled = is_in_task or lacks_answer or is_playing
+    return Button("enter", session.next_step, is_disabled=is_disabled, turns_page=True)
 
 
 def _page_buttons(session: LessonSession) -> list[Button]:

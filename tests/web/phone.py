@@ -134,7 +134,6 @@ class Phone(Page):
         button = ".actions:not([aria-busy]) .turns-page[value=enter]:enabled"
         step = ""
         while step not in ("next lesson", "finish"):
-            # A replay ends by itself, and a tap at that moment is ignored like any on a new page.
             step = await self.until(f"document.querySelector('{button} span')?.textContent")
             await self.tap(button)
 

@@ -149,3 +149,15 @@ def test_the_buttons_of_a_task_have_its_keys_and_keep_their_places(name, named):
         assert list(buttons()) == places
     session.timeline.go_to_now()
     assert [key for key, button in buttons().items() if button.turns_page] == places[-1:]
+
+
+def test_no_tap_during_a_replay_can_skip_the_page_that_it_ends_on():
+    session = at_task("highest")
+    for _, move in session.lesson.puzzle.solution:
+        session.timeline.lab.do(move)
+        session.timeline.sync()
+    session.proceed()
+    assert session.timeline.queued_moves
+    assert lesson_buttons(session, has_more_text=False)[-1].is_disabled
+    session.timeline.play_moves(())  # any key stops a replay, and the student must get on
+    assert not lesson_buttons(session, has_more_text=False)[-1].is_disabled
