@@ -159,5 +159,5 @@ def test_no_tap_during_a_replay_can_skip_the_page_that_it_ends_on():
     session.proceed()
     assert session.timeline.queued_moves
     assert lesson_buttons(session, has_more_text=False)[-1].is_disabled
-    session.timeline.play_moves(())  # any key stops a replay, and the student must get on
+    session.timeline.play_moves(())  # Escape stops a replay, and the student must get on
     assert not lesson_buttons(session, has_more_text=False)[-1].is_disabled
