@@ -90,8 +90,12 @@ def painted(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
             for at, (text, paint) in enumerate(row):
                 if text.strip():
                     yield (name, at, text.strip(), row_text), paint
+    log = console.app.timeline.log
+    load = {row.seq for row in console.app.timeline.cursor.rows().rows if log.is_load(row)}
     for shown in main.ladder._shown[1:]:
-        yield from in_columns("ladder", shown.parts, main.picture.columns)
+        # A load's moving rows are a place of their own, below its fold, where all is quieter.
+        place = "load" if shown.row in load and not shown.under_cursor else "ladder"
+        yield from in_columns(place, shown.parts, main.picture.columns)
     for line in (main._top, main._status):
         yield from ((part.text, part.paint) for part in line.parts)
     yield from heads(console)
