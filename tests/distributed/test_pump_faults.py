@@ -34,7 +34,8 @@ def test_both_pumps_lose_duplicate_and_delay_the_same_messages(monkeypatch):
     dialer = Mock()
     monkeypatch.setattr("paxos_engine.distributed.process.pump.Dialer", lambda *_: dialer)
     spec = SimpleNamespace(fingerprint="test", nodes={"L1": None, "A1": None}, leaders=("L1",))
-    spec.listen_address = spec.local_address = Mock()
+    spec.listen_address = Mock()
+    spec.local_address = Mock()
     published = []
     pump = ZmqPump(
         "L1",
