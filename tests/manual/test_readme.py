@@ -1,4 +1,4 @@
-"""The example in the README runs as shown."""
+"""The example in the README runs as shown, and its figures are those of the manual."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+
+import pytest
 
 README = Path(__file__).parents[2] / "README.md"
 
@@ -19,3 +21,19 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
     assert first == f"{instance} 1 ChosenCommand(instance={instance}, value='incr n')"
     assert second == "2"
     assert not done.stderr
+
+
+@pytest.mark.parametrize(
+    ("sentence", "row"),
+    [
+        ("A single command takes {} ms", "| `latency` | a single command | {} ms |"),
+        ("a cluster chooses {} a second", "| `throughput` | 256 outstanding | {}/s |"),
+        ("or {} with `--batch 32`", "#choosing-a-batch) | {}/s |"),
+        ("up to {} commands a second, or {} while", "| at `W 5000` | {}, {} |"),
+    ],
+)
+def test_a_headline_figure_is_the_one_on_the_page_of_figures(sentence: str, row: str) -> None:
+    pattern = re.escape(sentence).replace(r"\{\}", r"([\d.,]+)")
+    stated = re.search(pattern, README.read_text(encoding="utf-8"))
+    figures = (README.parent / "docs/figures.md").read_text(encoding="utf-8")
+    assert row.format(*stated.groups()) in figures
