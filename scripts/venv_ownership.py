@@ -11,6 +11,9 @@ MARKER: Final = ".created-by-paxos-tui"
 _RELEASED_STAMPS: Final = (".installed", ".program")
 _OUR_REQUESTS: Final = {"paxos_tui", "pip", "setuptools"}
 
+_RELEASED_OPTIONS: Final = (" --without-pip /", " --without-pip --without-scm-ignore-files /")
+"""How Python records the environments of version 0.7.0: before 3.13, and since."""
+
 
 def is_ours(folder: Path) -> bool:
     """Return whether `make` has created the environment, and so may delete it."""
@@ -34,7 +37,7 @@ def _is_from_earlier_release(folder: Path) -> bool:
     arguments = venv_arguments(folder)
     if not arguments or Path.cwd().is_relative_to(folder.resolve()):
         return False
-    has_our_options = arguments.startswith(" --without-pip /")  # those of 0.7.0
+    has_our_options = arguments.startswith(_RELEASED_OPTIONS)
     requests = folder.glob("lib/*/site-packages/*.dist-info/REQUESTED")
     has_only_ours = all(path.parent.name.split("-")[0] in _OUR_REQUESTS for path in requests)
     if any((folder / stamp).exists() for stamp in _RELEASED_STAMPS):
