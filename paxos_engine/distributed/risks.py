@@ -237,10 +237,13 @@ def _failures(spec: ClusterSpec) -> Iterator[tuple[str, set[str]]]:
 
 def _can_choose(spec: ClusterSpec, nodes: Nodes, without: Collection[str] = ()) -> bool:
     left = [node for node in nodes if counts(node) and node.name not in without]
+    compacted = compaction_point(nodes)
     primary = next((node for node in left if node.leading), None)
+    if primary and shortage(spec, left, compacted, primary):
+        primary = None  # behind a cut link, another leader may still reach a quorum
     clients = [node for node in left if node.name in spec.clients]
     has_client = any(primary is None or takes_commands(client, primary) for client in clients)
-    return has_client and not shortage(spec, left, compaction_point(nodes), primary)
+    return has_client and not shortage(spec, left, compacted, primary)
 
 
 def _is_alive(node: NodeStatus) -> bool:

@@ -24,6 +24,7 @@ DOWN = {"status": "unreachable", "applied": None, "state_hash": None}
 V040 = {"kept": None, "earlier_hashes": {}}
 V030 = {**V040, "state_hash": None}
 LOST = {"status": "failed", "disk_lost": True, "log_state": "lost"}
+ONE_CUT_LINK = {"L1": {"unreachable": ("L2", "A2", "C2")}, "L2": {"unreachable": ("A1", "C1")}}
 OPTIONS = Options(snapshot_every=20, retain=100)
 
 
@@ -62,6 +63,8 @@ def at(applied: int, state_hash: str, earlier: dict[int, str]) -> dict:
         ({}, {"A1": DOWN}, "no_spare A2 A3"),
         ({"leaders": 1}, {"A1": {"joining": True}}, "no_spare A2 A3"),
         ({}, {"A1": {"blocked": ("L1", "L2")}}, "no_spare A2 A3"),
+        ({}, {"A1": {"blocked": ("L1",)}}, ""),  # L2 reaches every acceptor, and can take over
+        ({"hosts": ["h1", "h2", "h3"]}, ONE_CUT_LINK, "no_spare L3 A3 C3"),
         ({}, {"L2": DOWN, "C1": {"ready": False}}, "no_spare L1 C2"),
         (
             {"hosts": ["h1", "h2", "h3"], "acceptors": 5},
