@@ -65,6 +65,11 @@ class Fold:
         return self.first.seq
 
     @property
+    def moment(self) -> int:
+        """The entry at which the other panes show the cluster while it is selected."""
+        return self.seq
+
+    @property
     def t(self) -> float:
         """When it begins, in seconds."""
         return self.first.t
@@ -140,12 +145,19 @@ class IncidentFold(Fold):
         incident_count: all that begin in it.
         command_count: the rows in it that request a typed command.
         overlaps: whether the incident before was not over when this one began.
+        after_calm: the first row of the incident that it names, if it also holds the calm before.
     """
 
     incidents: Sequence[Incident] = ()
     incident_count: int = 0
     command_count: int = 0
     overlaps: bool = False
+    after_calm: Row | None = None
+
+    @property
+    def moment(self) -> int:
+        """Where the incident that it names begins, or else its first entry."""
+        return (self.after_calm or self.first).seq
 
     @property
     def key(self) -> tuple[int, ...]:

@@ -75,10 +75,13 @@ class Layout:
     def open(self, fold: IncidentFold) -> list[RowOrFold]:
         """Return the next level: the incidents that share a line, or the rows of one incident."""
         starts = self._section_starts(fold.first, fold.following, MAX_OPENED_LINES)
-        if len(starts) == 1:
-            return self._detail(fold.first, fold.following, MAX_OPENED_LINES).fit(MAX_OPENED_LINES)
-        commands = self._key_rows(Importance.COMMAND, fold.first, fold.following, MAX_OPENED_LINES)
-        return self._sentences([*starts, fold.following], commands)
+        rows: list[RowOrFold] = []
+        if len(starts) == 1 or fold.after_calm:
+            rows = self._detail(starts[-1], fold.following, MAX_OPENED_LINES).fit(MAX_OPENED_LINES)
+        else:
+            starts.append(fold.following)
+        commands = self._key_rows(Importance.COMMAND, fold.first, starts[-1], MAX_OPENED_LINES)
+        return [*self._sentences(starts, commands), *rows]
 
     def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
         return Detail(self._outline.excerpt(first, following, max_each), following)
@@ -98,11 +101,12 @@ class Layout:
             first, following, first, incident_count=count, command_count=len(commands)
         )
         is_complete = count == len(numbers) and first.seq >= self._outline.faults_from
-        begin_together = len(self._section_starts(first, following, 1)) == 1
-        if numbers and is_complete and (count == 1 or begin_together):
+        later_start = next(self._starts_newest_first(first, following), None)
+        if numbers and is_complete and (count == 1 or later_start is None):
             named = self._incidents[numbers.start : numbers.stop]
             fold.incidents = [self._headlines.with_own_effects(it, following.seq) for it in named]
             fold.overlaps = self._overlaps_previous(numbers.start)
+            fold.after_calm = later_start
         return fold
 
     def _overlaps_previous(self, number: int) -> bool:

@@ -101,8 +101,10 @@ class FoldedLog:
 
     def is_notable(self, line: RowOrFold) -> bool:
         """Return whether `<` and `>` stop at a line."""
+        if isinstance(line, IncidentFold):  # after a calm, they stop at the incident's own row
+            return line.incident_count > 0 and line.after_calm is None
         if isinstance(line, Fold):
-            return isinstance(line, IncidentFold) and line.incident_count > 0
+            return False
         return self._outline.line_of(line).importance >= Importance.EVENT
 
     def is_load(self, row: Row) -> bool:

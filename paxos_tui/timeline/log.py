@@ -250,9 +250,9 @@ class TimelineLog:
         lines = self.lines()
         key_row = None
         if not self.filter_text:
-            key_row = self._folded.next_key_row(
-                NOW if self._cursor.follows else self.selected_seq, step
-            )
+            fold = self.selected_fold() if step > 0 else None
+            seq = fold.moment if fold else self.selected_seq
+            key_row = self._folded.next_key_row(NOW if self._cursor.follows else seq, step)
         if key_row and self.shows(key_row):
             lines = _including(lines, key_row)
         here = len(lines) if self._cursor.follows else self.selected_row(lines)
@@ -309,7 +309,7 @@ class TimelineLog:
         """Open a fold by one level. Rows that have left the memory come with the cursor."""
         if not self._folded.is_unread(fold):
             self._folded.opened.append(fold)
-        self.go_to_row(fold.seq)
+        self.go_to_row(fold.moment)
 
     def close_fold(self) -> None:
         """Close the fold with the selected row, or else the last one opened."""
@@ -325,7 +325,7 @@ class TimelineLog:
         self, lines: Sequence[RowOrFold], at: int, earliest: int = 0, folded_row: Row | None = None
     ) -> None:
         line = lines[at]
-        moment = moment_of(lines, at)
+        moment = line.moment if isinstance(line, Fold) else moment_of(lines, at)
         if ends := self._move_ends:  # stay within the row's first move, while its messages are held
             moment = min(moment, ends[min(bisect_left(ends, line.seq), len(ends) - 1)])
         moment = max(moment, earliest)

@@ -54,6 +54,22 @@ def test_a_small_screen_tells_six_faults_in_order():
     assert re.match("\n".join(expected), shown), shown
 
 
+def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
+    timeline = at_end(six_faults())
+    log = timeline.log
+    oldest = page(timeline, 11)[0]
+    log.go_to_row(oldest.seq)
+    timeline.finish_seek()
+    assert timeline.view.nodes["L2"].status != "up"
+    log.open_fold(oldest)
+    assert re.match(r"the run began.*\nL2 fails\n", text(log.lines()))
+    assert text([log.selected_line()]) == "L2 fails"
+    log.close_fold()
+    assert text([log.selected_line()]).startswith("L2 was down")
+    log.go_to_notable(1)
+    assert text([log.selected_line()]) == "L1 leads"
+
+
 def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     lines = page(at_end(six_faults()), 20)
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
