@@ -18,6 +18,9 @@ from paxos_tui.text import counted
 MIN_SHOWN_SECONDS: Final = 0.05
 """A fold that is shorter would say that it took 0.0 s."""
 
+SAME_WAIT_RATIO: Final = 1.1
+"""A wait that ends within this factor of what the line above says is not told again."""
+
 
 class _Fact(NamedTuple):
     """A phrase of a fold's label, and its form for a narrow one."""
@@ -88,7 +91,7 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
         yield _Fact(f"commands wait for {seconds}", f"commands wait {seconds}", "fault")
-    elif not summary.chosen:
+    elif not summary.chosen and (summary.idle_seconds or not summary.lost):
         yield _Fact("more messages", "more messages")
     if summary.failures:
         failures = counted(summary.failures, "failure")
@@ -116,17 +119,27 @@ def _chosen(summary: Summary) -> _Fact:
 
 def _is_stalled(summary: Summary) -> bool:
     """Return whether a fold's longest wait goes on at its end. Retries prove even a short one."""
+    if summary.chosen and _only_prolongs_wait(summary):
+        return False
     min_seconds = (
         MIN_SHOWN_SECONDS if summary.retries and not summary.chosen else SLOW_REPLY_SECONDS
     )
     return summary.waiting_seconds >= max(min_seconds, summary.longest_wait)
 
 
+def _only_prolongs_wait(summary: Summary) -> bool:
+    """Return whether a fold is a mere moment of a wait that an earlier line tells."""
+    added_seconds = summary.waiting_seconds - summary.waited_before
+    is_brief = max(summary.seconds, abs(added_seconds)) < SLOW_REPLY_SECONDS
+    return is_brief and summary.waited_before >= SLOW_REPLY_SECONDS
+
+
 def _has_own_wait(summary: Summary) -> bool:
     """Return whether its longest wait is more than the end of one that an earlier line tells."""
     if summary.waited_before < SLOW_REPLY_SECONDS:
         return summary.longest_wait > 0
-    return summary.longest_wait > summary.waited_before + SLOW_REPLY_SECONDS
+    told = summary.waited_before
+    return summary.longest_wait > max(told + SLOW_REPLY_SECONDS, told * SAME_WAIT_RATIO)
 
 
 def _joined(phrases: list[Part]) -> list[Part]:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Final
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from itertools import pairwise
+from typing import Final, NamedTuple
 
+from paxos_engine.trace.view.incidents.incident import Incident
 from paxos_engine.trace.view.incidents.summary import (
     consequences,
     describe,
@@ -18,42 +21,99 @@ from paxos_tui.text import counted, visible
 LONG_WAIT_SECONDS: Final = 1.0
 """A wait from this length on is as loud as a fault."""
 
+WAITED: Final = "commands waited"
+
+ABBREVIATIONS: Final = ((WAITED, "wait"), ("typed commands", "typed"), ("typed command", "typed"))
+"""A sentence that does not fit takes these in turn, before it leaves anything out."""
+
+
+class _Weight(IntEnum):
+    """The order in which phrases are left out of a sentence that does not fit."""
+
+    DETAIL = 0
+    CONSEQUENCE = 1
+    TYPED = 2
+    LONG_WAIT = 3
+    FAULT = 4
+
+
+class _Phrase(NamedTuple):
+    text: str
+    paint: str
+    weight: _Weight
+
 
 def incident_label(fold: IncidentFold, width: int) -> list[Part]:
     """Return the sentence of a fold, with as many whole phrases as fit."""
+    for label in _labels(fold):
+        if width_of(label) <= width:
+            return label
+    return clipped(label, width)
+
+
+def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
+    """Yield ever shorter forms of a fold's sentence."""
     first, *others = _named(fold) if fold.incidents else _counted(fold)
     if fold.command_count:
-        typed = "typed commands" if fold.command_count > 1 else "typed command"
-        others.append(Part(f" ({typed})", "primary"))
-    if width_of([first, *others]) > width:
-        others = [Part(text.replace("commands waited", "wait"), paint) for text, paint in others]
-    parts = [first, *others]
-    while others and width_of(parts) > width:
-        others.pop()
-        parts = [first, *others, Part(" …", "dim")]
-    return clipped(parts, width)
+        typed = "(typed commands)" if fold.command_count > 1 else "(typed command)"
+        others.append(_Phrase(typed, "primary", _Weight.TYPED))
+    yield _joined([first, *others])
+    for words, short in ABBREVIATIONS:
+        others = [phrase._replace(text=phrase.text.replace(words, short)) for phrase in others]
+        yield _joined([first, *others])
+    while others:
+        del others[min(reversed(range(len(others))), key=lambda at: others[at].weight)]
+        yield [*_joined([first, *others]), Part(" …", "dim")]
 
 
-def _named(fold: IncidentFold) -> Iterator[Part]:
+def _joined(phrases: Sequence[_Phrase]) -> list[Part]:
+    parts = [Part(phrases[0].text, phrases[0].paint)]
+    for before, phrase in pairwise(phrases):
+        parts += [Part(_separator(before, phrase), "dim"), Part(phrase.text, phrase.paint)]
+    return parts
+
+
+def _separator(before: _Phrase, phrase: _Phrase) -> str:
+    if phrase.weight is _Weight.TYPED:
+        return " "
+    if phrase.weight is _Weight.FAULT:
+        return "; "
+    return ": " if before.weight is _Weight.FAULT else ", "
+
+
+def _named(fold: IncidentFold) -> Iterator[_Phrase]:
     lead_in = "meanwhile " if fold.overlaps else ""
     for incident in fold.incidents:
         clause = describe(incident) if incident.is_over else describe_since(incident)
-        yield Part(f"{lead_in}{visible(clause, full=True)}", "fault")
-        lead_in = "; "
-        for at, phrase in enumerate(consequences(incident)):
-            yield Part(f"{',' if at else ':'} {visible(phrase, full=True)}", "strong")
+        yield _Phrase(f"{lead_in}{visible(clause, full=True)}", "fault", _Weight.FAULT)
+        lead_in = ""
+        for text in consequences(incident):
+            yield _consequence(visible(text, full=True), incident)
 
 
-def _counted(fold: IncidentFold) -> Iterator[Part]:
+def _consequence(text: str, incident: Incident) -> _Phrase:
+    if text.startswith(WAITED):
+        return _wait(text, incident.longest_wait, "plain")
+    return _Phrase(text, "strong", _Weight.CONSEQUENCE)
+
+
+def _counted(fold: IncidentFold) -> Iterator[_Phrase]:
     summary = fold.summary()
     is_from_start = not fold.first.totals.rows
     if fold.incident_count:
         noun = "earlier incident" if is_from_start else "incident"
-        yield Part(counted(fold.incident_count, noun), "strong")
+        yield _Phrase(counted(fold.incident_count, noun), "strong", _Weight.DETAIL)
     else:
-        yield Part("the run began" if is_from_start else "the log was cleared", "dim")
+        beginning = "the run began" if is_from_start else "the log was cleared"
+        yield _Phrase(beginning, "dim", _Weight.DETAIL)
         if summary and summary.chosen:
-            yield Part(f", {summary.chosen:,} chosen", "dim")
+            yield _Phrase(f"{summary.chosen:,} chosen", "dim", _Weight.DETAIL)
     if summary and summary.longest_wait:
-        paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "dim"
-        yield Part(f", longest wait {format_seconds(summary.longest_wait)}", paint)
+        text = f"longest wait {format_seconds(summary.longest_wait)}"
+        yield _wait(text, summary.longest_wait, "dim")
+
+
+def _wait(text: str, seconds: float, quiet_paint: str) -> _Phrase:
+    if seconds >= LONG_WAIT_SECONDS:
+        return _Phrase(text, "fault", _Weight.LONG_WAIT)
+    return _Phrase(text, quiet_paint, _Weight.DETAIL)

@@ -6,9 +6,11 @@ import pytest
 
 from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.ladder.totals import Totals
-from paxos_tui.folding.fold import Fold, Summary
+from paxos_engine.trace.view.incidents.incident import Incident, IncidentKind, PrimaryChange
+from paxos_tui.folding.fold import Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import lay_out_overview
 from paxos_tui.picture.folds import draw_fold, fold_label
+from paxos_tui.picture.incident_lines import incident_label
 from paxos_tui.picture.parts import ASCII, GLYPHS, text_of
 
 NODES = ["C1", "L1", "L2", "A1", "A2", "A3", "A4", "A5"]
@@ -39,6 +41,7 @@ def test_a_fold_has_the_columns_of_the_nodes():
         (80, {"waiting_seconds": 0.1}, "more messages"),
         (80, {"waiting_seconds": 0.1, "retries": 6}, "commands wait for 0.1 s"),
         (80, {**CHOSEN, "waiting_seconds": 5.0}, "133 chosen, commands wait 5.0 s"),
+        (80, {"lost": 22}, "22 messages lost"),
         (80, {"chosen": 130}, "130 instances chosen in 7.6 s"),
         (80, {**CHOSEN, "lost": 31, "retries": 5}, "133 chosen, 31 messages lost"),
         (80, {**CHOSEN, "lost": 31, "longest_wait": 2.0}, "133 chosen in 7.6 s, wait 2.0 s"),
@@ -66,6 +69,42 @@ def test_a_fold_says_as_much_as_fits(width, totals, label):
 def test_only_a_long_wait_is_loud():
     label = fold_label(Summary(60, 300, **CHOSEN, lost=9, longest_wait=56.5), 100)
     assert [part for part in label if part.paint != "dim"] == [("longest wait 56.5 s", "fault")]
+
+
+def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
+    catching_up = Summary(0.1, 300, **CHOSEN, waited_before=5.9, waiting_seconds=6.0)
+    answering = Summary(5.7, 300, **CHOSEN, waited_before=6.0, longest_wait=6.3)
+    assert "wait" not in text_of([*fold_label(catching_up, 100), *fold_label(answering, 100)])
+    still_stuck = Summary(5.0, 300, **CHOSEN, waited_before=60.0, waiting_seconds=65.0)
+    assert "commands wait for 65.0 s" in text_of(fold_label(still_stuck, 100))
+
+
+def sentence(width, seconds_waited):
+    row = Row(1, 2.0, "fails", FaultState())
+    incident = Incident(1, IncidentKind.DOWN, ("L2",), "", 1, 2.0, 1, end_seq=9, end=8.0)
+    takeover = PrimaryChange("L1", 5, 2.5, 0.5)
+    incident = incident._replace(takeover=takeover, takeover_count=1, longest_wait=seconds_waited)
+    fold = IncidentFold(row, row, row, incidents=[incident], incident_count=1, command_count=1)
+    return incident_label(fold, width)
+
+
+@pytest.mark.parametrize(
+    ("width", "seconds_waited", "ending"),
+    [
+        (90, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s (typed command)"),
+        (72, 0.5, "L1 took over in 0.5 s, wait 0.5 s (typed command)"),
+        (64, 0.5, "L1 took over in 0.5 s, wait 0.5 s (typed)"),
+        (56, 0.5, "L1 took over in 0.5 s (typed) …"),
+        (56, 5.0, "wait 5.0 s (typed) …"),
+    ],
+)
+def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_waited, ending):
+    assert text_of(sentence(width, seconds_waited)) == f"L2 was down for 6.0 s: {ending}"
+
+
+def test_only_a_long_wait_is_as_loud_as_its_fault():
+    assert ("commands waited 5.0 s", "fault") in sentence(90, 5.0)
+    assert ("commands waited 0.5 s", "fault") not in sentence(90, 0.5)
 
 
 def test_a_fold_over_missing_events_gives_no_figures():
