@@ -23,5 +23,5 @@ def coverage(timeline: Timeline) -> str:
     else:
         times = f"{start} to {near.rows[-1].t:.1f} s and {latest.rows[0].t:.1f} s {end}"
     if timeline.log.is_folded:
-        return f"the outline, and folded rows {times}"
+        return f"the main events, and all rows {times}"
     return f"only the rows {times}"
