@@ -16,7 +16,10 @@ from paxos_engine.grader.story import rank_of
 
 
 class CitedLesson(NamedTuple):
-    """A lesson, with the `rules` that it states, and `kinds` of cause that it is about."""
+    """A lesson, with the `rules` that it states, and `kinds` of cause that it is about.
+
+    A kind counts before a rule, since the report on a log cites the rule that is broken in the end.
+    """
 
     label: str
     id: str
@@ -35,6 +38,7 @@ LESSONS: Final = (
         "overlap",
         "Less than a majority",
         rules=(Rule.LEARNS_CHOSEN, CodeRule.MAJORITY_PROMISES, CodeRule.MAJORITY_VOTES),
+        kinds=("small quorum", "no quorum", "other answer"),
     ),
     CitedLesson(
         "4",
@@ -58,7 +62,13 @@ LESSONS: Final = (
         rules=(Rule.KEEPS_PROMISE, LogRule.VOTES),
         kinds=("accept refused",),
     ),
-    CitedLesson("7b", "vote-promises", "A vote is a promise too", rules=(CodeRule.VOTE_PROMISES,)),
+    CitedLesson(
+        "7b",
+        "vote-promises",
+        "A vote is a promise too",
+        rules=(CodeRule.VOTE_PROMISES,),
+        kinds=("vote is no promise",),
+    ),
     CitedLesson(
         "8", "disk", "A forgotten promise", rules=(CodeRule.SAVES_PROMISE, CodeRule.SAVES_VOTE)
     ),
@@ -67,6 +77,14 @@ LESSONS: Final = (
         "duplicate",
         "A repeated message",
         rules=(Rule.PROMISES_AS_ASKED, CodeRule.COUNTS_ONCE, CodeRule.COUNTS_BY_NUMBER),
+        kinds=(
+            "repeated promise",
+            "repeated vote",
+            "stale promise",
+            "stale vote",
+            "kept promise",
+            "kept vote",
+        ),
     ),
     CitedLesson(
         "10",

@@ -123,6 +123,11 @@ MISTAKES = {
     ),
     "learns its own value": (variant({"learn(self.proposal)": "learn(self.node.value)"}), "adopt"),
     "log: a promise is not saved": (log_variant(UNSAFE["a promise is not saved"]), "disk"),
+    "log: half is a quorum": (log_variant(UNSAFE["half is a quorum"]), "overlap"),
+    "log: no phase 1": (log_variant(UNSAFE["it proposes before it leads"]), "overlap"),
+    "log: a vote is no promise": (log_variant(UNSAFE["a vote is no promise"]), "vote-promises"),
+    "log: a repeated vote": (log_variant(UNSAFE["a repeated vote counts twice"]), "duplicate"),
+    "log: an old vote": (log_variant(UNSAFE["an old vote counts"]), "duplicate"),
 }
 
 

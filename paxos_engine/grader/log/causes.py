@@ -13,7 +13,7 @@ from paxos_engine.grader.alone.rules import FirstBreach, Rule, RuleChecker
 from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.invented import invention_breach
-from paxos_engine.grader.cited_rules import CitedRule, LogRule
+from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
 from paxos_engine.grader.log.first_slot import FirstSlot, played_in_slot
 from paxos_engine.grader.log.guesses import first_slot_guess
 from paxos_engine.grader.messages import NO_OP, Vote, number_text, vote_in
@@ -128,7 +128,7 @@ def _objection_to_proposal(run: Run, breach: FirstBreach) -> tuple[str, CitedRul
     promises = _promises_before(run, breach)
     count = len({move.sender for move in promises})
     if count < run.majority:
-        return f"it has {counted(count, 'promise')} for that number", rule
+        return f"it has {counted(count, 'promise')} for that number", CodeRule.MAJORITY_PROMISES
     if breach.rule is Rule.OWN_NUMBERS:
         return "another leader has proposed another command there under that number", rule
     if run.played[breach.step - 1].move.message.kind == "request":
