@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import socket
+import time
+
 import pytest
 
 from paxos_engine.distributed import status
+from paxos_engine.distributed.address import Address, find_open
 from paxos_engine.distributed.init import predecessor
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.supervisor import Supervisor
@@ -38,3 +42,18 @@ def test_a_first_start_does_not_wait_for_closed_ports(tmp_path, monkeypatch):
     monkeypatch.setattr(Supervisor, "_start_children", lambda self: False)
     run("init", tmp_path)
     assert run("up", tmp_path, "A1", "--new").exit_code == 0
+
+
+def test_a_slow_name_server_does_not_make_a_port_look_closed(monkeypatch):
+    timeout = 0.05
+    look_up = socket.getaddrinfo
+
+    def look_up_slowly(host, *arguments, **options):
+        if host == "far":
+            time.sleep(2 * timeout)
+        return look_up("127.0.0.1", *arguments, **options)
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        monkeypatch.setattr(socket, "getaddrinfo", look_up_slowly)
+        peer = Address("far", server.getsockname()[1])
+        assert find_open([peer], timeout) == {peer}
