@@ -18,7 +18,10 @@ from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.world import World
 
-SEEDS: Final = (1, 2, 3, 4, 5)
+SEEDS: Final = range(1, 6)
+DEMO_SEEDS: Final = range(1, 31)
+"""The time of `demo` depends on a few unlucky losses, so five seeds give no steady median."""
+
 DEMO: Final = 1_000
 FAILED: Final = ("A1", "A2")
 TIMEOUT: Final = 300.0
@@ -112,8 +115,10 @@ FIGURES: Final[dict[str, Measure]] = {
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     """Return a table for each figure."""
-    seeds = SEEDS[:1] if scale.is_quick else SEEDS
     for figure, simulate in FIGURES.items():
+        seeds = DEMO_SEEDS if simulate is demo else SEEDS
+        if scale.is_quick:
+            seeds = seeds[:1]
         results = {}
         for network in ("calm", "lossy", "hostile"):
             progress(f"{figure}, {network}")
