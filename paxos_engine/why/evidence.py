@@ -15,7 +15,7 @@ from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.nack_causes import EITHER, PROMISED, VOTED
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.arrivals import Arrivals
-from paxos_engine.why.wording import Wording
+from paxos_engine.why.wording import Wording, departs_from_rules
 
 E = TypeVar("E", bound=ev.Event)
 
@@ -151,7 +151,7 @@ class Evidence:
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:
         view = self.view
-        if view.has_wrong_rule or view.violation is not None:
+        if departs_from_rules(view):
             return True
         contested = (at for at, votes in self._votes.items() if _differ(votes))
         return any(len(view.chosen_values(at)) > 1 for at in contested)

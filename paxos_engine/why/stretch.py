@@ -26,6 +26,7 @@ from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.stretch import Stretch, causes_of, count_stretch, describe_counts
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.wording import departs_from_rules
 
 MAX_LISTED_ORIGINS: Final = 8
 MAX_LISTED_INCIDENTS: Final = 12
@@ -172,9 +173,7 @@ def _safety(view: ClusterView, stretch: Stretch, *, has_wrong_rule: bool) -> Ite
         yield because("stretch open", votes=votes)
     if not stretch.chosen:
         return
-    quorums_meet = promises + votes > len(acceptors)
-    is_broken = view.has_wrong_rule or view.violation or view.matrix.coverage.disputed
-    if has_wrong_rule or is_broken or view.incidents.has_unsafe_restart or not quorums_meet:
+    if has_wrong_rule or departs_from_rules(view):
         yield because("stretch unsafe")
         return
     disks = sum(not node.has_lost_its_disk for node in acceptors)

@@ -12,7 +12,7 @@ from paxos_engine.why import wait_causes
 from paxos_engine.why.cause import Cause
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.wait_causes import WaitContext
-from paxos_engine.why.wording import Wording
+from paxos_engine.why.wording import Wording, departs_from_rules
 
 if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
@@ -45,7 +45,7 @@ def explain_wait(view: ClusterView) -> Explanation | None:
     cause = first_cause(view, command)
     fields = {"client": command.client, "sequence": command.sequence, "t": command.since}
     title = Reason("waits", {**fields, "value": command_label(command)}, (command.seq,))
-    wording = Wording(has_wrong_rule=view.has_wrong_rule or view.violation is not None)
+    wording = Wording(has_wrong_rule=departs_from_rules(view))
     return worded(Explanation(title, cause.lines, cause.remedy or ()), wording)
 
 

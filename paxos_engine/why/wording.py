@@ -6,6 +6,7 @@ import re
 from string import Template
 from typing import NamedTuple
 
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.glossary import GLOSSARY
 from paxos_engine.why.sentences import SENTENCES, breaches, textbook, user_code, wrong_rule
 
@@ -53,3 +54,11 @@ class Wording(NamedTuple):
 
     def _with_terms(self, text: str) -> str:
         return Template(text).substitute((user_code if self.has_user_code else wrong_rule).TERMS)
+
+
+def departs_from_rules(view: ClusterView) -> bool:
+    """Return whether the trace shows that a premise of safety does not hold."""
+    if view.header is not None and sum(view.header.quorum) <= len(view.acceptors):
+        return True  # two quorums need not meet
+    is_broken = view.violation is not None or bool(view.matrix.coverage.disputed)
+    return is_broken or view.has_wrong_rule or view.incidents.has_unsafe_restart

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from paxos_engine import ClusterView, Entry, Evidence, explain_instance
@@ -68,3 +70,11 @@ def test_nothing_is_called_safe_under_a_wrong_rule_or_after_an_unsafe_restart() 
     assert kinds(view, has_wrong_rule=True) == ["missed while absent", "stretch unsafe"]
     view.apply(Entry(view.version, view.now, "A2", ev.Restarted(None, 0, 0, 0, EMPTY_NOTE)))
     assert kinds(view) == ["missed while absent", "stretch unsafe"]
+
+
+def test_no_instance_is_called_final_after_an_unsafe_restart() -> None:
+    view = view_of(outage_run())
+    assert "can never hold" in explain_instance(Evidence(view, []), 15).title.text
+    view.apply(Entry(view.version, view.now, "A2", ev.Restarted(None, 0, 0, 0, EMPTY_NOTE)))
+    text = " ".join(line.text for line in explain_instance(Evidence(view, []), 15).lines)
+    assert not re.search("can never hold|Every quorum", text)
