@@ -90,7 +90,8 @@ class WhyPane(VerticalScroll, can_focus=True):
         await self.mount_all([*self._lines, *below, *more, WordsText(reasons, legend)])
         self.scroll_home(animate=False)
         self._selected_index = -1
-        self.action_move(1)
+        if any(reason.events for reason in reasons):  # otherwise the move would hide the title
+            self.action_move(1)
 
     @property
     def event(self) -> int:

@@ -10,6 +10,7 @@ from textual import events
 
 from paxos_engine import ClusterConfig
 from paxos_tui.console.widgets.line_table import STOPPED
+from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.timeline import index
 from tests.tui.driving import ConsoleDriver, lines_of, open_console, open_trace, painted
 from tests.tui.folding.runs import loaded_run
@@ -65,6 +66,16 @@ async def test_a_merged_stretch_opens_and_closes_one_level_at_a_time() -> None:
         assert names(console) == closed
         table.select(17)
         assert (table.stretch_at_cursor, table.instance_at_cursor) == (None, 17)
+
+
+async def test_an_explanation_that_cites_no_event_opens_at_its_title() -> None:
+    async with open_trace(loaded_run(2, 10, thrifty=True), (80, 24)) as console:
+        await console.press("tab", "up", "up", "up", "enter")
+        assert "Never asked for" in await console.why("enter")
+        await asyncio.sleep(0.1)
+        pane = console.app.main.query_one(WhyPane)
+        assert pane.max_scroll_y > 0
+        assert pane.scroll_y == 0
 
 
 async def test_the_legend_stands_still_while_values_are_under_way() -> None:
