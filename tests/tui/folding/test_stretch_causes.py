@@ -25,6 +25,9 @@ SLACK = 0.02
 
 NAMES = r"((?:[AL]\d ?)+)"
 
+OTHER_REMARKS = "no quorum|no leader|found by|a gap"
+"""A row with one of these leaves the cause of its misses to its explanation."""
+
 
 class Truth:
     """What each node has missed according to the raw events, and the faults at that time."""
@@ -38,6 +41,8 @@ class Truth:
         self.asked = defaultdict(set)
         self.voted = defaultdict(set)
         self.rolled_back = defaultdict(set)
+        self.waits = {}  # when each command was submitted, and until when it has waited
+        self.takeovers = set()
         unsynced = defaultdict(dict)
         for entry in run.entries:
             match entry.event:
@@ -56,6 +61,12 @@ class Truth:
                     unsynced[entry.node] = {at: later for at, later in marks if later > mark}
                 case ev.Crashed("power cut"):
                     self.rolled_back[entry.node].update(unsynced.pop(entry.node, ()))
+                case ev.Submitted(_, sequence):
+                    self.waits[sequence] = entry.t, run.entries[-1].t
+                case ev.Answered(_, sequence, seconds=seconds):
+                    self.waits[sequence] = entry.t - seconds, entry.t
+                case ev.BecamePrimary():
+                    self.takeovers.add((entry.node, entry.t))
                 case ev.SnapshotMade(applied=applied):
                     self.voted[entry.node] |= {*range(applied + 1)}
 
@@ -154,6 +165,37 @@ def check_record(truth: Truth, view: ClusterView, texts: list[str]) -> None:
         assert fault.state in begun
 
 
+def check_costs_are_told(truth: Truth, view: ClusterView, texts: dict[range, str]) -> None:
+    """Check that the table leads to each fault that alone has cost a node a vote or a value."""
+    everything = range(1, view.highest_instance + 1)
+    for fault in truth.run.faults:
+        others = [it for it in truth.run.faults if it is not fault]
+        is_network = fault.state == "bad network"
+        if is_network and not truth.has_messages:  # a node may not have been asked
+            continue
+        for node in fault.nodes:
+            rivals = [it for it in others if node in it.nodes]
+            cost = truth.cost(fault, node, everything) - truth.rolled_back[node]
+            for at in cost - truth.during(rivals, cost):
+                row = min((row for row in texts if at in row), key=len)
+                assert re.search(f"{fault.state}|{OTHER_REMARKS}", texts[row]), (fault, at)
+                assert any(  # a cut link may begin to matter only at a takeover
+                    node in reason.text and fault.start - SLACK <= reason.given["t"] < fault.end
+                    for reason in explain_stretch(view, row[0], row[-1]).reasons
+                    if reason.given.get("cause") == fault.state
+                ), (fault, node, at)
+
+
+def check_effects(truth: Truth, view: ClusterView) -> None:
+    """Check that each wait and takeover has happened, and not before its incident."""
+    for incident in view.incidents:
+        waits = (end - max(since, incident.start) for since, end in truth.waits.values())
+        assert incident.longest_wait <= max(0, *waits) + SLACK, incident
+        if takeover := incident.takeover:
+            assert (takeover.leader, takeover.t) in truth.takeovers
+            assert incident.start <= takeover.t
+
+
 @pytest.mark.parametrize(
     "seed",
     [
@@ -168,12 +210,14 @@ def test_stated_causes_are_the_injected_faults(seed: int, tmp_path) -> None:
     series = series_of(truth.run.entries)
     view = series.view
     columns = lay_out_overview(list(view.nodes), 400)
-    texts = []
+    texts = {}
     for row in {row for room in (2, 4, 9) for row in all_rows(view, divide(view, room))}:
-        texts.append(text_of(stretch_row(view, row, columns)))
-        check_remark(truth, row, texts[-1])
+        texts[row] = text_of(stretch_row(view, row, columns))
+        check_remark(truth, row, texts[row])
         check_explanation(truth, view, row)
-    check_record(truth, view, texts)
+    check_record(truth, view, list(texts.values()))
+    check_costs_are_told(truth, view, texts)
+    check_effects(truth, view)
     for outage in series.outages(series.end):
         causes = " ".join(outage.causes)
         faults = [it for it in truth.run.faults if it.touches(outage.start, outage.end)]
