@@ -387,6 +387,7 @@ def assess(
     if not answered:
         ports = control_ports_text(spec, spec.nodes)
         reason = f"no node answers at {ports}; is paxos-tui up running, with the same key?"
+        is_unknown = True
     elif all(node.status == "refused" for node in answered):
         reason = answered[0].reason
         difference = ""

@@ -82,7 +82,7 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
             click.echo(steps_text("What helps:", steps))
         if found.can_choose:
             click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
-        elif found.is_unknown:
+        elif found.is_unknown and not retired:
             click.echo(f"\nIt is not known whether the cluster can choose: {printable(reason)}")
         else:
             click.echo(f"\nThe cluster cannot choose: {printable(reason)}")
@@ -98,7 +98,7 @@ def _reach_note(spec: ClusterSpec, cluster: ClusterStatus) -> str:
     from paxos_engine.distributed.reachability import control_ports_text, unreachable_names
 
     silent = unreachable_names(cluster.nodes)
-    if cluster.can_choose or cluster.is_unknown or len(silent) in (0, len(cluster.nodes)):
+    if cluster.can_choose or cluster.is_unknown or not silent:
         return ""
     return (
         f"This machine cannot reach {' '.join(silent)} at {control_ports_text(spec, silent)}."

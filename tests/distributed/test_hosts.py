@@ -50,6 +50,14 @@ def test_init_says_how_many_machines_may_fail(tmp_path: Path, arguments: str, li
     assert output.count("may fail") == 1
 
 
+def test_status_gives_no_verdict_and_no_advice_if_no_node_answers(tmp_path: Path) -> None:
+    run("init", tmp_path, "--hosts", "typo.invalid")
+    result = run("status", tmp_path, "--timeout=.1")
+    assert "It is not known whether the cluster can choose: no node answers" in result.output
+    assert "What helps" not in result.output
+    assert result.exit_code == 1
+
+
 def test_a_name_that_does_not_resolve_is_reported_as_that(tmp_path: Path) -> None:
     run("init", tmp_path, "--hosts", "typo.invalid")
     assert UNRESOLVED in mistake("up", tmp_path, "--new")
