@@ -20,6 +20,9 @@ KEY_FILE: Final = "cluster.key"
 
 ROOT: Final = 0
 
+MOUNT_REMEDY: Final = "mount it with mode 440, owned by root and a group of this user"
+COPY_REMEDY: Final = "use a copy of your own with mode 600"
+
 
 @dataclass(frozen=True, slots=True)
 class ClusterKey:
@@ -37,7 +40,7 @@ class ClusterKey:
 def load_key(directory: Path) -> ClusterKey:
     """Read the key file; ConfigError if it is missing, damaged or open to other users."""
     path = directory / KEY_FILE
-    secret = read_small_file(path).strip().encode()
+    secret = _read_secret(path)
     _check_access(path)
     try:
         z85.decode(secret)  # libzmq does not report every invalid character
@@ -51,6 +54,15 @@ def is_shared_by_root(found: os.stat_result) -> bool:
     return found.st_uid == ROOT and bool(found.st_mode & stat.S_IRGRP)
 
 
+def _read_secret(path: Path) -> bytes:
+    try:
+        return read_small_file(path).strip().encode()
+    except ConfigError as error:
+        if isinstance(error.__cause__, PermissionError) and os.path.isfile(path):
+            raise ConfigError(f"{error}: {MOUNT_REMEDY}, or {COPY_REMEDY}") from error
+        raise
+
+
 def _check_access(path: Path) -> None:
     """Refuse a key that is open to others, by PostgreSQL's rule for its server key."""
     found = path.stat()
@@ -60,9 +72,9 @@ def _check_access(path: Path) -> None:
         forbidden &= ~stat.S_IRGRP
     if not mode & forbidden:
         return
-    remedy = "mount it with mode 440, owned by root and a group of this user"
+    remedy = MOUNT_REMEDY
     if os.geteuid() not in (ROOT, found.st_uid):
-        remedy += ", or use a copy of your own with mode 600"
+        remedy += f", or {COPY_REMEDY}"
     elif not os.statvfs(path).f_flag & os.ST_RDONLY:
         remedy = f"run chmod 600 {shlex.quote(str(path))}"
     raise ConfigError(f"other users have access to {path} (mode {mode:o}): {remedy}")

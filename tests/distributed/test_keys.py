@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
 from paxos_engine import ConfigError
-from paxos_engine.distributed import keys
+from paxos_engine.distributed import keys, spec
 from paxos_engine.distributed.init.create import write_key
 
 
@@ -46,3 +48,10 @@ def test_chmod_is_not_advised_where_it_cannot_work(load, monkeypatch, call, resu
     with pytest.raises(ConfigError, match="mount it with mode 440") as error:
         load("root", 0o444)
     assert "run chmod" not in str(error.value)
+
+
+def test_a_key_with_the_wrong_group_gets_advice(load, monkeypatch):
+    denied = PermissionError(errno.EACCES, "Permission denied")
+    monkeypatch.setattr(spec, "read_text_file", Mock(side_effect=denied))
+    with pytest.raises(ConfigError, match="Permission denied: mount it with mode 440"):
+        load("root", 0o440)
