@@ -99,7 +99,7 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
     if summary.idle_seconds:
         seconds = f"{summary.idle_seconds:,.0f} s"
         yield _Fact(f"then idle for {seconds}", f"idle {seconds}", "plain")
-    if _has_own_wait(summary) and not _is_stalled(summary):
+    if _is_news(summary.longest_wait, summary) and not _is_stalled(summary):
         seconds = f"{summary.longest_wait:,.1f} s"
         paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "plain"
         yield _Fact(f"longest wait {seconds}", f"wait {seconds}", paint)
@@ -130,16 +130,16 @@ def _is_stalled(summary: Summary) -> bool:
 def _only_prolongs_wait(summary: Summary) -> bool:
     """Return whether a fold is a mere moment of a wait that an earlier line tells."""
     added_seconds = summary.waiting_seconds - summary.waited_before
-    is_brief = max(summary.seconds, abs(added_seconds)) < SLOW_REPLY_SECONDS
-    return is_brief and summary.waited_before >= SLOW_REPLY_SECONDS
+    is_brief = max(summary.seconds, abs(added_seconds)) < LONG_WAIT_SECONDS
+    return is_brief and not _is_news(summary.waiting_seconds, summary)
 
 
-def _has_own_wait(summary: Summary) -> bool:
-    """Return whether its longest wait is more than the end of one that an earlier line tells."""
-    if summary.waited_before < SLOW_REPLY_SECONDS:
-        return summary.longest_wait > 0
+def _is_news(wait: float, summary: Summary) -> bool:
+    """Return whether a wait in a fold is more than the end of one that an earlier line tells."""
     told = summary.waited_before
-    return summary.longest_wait > max(told + SLOW_REPLY_SECONDS, told * SAME_WAIT_RATIO)
+    if told < SLOW_REPLY_SECONDS:
+        return wait > 0
+    return wait > max(told + SLOW_REPLY_SECONDS, told * SAME_WAIT_RATIO)
 
 
 def _joined(phrases: list[Part]) -> list[Part]:

@@ -72,7 +72,7 @@ def test_only_a_long_wait_is_loud():
 
 
 def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
-    catching_up = Summary(0.1, 300, **CHOSEN, waited_before=5.9, waiting_seconds=6.0)
+    catching_up = Summary(0.3, 300, **CHOSEN, waited_before=5.7, waiting_seconds=6.0)
     answering = Summary(5.7, 300, **CHOSEN, waited_before=6.0, longest_wait=6.3)
     assert "wait" not in text_of([*fold_label(catching_up, 100), *fold_label(answering, 100)])
     still_stuck = Summary(5.0, 300, **CHOSEN, waited_before=60.0, waiting_seconds=65.0)
