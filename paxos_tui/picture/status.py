@@ -215,8 +215,10 @@ def _down(view: ClusterView) -> Iterator[Part]:
     spare = up - max(view.header.quorum)
     is_connected = not view.fault_rules.is_partitioned
     if (down or _joining_nodes(view)) and spare >= 0 and is_connected:
-        more = f"{spare} more" if spare else "No further"
-        yield Routine(f"{more} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
+        count = f"{spare}" if spare else "No"
+        if up < len(view.acceptors):
+            count += " more" if spare else " further"
+        yield Routine(f"{count} acceptor{'s' if spare > 1 else ''} may fail.", "dim")
 
 
 def failed_primary(view: ClusterView) -> str | None:

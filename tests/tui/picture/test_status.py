@@ -147,9 +147,14 @@ def test_failed_node_shows_no_heartbeat(event: Event) -> None:
     assert text_of(line).split() == ["beats", "┃·", "┃╻╻"]
 
 
+def test_acceptors_are_called_further_only_once_one_is_down() -> None:
+    view = view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed()))
+    assert "No further acceptor may fail." in status_line(view)
+
+
 def test_no_spare_acceptor_is_claimed_while_links_are_cut() -> None:
     events = [(0.0, "cluster", HEADER), (0.0, "L2", ev.Failed())]
-    assert "1 more acceptor may fail." in status_line(view_of(*events))
+    assert ". 1 acceptor may fail." in status_line(view_of(*events))
     cuts = ev.FaultsChanged({"cuts": [["L1", "A1"], ["L1", "A2"]]}, "cut")
     view = view_of(*events, (0.0, "network", cuts))
     assert "may fail" not in status_line(view)
