@@ -7,11 +7,12 @@ from enum import IntEnum
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-from paxos_engine.trace.view.incidents.incident import Incident
 from paxos_engine.trace.view.incidents.summary import (
-    consequences,
+    MIN_NOTABLE_WAIT,
+    cluster_effects,
     describe,
     describe_since,
+    describe_wait,
     format_seconds,
 )
 from paxos_tui.folding.fold import IncidentFold
@@ -21,9 +22,11 @@ from paxos_tui.text import counted, visible
 LONG_WAIT_SECONDS: Final = 1.0
 """A wait from this length on is as loud as a fault."""
 
-WAITED: Final = "commands waited"
-
-ABBREVIATIONS: Final = ((WAITED, "wait"), ("typed commands", "typed"), ("typed command", "typed"))
+ABBREVIATIONS: Final = (
+    ("commands waited", "wait"),
+    ("typed commands", "typed"),
+    ("typed command", "typed"),
+)
 """A sentence that does not fit takes these in turn, before it leaves anything out."""
 
 
@@ -87,14 +90,10 @@ def _named(fold: IncidentFold) -> Iterator[_Phrase]:
         clause = describe(incident) if incident.is_over else describe_since(incident)
         yield _Phrase(f"{lead_in}{visible(clause, full=True)}", "fault", _Weight.FAULT)
         lead_in = ""
-        for text in consequences(incident):
-            yield _consequence(visible(text, full=True), incident)
-
-
-def _consequence(text: str, incident: Incident) -> _Phrase:
-    if text.startswith(WAITED):
-        return _wait(text, incident.longest_wait, "plain")
-    return _Phrase(text, "strong", _Weight.CONSEQUENCE)
+        for text in cluster_effects(incident):
+            yield _Phrase(visible(text, full=True), "strong", _Weight.CONSEQUENCE)
+        if incident.longest_wait >= MIN_NOTABLE_WAIT:
+            yield _wait(describe_wait(incident), incident.longest_wait, "plain")
 
 
 def _counted(fold: IncidentFold) -> Iterator[_Phrase]:

@@ -46,9 +46,10 @@ def test_the_wait_for_a_takeover_belongs_to_the_loss_of_every_leader() -> None:
     assert told(run.entries)[0] == "L1 was down for 3.0 s; no leader; commands waited 3.0 s"
 
 
-def test_nodes_that_fail_together_are_one_incident() -> None:
+@pytest.mark.parametrize("order", [("A1", "A2"), ("A2", "A1")])
+def test_nodes_that_fail_together_are_one_incident(order) -> None:
     run = led().command(2, 8)
-    for t, node in ((1, "A1"), (1.3, "A2")):
+    for t, node in zip((1, 1.3), order, strict=True):
         run.add(t, node, ev.Failed()).add(10, node, ev.Recovered())
     assert told(run.entries) == ["A1 A2 were down for 9.0 s; no quorum; commands waited 8.0 s"]
 

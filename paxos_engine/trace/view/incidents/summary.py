@@ -48,7 +48,7 @@ def _belong_together(earlier: Incident, later: Incident) -> bool:
 def _joined(earlier: Incident, later: Incident) -> Incident:
     last_to_end = max(earlier, later, key=lambda it: (not it.is_over, it.end_seq or 0))
     return earlier._replace(
-        nodes=tuple(dict.fromkeys((*earlier.nodes, *later.nodes))),
+        nodes=tuple(sorted({*earlier.nodes, *later.nodes}, key=_column_order)),
         first=min(earlier.first, later.first),
         end_seq=last_to_end.end_seq,
         end=last_to_end.end,
@@ -60,6 +60,11 @@ def _joined(earlier: Incident, later: Incident) -> Incident:
         takeover_count=earlier.takeover_count + later.takeover_count,
         longest_wait=max(earlier.longest_wait, later.longest_wait),
     )
+
+
+def _column_order(name: str) -> tuple[bool, int, str]:
+    """Sort leaders before acceptors, and A2 before A10."""
+    return name.startswith("A"), len(name), name
 
 
 def describe(incident: Incident) -> str:
@@ -115,6 +120,19 @@ def _clause(incident: Incident, singular: str, plural: str) -> str:
 
 def consequences(incident: Incident) -> list[str]:
     """Return a phrase for each thing that followed from an incident."""
+    phrases = cluster_effects(incident)
+    if incident.longest_wait >= MIN_NOTABLE_WAIT:
+        phrases.append(describe_wait(incident))
+    return phrases
+
+
+def describe_wait(incident: Incident) -> str:
+    """Return a phrase for the longest wait that an incident has caused."""
+    return f"commands waited {format_seconds(incident.longest_wait)}"
+
+
+def cluster_effects(incident: Incident) -> list[str]:
+    """Return a phrase for each outage and takeover that followed from an incident."""
     phrases = ["no quorum"] if incident.lost_quorum else []
     if incident.lost_leaders:
         phrases.append("no leader")
@@ -123,8 +141,6 @@ def consequences(incident: Incident) -> list[str]:
     elif takeover := incident.takeover:
         delay = "" if takeover.seconds is None else f" in {format_seconds(takeover.seconds)}"
         phrases.append(f"{takeover.leader} took over{delay}")
-    if incident.longest_wait >= MIN_NOTABLE_WAIT:
-        phrases.append(f"commands waited {format_seconds(incident.longest_wait)}")
     return phrases
 
 
