@@ -325,7 +325,7 @@ class TimelineLog:
         self, lines: Sequence[RowOrFold], at: int, earliest: int = 0, folded_row: Row | None = None
     ) -> None:
         line = lines[at]
-        moment = line.moment if isinstance(line, Fold) else moment_of(lines, at)
+        moment = moment_of(lines, at)
         if ends := self._move_ends:  # stay within the row's first move, while its messages are held
             moment = min(moment, ends[min(bisect_left(ends, line.seq), len(ends) - 1)])
         moment = max(moment, earliest)
