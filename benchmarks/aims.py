@@ -70,7 +70,7 @@ def _highest_load(unit: str) -> Metric:
     return Metric(label, "console", console.KEYS_TITLE, console.HIGHEST_LOAD, unit, keys.ALL)
 
 
-def _folded_story(unit: str) -> Metric:
+def _folded_log(unit: str) -> Metric:
     label = f"key to paint on a folded log, {keys.ALL}"
     return Metric(label, "console", console.KEYS_TITLE, console.FOLDED, unit, keys.ALL)
 
@@ -137,8 +137,8 @@ AIMS: Final = (
     Aim(headline.key_metric(keys.ALL, keys.SLOWEST), "at most", 150),
     Aim(_highest_load(keys.P95), "at most", 2.5, console.IDLE),
     Aim(_highest_load(keys.SLOWEST), "at most", 400),
-    Aim(_folded_story(keys.P95), "at most", 3, console.IDLE),
-    Aim(_folded_story(keys.SLOWEST), "at most", 150),
+    Aim(_folded_log(keys.P95), "at most", 3, console.IDLE),
+    Aim(_folded_log(keys.SLOWEST), "at most", 150),
     Aim(SWIPE, "at most", 1_000),
     Aim(BURST_BYTES, "at most", 1.5),
     Aim(BURST_WAITS, "at most", 1.1),

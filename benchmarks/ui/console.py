@@ -207,15 +207,15 @@ def far_jump(seconds: float, rate: int, checkout: Path | None = None) -> Sample:
 
 
 def key_after_swipe(seconds: float) -> Sample:
-    """Return the latency of the key that follows a swipe over a story of `seconds`."""
-    with _folded_story(seconds) as screen:
+    """Return the latency of the key that follows a swipe over a run of `seconds`."""
+    with _folded_log(seconds) as screen:
         counter = CommandCounter(screen)
         latency = jumps.time_key_after_swipe(screen)
         return {"ms": latency * 1e3, REACHED: counter.rate()}
 
 
 @contextmanager
-def _folded_story(seconds: float) -> Iterator[terminal.Terminal]:
+def _folded_log(seconds: float) -> Iterator[terminal.Terminal]:
     """Yield a console under the usual load, whose primary has failed and come back."""
     with terminal.started(CONSOLE) as screen:
         screen.wait_for("is primary")
@@ -253,8 +253,8 @@ def key_to_paint_at_highest_load(tours: int) -> dict[str, Sample]:
 
 
 def key_to_paint_on_folds(tours: int, seconds: float) -> dict[str, Sample]:
-    """Like `key_to_paint`, for the keys of `keys.fold_tour` on a story of `seconds`."""
-    with _folded_story(seconds) as screen:
+    """Like `key_to_paint`, for the keys of `keys.fold_tour` on a run of `seconds`."""
+    with _folded_log(seconds) as screen:
         return _measure_keys(screen, tours, partial(keys.fold_tour, screen.text), is_loaded=True)
 
 

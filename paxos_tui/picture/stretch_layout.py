@@ -1,7 +1,7 @@
 """Divides all instances of a run among the few rows of the instance table.
 
 The result depends only on the view and the room. Time alone does not change the ranking, so the
-rows of the story stay until something new happens.
+rows of notable episodes stay until something new happens.
 """
 
 from __future__ import annotations
@@ -71,9 +71,9 @@ def divide(
     overdue = [episode for episode in undecided if episode.start <= overdue_up_to]
     max_each = rows + SLIGHT
     recent = islice(reversed(view.incidents), INCIDENTS_PER_ROW * max_each)
-    story = _ranked(_story(view, typed, {*recent, *view.incidents.current}, max_each))
+    notable = _ranked(_notable(view, typed, {*recent, *view.incidents.current}, max_each))
     latest = [_Episode(instance, instance) for instance in range(newest, newest - rows, -1)]
-    for episode in (*overdue, *story, *undecided, *latest):
+    for episode in (*overdue, *notable, *undecided, *latest):
         wanted = cuts | {cut for cut in (episode.start, episode.stop) if 1 < cut < newest}
         if len(wanted) <= max_cuts:
             cuts = wanted
@@ -83,7 +83,7 @@ def divide(
 def subdivide(view: ClusterView, stretch: range, typed: Iterable[int] = ()) -> list[range]:
     """Return the stretches that `stretch` has joined; none if it is all of one kind."""
     incidents = view.incidents.between(stretch[0], stretch[-1])
-    episodes = (*_story(view, typed, incidents, view.highest_instance), *_open_episodes(view))
+    episodes = (*_notable(view, typed, incidents, view.highest_instance), *_open_episodes(view))
     bounds = {cut for episode in episodes for cut in (episode.start, episode.stop)}
     starts = sorted({stretch.start, *(cut for cut in bounds if cut in stretch)})
     if len(starts) == 1:
@@ -100,7 +100,7 @@ def _ranked(episodes: Iterable[_Episode]) -> list[_Episode]:
     return sorted(newest_first, key=lambda episode: ages[episode.start] + episode.handicap)
 
 
-def _story(
+def _notable(
     view: ClusterView, typed: Iterable[int], incidents: Iterable[Incident], max_each: int
 ) -> Iterator[_Episode]:
     """Yield the episodes of `incidents`, and the newest of each other kind."""

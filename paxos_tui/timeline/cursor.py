@@ -304,7 +304,7 @@ class Cursor:
         )
 
     def go_to_milestone(self, step: int) -> None:
-        """Go to the next or previous milestone: an event of the story, not of the load."""
+        """Go to the next or previous milestone: a notable event, not one of the load."""
         start = self.source.start.line
         end = self._end
         milestones = self.index.milestones.lines
