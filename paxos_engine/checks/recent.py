@@ -3,7 +3,7 @@
 Separate buffers let rare events (promises, crashes, elections) reach far back. Messages other than
 promises are not kept, because the evidence is in how nodes react to them.
 
-Memory: `KEPT` entries per event type.
+Memory: `KEPT` entries per event type. Promises go earlier, once what they report is compacted.
 """
 
 from __future__ import annotations
@@ -17,8 +17,9 @@ from msgspec.structs import replace
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.roles.messages import Promise
+from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import MAX_INSTANCE
+from paxos_engine.trace.old_reports import are_compacted, is_sweep_due
 
 KEPT: Final = 500
 """Entries kept per event type.
@@ -45,10 +46,11 @@ class RecentEntries:
         self._rings: dict[type[Any], deque[Entry]] = {
             kind: deque(maxlen=KEPT) for kind in KINDS_KEPT
         }
+        self._swept_up_to = 0
 
     def sink_for(self, kind: type[Any]) -> Callable[[Entry], None]:
         """Return the function that stores entries of `kind`, one of `KINDS_KEPT`."""
-        return self._rings[kind].append
+        return self._on_dropped if kind is ev.Dropped else self._rings[kind].append
 
     def of_kind(self, kind: type[Any]) -> list[Entry]:
         """Return the buffered entries of one of `KINDS_KEPT`, oldest first."""
@@ -76,6 +78,26 @@ class RecentEntries:
         related = [e.seq for e in self if e.seq < entry.seq and _is_related(e, entry)]
         evidence.update(related[-MAX_RELATED_ENTRIES:])
         return replace(violation, evidence=tuple(sorted(evidence)))
+
+    def _on_dropped(self, entry: Entry) -> None:
+        """Store a compaction, and forget the promises that report only compacted instances."""
+        self._rings[ev.Dropped].append(entry)
+        assert isinstance(entry.event, ev.Dropped), "each sink gets only its own kind"
+        compacted = entry.event.up_to
+        if not is_sweep_due(compacted, self._swept_up_to):
+            return
+        self._swept_up_to = compacted
+        for ring in (self._rings[Promise], self._rings[ev.Promised]):
+            kept = [promise for promise in ring if not are_compacted(_reports(promise), compacted)]
+            ring.clear()  # in place, because its sink is its `append`
+            ring.extend(kept)
+
+
+def _reports(entry: Entry) -> tuple[AcceptedReport, ...]:
+    match entry.event:
+        case ev.Promised(reported=reported) | ev.Sent(body=Promise(reported=reported)):
+            return reported
+    return ()
 
 
 def _is_related(earlier: Entry, entry: Entry) -> bool:

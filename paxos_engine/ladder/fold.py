@@ -142,6 +142,7 @@ class Ladder:
             **dict.fromkeys((ev.Delivered, ev.Lost, ev.Refused), (messages.on_message_end,)),
             **dict.fromkeys((ev.Duplicated, ev.Delayed), (messages.on_delay_or_duplicate,)),
             ev.Proposed: (self._reasons.on_proposed,),
+            ev.Dropped: (self._reasons.on_dropped,),
             ev.Promised: (messages.nack_causes.observe,),
             ev.AcceptedValue: (votes.count_votes, messages.nack_causes.observe),
             ev.Synced: (votes.count_votes,),

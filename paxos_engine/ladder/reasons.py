@@ -10,6 +10,7 @@ from paxos_engine.ladder.rows import RowMessage
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import NoOp, ProposalNumber
+from paxos_engine.trace.old_reports import are_compacted, is_sweep_due
 from paxos_engine.trace.value_text import text_of, words
 
 MAX_PROMISES: Final = 4_000
@@ -28,11 +29,13 @@ class ProposalReasons:
             MAX_PROMISES
         )
         self._reasons: BoundedDict[tuple[ProposalNumber, int], LabelPart] = BoundedDict(max_rows)
+        self._swept_up_to = 0
 
     def copy_from(self, source: ProposalReasons) -> None:
         """Take over the state of `source`."""
         self._reported = source._reported.copy()
         self._reasons = source._reasons.copy()
+        self._swept_up_to = source._swept_up_to
 
     def get(self, number: ProposalNumber, instance: int) -> LabelPart:
         """Return the reason for a proposal, which may be empty; its tone says if it is wrong."""
@@ -43,6 +46,17 @@ class ProposalReasons:
         if body.reported:
             reports = {report.instance: report for report in body.reported}
             self._reported.put(message.ident, (message.sender, reports))
+
+    def on_dropped(self, entry: ev.Entry, event: ev.Dropped) -> None:
+        """Forget the promises that report only compacted instances."""
+        if not is_sweep_due(event.up_to, self._swept_up_to):
+            return
+        self._swept_up_to = event.up_to
+        before = self._reported
+        self._reported = BoundedDict(MAX_PROMISES)
+        for ident, (acceptor, reports) in before.items():
+            if not are_compacted(reports.values(), event.up_to):
+                self._reported.put(ident, (acceptor, reports))
 
     def on_proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
         """Record the reason for a proposed value, if the phase 1 reports determined it."""

@@ -99,9 +99,8 @@ def was_primary_at(evidence: Evidence, entry: ev.Entry) -> bool:
         if claim.prepared.seq >= entry.seq:
             continue
         led = led or (claim.became_primary is not None and claim.became_primary.seq < entry.seq)
-        over = claim.ended
-        if over is not None and over.seq < entry.seq and not isinstance(over.event, ev.Prepared):
-            led = False  # any end except a rerun of phase 1 ends the primacy
+        if claim.has_lost_lead_before(entry.seq):
+            led = False
     return led
 
 

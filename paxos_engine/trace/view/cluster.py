@@ -385,6 +385,7 @@ class ClusterView(HistoryView):
 
     def _dropped(self, entry: ev.Entry, event: ev.Dropped) -> None:
         self.nodes[entry.node].compacted = event.up_to
+        self.takeovers.evict_old_reports(entry.node, entry.seq)
 
     def _gap_found(self, entry: ev.Entry, event: ev.GapFound) -> None:
         self.matrix.gap(entry.node, event.instance)

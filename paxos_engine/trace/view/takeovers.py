@@ -17,6 +17,12 @@ MAX_TAKEOVERS: Final = 64
 MAX_PROMISES: Final = 200
 """Promise entries kept per takeover; a long promise comes in several pages."""
 
+OLD_AFTER_EVENTS: Final = 300_000
+"""By then the view has evicted what a former primary proposed, unless the cluster is idle."""
+
+MAX_OLD_REPORTS: Final = 500
+"""The votes that a leader's old takeovers may report. More would weigh on every checkpoint."""
+
 
 @dataclass(slots=True)
 class Takeover:
@@ -55,6 +61,16 @@ class Takeover:
     def admits_a_disk(self) -> bool:
         """Whether a primary runs this phase 1 for a new disk."""
         return getattr(self.prepared.event, "reason", "") == "rejoin"
+
+    def has_lost_lead_before(self, seq: int) -> bool:
+        """Return whether it ended before entry `seq`, and not just by another phase 1."""
+        end = self.ended
+        return end is not None and end.seq < seq and not isinstance(end.event, ev.Prepared)
+
+    def count_reports(self) -> int:
+        """Return how many votes its promises report."""
+        events = (entry.event for entry in self.promises)
+        return sum(len(event.reported) for event in events if isinstance(event, ev.Promised))
 
 
 class Takeovers:
@@ -109,6 +125,18 @@ class Takeovers:
                 self.by_number[number].least_floor = floor
             case TakeSnapshot(up_to):
                 self._note_floor(sender, up_to)
+
+    def evict_old_reports(self, leader: str, seq: int) -> None:
+        """Evict the takeovers of a leader that are old at entry `seq`, if they report many votes.
+
+        All up to a loss of the lead go together, since a later one alone would not tell who led.
+        """
+        old = [it for it in self.by_number.values() if it.prepared.node == leader]
+        while old and not old[-1].has_lost_lead_before(seq - OLD_AFTER_EVENTS):
+            old.pop()
+        if sum(takeover.count_reports() for takeover in old) > MAX_OLD_REPORTS:
+            for takeover in old:
+                del self.by_number[takeover.number]
 
     def _note_floor(self, leader: str, floor: int) -> None:
         """Note the floor of an admission, which no later one of the same primary is below."""
