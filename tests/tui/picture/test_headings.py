@@ -13,8 +13,8 @@ from paxos_tui.picture.parts import GLYPHS, text_of
 from tests.tui.driving import open_trace
 from tests.work_budget import one_in
 
-IN_TEXT = "…↑━▁▂▃▄▅▆▇█"
-"""Characters used in text: the ellipsis, a key's name, and progress and latency bars."""
+IN_TEXT = "…↑↓━▁▂▃▄▅▆▇█"
+"""Characters used in text: the ellipsis, the names of keys, and progress and latency bars."""
 
 
 async def test_every_heading_and_every_figure_has_a_meaning() -> None:
