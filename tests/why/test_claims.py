@@ -63,6 +63,7 @@ CLAIMS: Final[dict[str, Callable[[Truth], bool]]] = {
 
 NO_CLAIM: Final = re.compile(
     r"may (already )?be chosen|If so, it was chosen|(what|whether it|which value) (is|was) chosen"
+    r"|whether it has a chosen value"
     r"|A value is chosen when|wants .* to be chosen|can get it chosen|learn the chosen values"
 )
 ABOUT_CHOICE: Final = re.compile(r"chosen|#\d+ (holds|is open|is empty|is a gap)")
