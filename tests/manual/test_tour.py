@@ -18,8 +18,8 @@ from tests.virtual_time import VirtualTime
 PAGE = (DOCS / "tour.md").read_text(encoding="utf-8")
 PICTURE = re.compile(r"!\[.+\]\(pictures/(.+)\.svg\)")
 
-MIN_WAIT_MS = 5
-"""A real console answers a command after several milliseconds."""
+MIN_WAIT_MS = 15
+"""Under `w`, the strip of a real console shows about 20 ms."""
 
 
 def quoted(text: str) -> list[str]:
