@@ -28,4 +28,5 @@ def is_turn(entry: ev.Entry) -> bool:
 def instance_of(entry: ev.Entry) -> int | None:
     """Return the instance that an entry is about; None if it is about none."""
     instance = getattr(entry.event, "instance", None)
-    return instance if isinstance(instance, int) else None
+    # Instances begin at 1. An event says 0 for none, as the answer to a command that was given up.
+    return instance if isinstance(instance, int) and instance > 0 else None

@@ -83,7 +83,10 @@ def read_instance(cursor: Cursor, instance: int) -> Steps[None]:
 def _replay_to_eviction(cursor: Cursor, instance: int) -> Steps[EvictedBlock | None]:
     """Continue the last checkpoint that has not evicted `instance`, until it does."""
     index = cursor.index
-    *_, start = (found for _, found in index.checkpoints if found.oldest_instance <= instance)
+    usable = [found for _, found in index.checkpoints if found.oldest_instance <= instance]
+    if not usable:
+        return None
+    start = usable[-1]
     view = start.load().view.copy()
     for places in _read(cursor, start.place, cursor.place.line):
         yield

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import ExitStack, asynccontextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from paxos_engine import ClusterConfig
+from paxos_engine import ClusterConfig, Entry
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.catalog import read_course
@@ -22,9 +22,10 @@ from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.lab import LabTimeline
 from paxos_tui.timeline.story import NarratedScenario
 from tests.distributed.harness import LocalCluster
-from tests.runtime.driving import new_cluster
+from tests.runtime.driving import new_cluster, submit_all
 from tests.tui.driving import TRACES, ConsoleDriver, new_console, timeline_of
 from tests.tui.random_user import RandomUser
+from tests.virtual_time import current_runner
 
 MakeApp = Callable[[str, int], PaxosApp]
 
@@ -42,7 +43,7 @@ def make_app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[MakeAp
     monkeypatch.setattr(PaxosApp, "_fatal_error", PaxosApp.panic)  # pytest prints the traceback
 
     def make(mode: str, seed: int) -> PaxosApp:
-        if mode == "live":
+        if mode in ("live", "outage"):
             return new_console(new_cluster(ClusterConfig(past_bytes=1 << 24)))
         if mode == "attached":
             nodes = LocalCluster(tmp_path / "c", leaders=1 + seed % 2, acceptors=1, clients=1)
@@ -51,6 +52,8 @@ def make_app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[MakeAp
         if mode == "recording":
             traces = sorted(TRACES.glob("*.jsonl"))
             return new_console(timeline=timeline_of(traces[seed % len(traces)].stem))
+        if mode == "recorded outage":
+            return new_console(timeline=timeline_of(_recorded_outage()))
         if mode == "scenario":
             story = NarratedScenario(perform(shipped_scenario(f"S{1 + seed % 12:02}")))
             return new_console(timeline=timeline_of(story))
@@ -64,13 +67,51 @@ def make_app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[MakeAp
         yield make
 
 
-async def use_at_random(app: PaxosApp, seed: str, bursts: int) -> None:
+def _recorded_outage() -> list[Entry]:
+    """Return a run whose load loses the quorum, is given up, and goes on after the repair."""
+    cluster = new_cluster(ClusterConfig())
+    reader = cluster.trace.reader()
+    with cluster:
+        for _ in range(10):
+            submit_all(cluster, ["incr n"] * 2)
+        for name in ("A1", "A2", "A3"):
+            cluster.fail(name)
+        cluster.submit("incr n")
+        current_runner().sleep(1.5)
+        cluster.give_up()
+        current_runner().sleep(0.1)
+        for name in ("A1", "A2", "A3"):
+            cluster.recover(name)
+        submit_all(cluster, ["incr n"] * 2)
+    return reader.drain()
+
+
+async def _cause_outage(console: ConsoleDriver) -> None:
+    """Start a load, take its quorum, and give up its commands. Further ones wait."""
+    await console.until(lambda: console.view.primaries)
+    await console.press("w")
+    await console.until(lambda: console.view.answered >= 10)
+    await console.press("1", "2", "3")
+    await console.wait_for_status("waited")
+    await console.press("u")
+
+
+@asynccontextmanager
+async def random_user(app: PaxosApp, mode: str, seed: str) -> AsyncIterator[RandomUser]:
+    """Open the console for a random user, and fail if it ends."""
     async with app.run_test(size=(80, 24)) as pilot:  # raises what the console has raised
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted)
+        if mode == "outage":
+            await _cause_outage(console)
         user = RandomUser(console, seed)
         try:
-            await user.act(bursts)
+            yield user
         finally:
             print(*user.log, sep="\n")
         assert app.return_code is None
+
+
+async def use_at_random(app: PaxosApp, mode: str, bursts: int, seed: str = "") -> None:
+    async with random_user(app, mode, seed or mode) as user:
+        await user.act(bursts)

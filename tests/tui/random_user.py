@@ -29,6 +29,8 @@ TEXTS = (
 
 OTHER_KEYS = ("enter", "escape", "tab", "backspace", "delete", "home", "end", "ж", "f5", "ctrl+w")
 
+MOVING_KEYS = ("home", "enter", "end", "up", "enter")
+
 MAX_BURST = 6
 """The most gestures that arrive together, before the screen can be painted."""
 
@@ -66,6 +68,33 @@ class RandomUser:
             if self._app.return_code is not None:
                 return
             self._get_unstuck()
+
+    async def press_every_key(self, pane: str | None = None) -> None:
+        """Press each key of the action tables once, in `pane` or else in any list."""
+        for key in self._shuffled_keys():
+            await self._enter(pane or self._rng.choice(self._app.main.spec.panes))
+            self.press(key)
+            await self.settle()
+
+    async def move_through_every_list(self) -> None:
+        """Move the cursors in each list: at the present, and at the start of the run."""
+        for pane in self._app.main.spec.panes:
+            await self._enter(pane)
+            for key in MOVING_KEYS:
+                self.press(key)
+                await self.settle()
+
+    async def _enter(self, pane: str) -> None:
+        """Close what a key has opened, and go to `pane` if the view has it."""
+        app = self._app
+        while app.return_code is None and (
+            app.screen is not app.main or app.main.query("Input:focus")
+        ):
+            self.press("escape")
+            await self.settle()
+        if app.return_code is None and pane in app.main.spec.panes:
+            self.log.append(f"go to {pane}")
+            app.main.activate(pane)
 
     async def settle(self) -> None:
         """Let the console handle what was sent, and run a frame."""
@@ -105,9 +134,13 @@ class RandomUser:
     def _press_action_key(self) -> None:
         """Press a key of the action tables, each of them once before any is repeated."""
         if not self._unpressed:
-            self._unpressed = sorted(set(_keys_of(PaxosApp.BINDINGS)))
-            self._rng.shuffle(self._unpressed)
+            self._unpressed = self._shuffled_keys()
         self.press(self._unpressed.pop())
+
+    def _shuffled_keys(self) -> list[str]:
+        keys = sorted(set(_keys_of(PaxosApp.BINDINGS)))
+        self._rng.shuffle(keys)
+        return keys
 
     def _press_local_key(self) -> None:
         """Press a key of the top screen or of the focused widget."""

@@ -10,8 +10,9 @@ import pytest
 
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.lab_actions import LAB_ACTIONS
+from paxos_tui.console.view_spec import SIDE
 from tests.tui.driving import ConsoleDriver
-from tests.tui.random_consoles import MakeApp, use_at_random
+from tests.tui.random_consoles import MakeApp, random_user, use_at_random
 from tests.tui.random_user import TEXTS, RandomUser
 from tests.work_budget import one_in
 
@@ -22,13 +23,39 @@ MODES = (
     "lab",
     "lesson",
     pytest.param("attached", marks=pytest.mark.real_time),
+    "outage",
+    "recorded outage",
 )
 
+OUTAGES = ("recorded outage", "outage")
 
-@pytest.mark.quick_one_in(6)
+
+@pytest.mark.quick_one_in(8)
 @pytest.mark.parametrize("mode", MODES)
 async def test_random_input_does_not_end_the_console(make_app: MakeApp, mode: str) -> None:
     await use_at_random(make_app(mode, 0), mode, bursts=12)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mode", OUTAGES)
+async def test_no_key_ends_the_console_in_an_outage(make_app: MakeApp, mode: str) -> None:
+    async with random_user(make_app(mode, 0), mode, mode) as user:
+        await user.press_every_key()
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("mode", OUTAGES)
+async def test_no_move_in_a_list_ends_the_console(make_app: MakeApp, mode: str) -> None:
+    async with random_user(make_app(mode, 0), mode, mode) as user:
+        await user.move_through_every_list()
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("mode", [*OUTAGES, "lab"])
+@pytest.mark.parametrize("pane", ["ladder", "instances", *SIDE])
+async def test_no_key_ends_the_console_in_any_list(make_app: MakeApp, mode: str, pane: str) -> None:
+    async with random_user(make_app(mode, 0), mode, f"{mode} {pane}") as user:
+        await user.press_every_key(pane)
 
 
 @pytest.mark.soak
@@ -37,7 +64,7 @@ async def test_random_input_does_not_end_the_console(make_app: MakeApp, mode: st
 async def test_much_random_input_does_not_end_the_console(
     make_app: MakeApp, mode: str, seed: int
 ) -> None:
-    await use_at_random(make_app(mode, seed), f"{mode} {seed}", bursts=200)
+    await use_at_random(make_app(mode, seed), mode, bursts=200, seed=f"{mode} {seed}")
 
 
 @pytest.mark.slow

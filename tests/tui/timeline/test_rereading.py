@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from paxos_engine import ClusterConfig, ClusterView, Evidence, explain_instance
+from paxos_engine import ClusterConfig, ClusterView, Evidence, explain_instance, instance_of
 from paxos_engine.trace.store.quota import Quota
 from paxos_tui.console.handlers import seek
 from paxos_tui.console.widgets.instance_text import facts_of
@@ -77,6 +77,33 @@ def test_an_instance_beyond_the_limit_is_called_unavailable_and_tried_once(monke
     evidence, _ = finished(timeline.evidence(3))
     assert explain_instance(evidence, 3).title.kind == "too old"
     assert not rereading.needs_reading(timeline.cursor, 3)
+
+
+def test_an_answer_that_names_no_instance_is_not_about_instance_0(virtual_time) -> None:
+    cluster = new_cluster(ClusterConfig())
+    timeline = LiveTimeline(cluster)
+    reader = cluster.trace.reader()
+    with cluster:
+        submit_all(cluster, ["x"])
+        for name in ("A1", "A2", "A3"):
+            cluster.fail(name)
+        cluster.submit("y")
+        virtual_time.sleep(0.5)
+        cluster.give_up()
+        virtual_time.sleep(0.1)
+    timeline.index_until(bool)
+    entries = reader.drain()
+    [given_up] = [it for it in entries if getattr(it.event, "outcome", "") == "unknown"]
+    assert instance_of(given_up) is None
+    assert timeline.read_evicted(0) is None  # which an empty table asks for
+
+
+def test_an_instance_that_no_checkpoint_has_is_called_unavailable() -> None:
+    timeline, _ = run_with_faults(2)
+    checkpoints = timeline.index.checkpoints
+    checkpoints.drop_before(checkpoints.last)
+    evidence, _ = finished(timeline.evidence(3))
+    assert explain_instance(evidence, 3).title.kind == "too old"
 
 
 @pytest.fixture
