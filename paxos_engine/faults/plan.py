@@ -1,9 +1,10 @@
 """`FaultPlan`: decides, for both drivers, which datagrams are dropped, duplicated or delayed.
 
-Faults are applied in this order: cut (partition or one-way cut), loss, duplicate, delay, reorder.
+Under a limited bandwidth, a datagram first waits on its sender's uplink (`wire/uplink.py`). Then
+faults are applied in this order: cut (partition or one-way cut), loss, duplicate, delay, reorder.
 Each copy of a duplicated datagram is delayed and reordered separately. Each directed link draws
 from a generator of its own, so that what happens on one link never changes what happens on another,
-and one seed gives one sequence of fates for each link. Datagrams that are already on their way are
+and one seed gives one sequence of fates for each link. Datagrams that have left the uplink are
 not affected by a change of the plan.
 """
 
@@ -12,9 +13,10 @@ from __future__ import annotations
 import random
 import threading
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import fields, replace
+from dataclasses import asdict, fields, replace
 from typing import Any, NamedTuple, TypeAlias
 
+from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 from paxos_engine.faults.rules import CALM, FaultRules, Link
 
@@ -40,6 +42,8 @@ class Fate(NamedTuple):
 
 
 UNTOUCHED = Fate("", (DatagramCopy(0.0),), untouched=True)
+
+_NO_FAULTS = {field.name: getattr(CALM, field.name) for field in fields(CALM)}
 
 
 class FaultPlan:
@@ -137,6 +141,27 @@ class FaultPlan:
             delays = {**self._rules.disk_delays, **dict.fromkeys(named, float(seconds))}
             self._replace(f"a sync of {', '.join(named)} takes {seconds:g} s", disk_delays=delays)
 
+    def set_bandwidth(
+        self, bytes_per_second: float | None, max_queued: int = DEFAULT_MAX_QUEUED
+    ) -> None:
+        """Limit how fast each node sends to other hosts.
+
+        Nodes with the same number, such as L1 and A1, count as one host. In a simulation they also
+        share the bandwidth, while each node of a running cluster has all of it.
+
+        Args:
+            bytes_per_second: the rate, which all receivers share. None ends the limit.
+            max_queued: how many datagrams may wait for each receiver. Further ones are lost.
+
+        Raises:
+            ValueError: the rate or the queue is below 1, or absurdly large.
+        """
+        if bytes_per_second is None:
+            self._replace("the bandwidth is unlimited", bandwidth=None)
+            return
+        bandwidth = Bandwidth(bytes_per_second, max_queued)
+        self._replace(f"bandwidth {bandwidth.describe()}", bandwidth=bandwidth)
+
     def set_everywhere(self, faults: LinkFaults) -> None:
         """Set the default faults, which apply to every link without an override."""
         self._replace(f"every link: {faults.describe()}", everywhere=_interned(faults))
@@ -172,12 +197,20 @@ class FaultPlan:
             self._replace(f"cut {sender} -> {to}", cuts=self._rules.cuts | {link})
 
     def heal(self) -> None:
-        """End every partition and cut; delays and losses stay."""
+        """End every partition and cut; delays, losses and the bandwidth stay."""
         self._replace("healed", groups=(), cuts=frozenset())
 
     def clear(self) -> None:
         """End all faults, of disks too."""
-        self._replace("all faults ended", **{f.name: getattr(CALM, f.name) for f in fields(CALM)})
+        self._replace("all faults ended", **_NO_FAULTS)
+
+    def clear_all_but_bandwidth(self) -> None:
+        """End all faults except a limit on the bandwidth."""
+        with self._lock:
+            if (bandwidth := self._rules.bandwidth) is None:
+                self.clear()
+            else:
+                self._replace("all other faults ended", **{**_NO_FAULTS, "bandwidth": bandwidth})
 
     # --- as data -------------------------------------------------------------------------
 
@@ -209,6 +242,7 @@ class FaultPlan:
             "cuts": [list(link) for link in sorted(rules.cuts)],
             "disk_delay": rules.disk_delay,
             **({"disk_delays": dict(rules.disk_delays)} if rules.disk_delays else {}),
+            **({"bandwidth": asdict(rules.bandwidth)} if rules.bandwidth else {}),
         }
 
     @classmethod
@@ -228,6 +262,7 @@ class FaultPlan:
                 cuts=frozenset(_checked_link(*_pair(link)) for link in raw["cuts"]),
                 disk_delay=float(raw.get("disk_delay", 0.0)),
                 disk_delays={str(n): float(s) for n, s in raw.get("disk_delays", {}).items()},
+                bandwidth=Bandwidth(**raw["bandwidth"]) if raw.get("bandwidth") else None,
             )
         except KeyError as error:
             raise ValueError(f"not a fault plan: {error} is missing") from error

@@ -9,6 +9,7 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
+from paxos_engine.faults.bandwidth import Bandwidth, host_of
 from paxos_engine.faults.profiles import PERFECT, PROFILES, LinkFaults
 
 Link: TypeAlias = tuple[str, str]
@@ -27,6 +28,7 @@ class _RecordedPlan(msgspec.Struct):
     cuts: frozenset[Link] = frozenset()
     disk_delay: float = 0.0
     disk_delays: dict[str, float] = {}
+    bandwidth: Bandwidth | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +42,7 @@ class FaultRules:
     disk_delay: float = 0.0  # seconds that a sync takes
     disk_delays: Mapping[str, float] = field(default_factory=dict)  # per-node overrides
     recorded_profile: str = field(default="", compare=False)  # its name in a trace
+    bandwidth: Bandwidth | None = None  # of each host
 
     @classmethod
     def from_trace(cls, plan: Mapping[str, Any]) -> FaultRules:
@@ -60,6 +63,7 @@ class FaultRules:
             disk_delay=recorded.disk_delay,
             disk_delays=recorded.disk_delays,
             recorded_profile=recorded.profile,
+            bandwidth=recorded.bandwidth,
         )
 
     @property
@@ -93,6 +97,10 @@ class FaultRules:
         """Return the faults of one direction of a link."""
         return self.links.get((sender, to), self.everywhere)
 
+    def is_limited(self, sender: str, to: str) -> bool:
+        """Return whether the bandwidth applies to a link, which it does between hosts."""
+        return self.bandwidth is not None and host_of(sender) != host_of(to)
+
     def disk_delay_of(self, node: str) -> float:
         """Return how many seconds a sync takes on the disk of one node."""
         return self.disk_delays.get(node, self.disk_delay)
@@ -111,8 +119,10 @@ class FaultRules:
         return ", ".join([self.profile, *partition, *self.describe_cuts_and_disks()])
 
     def describe_cuts_and_disks(self) -> list[str]:
-        """Return a phrase for each cut link and each slow disk."""
+        """Return a phrase for each cut link, the bandwidth and each slow disk."""
         parts = [f"cut {sender}->{to}" for sender, to in sorted(self.cuts)]
+        if self.bandwidth:
+            parts.append(f"bandwidth {self.bandwidth.describe()}")
         if self.disk_delay:
             parts.append(f"disks {self.disk_delay:g} s slow")
         parts += [f"disk of {node} {s:g} s slow" for node, s in sorted(self.disk_delays.items())]

@@ -163,13 +163,16 @@ class LaterActions:
 
 
 def _fault_actions(before: FaultRules, after: FaultRules) -> Iterator[str]:
-    """Yield the actions that change partitions, cuts and disks. Random faults are left out."""
+    """Yield the actions that turn `before` into `after`. Random faults are left out."""
     if not after.has_same_barriers(before):
         if before.is_partitioned:
             yield "heal"
         if after.groups:
             yield f"partition {after.groups_text}"
         yield from (f"cut {sender}->{to}" for sender, to in sorted(after.cuts))
+    if (limit := after.bandwidth) != before.bandwidth:
+        rate = f"{8 * limit.bytes_per_second:f} bit/s queue {limit.max_queued}" if limit else "off"
+        yield f"bandwidth {rate}"
     if after.disk_delay != before.disk_delay or after.disk_delays != before.disk_delays:
         yield f"slow-disks {after.disk_delay:f} s"
         for node, seconds in after.disk_delays.items():

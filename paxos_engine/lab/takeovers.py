@@ -114,6 +114,8 @@ class _RandomBranch:
         faults = self._lab.faults
         if faults.is_partitioned:
             yield "heal"
+        if faults.rules.bandwidth:
+            yield "bandwidth off"
         servers = (*self._leaders, *self._acceptors)
         yield from (f"recover {name}" for name in servers if self._lab.status(name) != "up")
         if delay := max(map(faults.disk_delay_of, servers)):

@@ -43,7 +43,11 @@ from paxos_engine.trace.event_text import LOSSES
 from paxos_engine.trace.value_text import text_of
 from paxos_engine.trace.wording import counted
 
-DELAYS: Final = {"hold": "it was held back", "delay": "it was delayed"}
+DELAYS: Final = {
+    "hold": "it was held back",
+    "delay": "it was delayed",
+    "queue": "it waited on a narrow link",
+}
 
 DOWN_REASONS: Final = frozenset({"failed", "paused", "crashed", "broken"})
 """The loss reasons that mean that the receiver was not up."""

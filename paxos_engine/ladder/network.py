@@ -55,6 +55,9 @@ def describe_change(before: FaultRules, after: FaultRules, nodes: Sequence[str],
         parts.append(f"network is {after.profile}")
     parts += _links(sorted(after.cuts - before.cuts), "cut", "{} cannot reach {} any more")
     parts += _links(sorted(before.cuts - after.cuts), "repaired", "{} reaches {} again")
+    if (limit := after.bandwidth) != before.bandwidth:
+        speed = f"limited to {limit.describe()}" if limit else "fast again"
+        parts.append(f"links are {speed}")
     if after.disk_delay != before.disk_delay:
         seconds = after.disk_delay
         parts.append(

@@ -279,6 +279,8 @@ def _restore(faults: FaultPlan, before: FaultRules) -> None:
     if not now.cuts:
         for sender, to in sorted(before.cuts):
             faults.cut(sender, to)
+    if before.bandwidth and not now.bandwidth:
+        faults.set_bandwidth(before.bandwidth.bytes_per_second, before.bandwidth.max_queued)
     if before.disk_delay and not now.disk_delay:
         faults.set_disk_delay(before.disk_delay)
     if not now.disk_delays:

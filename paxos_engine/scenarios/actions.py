@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
+from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth, parse_rate
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.rule_set import USER_CODE
 from paxos_engine.roles.clients.client import check_value
@@ -74,6 +75,14 @@ class SlowDisks:
 
 
 @dataclass(frozen=True, slots=True)
+class LimitBandwidth:
+    """Limit how fast each host sends; None ends the limit."""
+
+    bytes_per_second: float | None
+    max_queued: int = DEFAULT_MAX_QUEUED
+
+
+@dataclass(frozen=True, slots=True)
 class GiveUp:
     """Make a client stop retrying; its pending commands get an unknown outcome."""
 
@@ -112,9 +121,8 @@ class NetworkProfile:
 
 
 LabAction = PassTime | SwitchRules | NetworkProfile
-Action = (
-    Submit | NodeAction | Partition | Heal | Cut | SlowDisks | GiveUp | MessageAction | LabAction
-)
+FaultAction = Partition | Heal | Cut | SlowDisks | LimitBandwidth
+Action = Submit | NodeAction | FaultAction | GiveUp | MessageAction | LabAction
 
 NODE_VERBS: Final = {
     "fail": "fail",
@@ -280,6 +288,23 @@ def _slow_disks(rest: str) -> Action | None:
     return SlowDisks(seconds, tuple(parse_nodes(nodes)) if nodes else ())
 
 
+def _bandwidth(rest: str) -> Action | None:
+    text = " ".join(rest.split())
+    if text.lower() == "off":
+        return LimitBandwidth(None)
+    max_queued = DEFAULT_MAX_QUEUED
+    if queue := re.search(r" queue ([0-9]{1,9})$", text, re.IGNORECASE):
+        text = text[: queue.start()]
+        max_queued = int(queue[1])
+    if (rate := parse_rate(text)) is None:
+        return None
+    try:
+        Bandwidth(rate, max_queued)
+    except ValueError as error:
+        raise PatternError(str(error)) from error
+    return LimitBandwidth(rate, max_queued)
+
+
 def _give_up(rest: str) -> Action | None:
     clients = parse_nodes(rest) if rest.upper().startswith("C") else []
     return GiveUp(clients[0]) if len(clients) == 1 else None
@@ -332,6 +357,7 @@ _PARSERS: Final[dict[str, Callable[[str], Action | None]]] = {
     "heal": _heal,
     "cut": _cut,
     "slow-disks": _slow_disks,
+    "bandwidth": _bandwidth,
     "give-up": _give_up,
     "delay": _delay,
     "wait": partial(_pass_time, False),
@@ -350,6 +376,7 @@ USAGES: Final = {
     "heal": "heal",
     "cut": "cut NODE->NODE",
     "slow-disks": "slow-disks SECONDS [NODE,...]",
+    "bandwidth": "bandwidth NUMBER kbit/s|Mbit/s [queue DATAGRAMS], or bandwidth off",
     "give-up": "give-up CLIENT",
     "delay": "delay SECONDS KIND NODE->NODE [FIELD VALUE]...",
     **{verb: f"{verb} KIND NODE->NODE [FIELD VALUE]..." for verb in MESSAGE_VERBS},

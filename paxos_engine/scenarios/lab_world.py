@@ -100,6 +100,7 @@ class LabWorld(ScriptedWorld):
         self._sent = list(cut.sent)
         self.faults = FaultPlan.from_dict(cut.faults)
         self.faults.on_change = self._faults_changed
+        self._follow_bandwidth()
         self.cluster.written_off = cut.written_off
         self.cluster.disk_delay = self.faults.disk_delay
         self.cluster.slow_disks = {name: self.faults.disk_delay_of(name) for name in cut.nodes}
@@ -253,6 +254,8 @@ class LabWorld(ScriptedWorld):
     def _clear_queue(self) -> None:
         self._held += self._arriving()
         self._events.clear()
+        for uplink in self.uplinks.values():
+            uplink.clear()
         self._wakes.clear()
         self.steps.clear()
 
@@ -324,7 +327,11 @@ class LabWorld(ScriptedWorld):
         if self._network is None:
             self._automatic.extend(envelopes)
         else:
-            self._carry(self._network.fate(sender, to), sender, to, envelopes)
+            super()._dispatch(sender, to, envelopes)
+
+    def _cross(self, sender: str, to: str, envelopes: list[Envelope], delay: float) -> None:
+        assert self._network is not None, "messages travel only during `run-on`"
+        self._carry(self._network.fate(sender, to), sender, to, envelopes)
 
     def _arrive(self, to: str, envelopes: list[Envelope]) -> None:
         if self.node(to).status == "paused":

@@ -19,6 +19,7 @@ from paxos_engine.scenarios.actions import (
     Cut,
     GiveUp,
     Heal,
+    LimitBandwidth,
     MessageAction,
     NodeAction,
     Partition,
@@ -88,6 +89,8 @@ class ScriptedWorld(World):
         """Whether no message is in flight or waiting for an fsync."""
         if any(kind == "arrive" for _, _, kind, _ in self._events):
             return False
+        if any(uplink.next_departure is not None for uplink in self.uplinks.values()):
+            return False
         return not any(self.node(name).awaits_sync for name in self.cluster.servers)
 
     def settle(self) -> None:
@@ -112,7 +115,10 @@ class ScriptedWorld(World):
 
     def _arriving(self) -> list[Envelope]:
         arrivals = sorted(event for event in self._events if event[2] == "arrive")
-        return [envelope for *_, (_, envelopes) in arrivals for envelope in envelopes]
+        datagrams = [envelopes for *_, (_, envelopes) in arrivals]
+        for uplink in self.uplinks.values():
+            datagrams += [datagram.envelopes for datagram in uplink.queued]
+        return [envelope for envelopes in datagrams for envelope in envelopes]
 
     def publish(self, node: str, event: Event) -> None:
         """Add an event to the trace that no role has emitted."""
@@ -142,6 +148,8 @@ class ScriptedWorld(World):
                 else:
                     self.cluster.slow_disks.clear()
                     self._slow_disks(seconds)
+            case LimitBandwidth(bytes_per_second, max_queued):
+                self.faults.set_bandwidth(bytes_per_second, max_queued)
             case GiveUp(client=client):
                 self.cluster.call(client, GIVE_UP, self.now)
             case MessageAction():
@@ -300,9 +308,7 @@ class ScriptedWorld(World):
         """Return the most recent message rule that matches `envelope`, if any."""
         return next((t for t in self._message_rules if t.pattern.matches(envelope)), None)
 
-    def _dispatch(
-        self, sender: str, to: str, envelopes: list[Envelope], delay: float = 0.0
-    ) -> None:
+    def _cross(self, sender: str, to: str, envelopes: list[Envelope], delay: float) -> None:
         blocked = self.faults.fate(sender, to).lost
         if blocked:
             for envelope in envelopes:

@@ -6,9 +6,9 @@ import random
 from dataclasses import replace
 from typing import Final
 
+from paxos_engine.faults.bandwidth import BYTES_PER_MBIT, Bandwidth
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, SimulationPlan
-from paxos_engine.simulation.uplinks import BYTES_PER_MBIT, Bandwidth
 
 BURST_PROBABILITY: Final = 0.25
 THRIFTY_PROBABILITY: Final = 0.4

@@ -9,9 +9,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from paxos_engine.faults.bandwidth import Bandwidth
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.simulation.uplinks import BYTES_PER_MBIT, Bandwidth
 from paxos_engine.trace.wording import counted
 
 LATENCY: Final = (0.0002, 0.001)
@@ -60,7 +60,7 @@ class SimulationPlan:
         storm: the length of the fault period in seconds; then all recoverable faults heal.
         calm: the seconds allowed after healing for all commands to be answered.
         latency: the minimum and maximum one-way latency in seconds; unaffected by healing.
-        bandwidth: the limit of each host, if any; unaffected by healing.
+        bandwidth: the limit that the fault plan begins with, if any; unaffected by healing.
         heals_only_core: whether the faults outside a core stay (`core.py`).
     """
 
@@ -85,5 +85,5 @@ class SimulationPlan:
         if self.heals_only_core:
             network = "a network with lasting faults"
         if self.bandwidth is not None:
-            network += f" at {self.bandwidth.bytes_per_second / BYTES_PER_MBIT:g} Mbit/s"
+            network += f" at {self.bandwidth.describe()}"
         return ", ".join([*parts, network])

@@ -11,6 +11,7 @@ import random
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 
+from paxos_engine.faults.bandwidth import host_of
 from paxos_engine.faults.plan import Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.node.inputs import Input
@@ -20,7 +21,9 @@ from paxos_engine.roles.messages import Envelope
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
-from paxos_engine.simulation.uplinks import Uplink, host_of
+from paxos_engine.simulation.uplinks import Datagram, split_into_datagrams
+from paxos_engine.wire.codec import Codec
+from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, QUEUE_FULL, QUEUED, Uplink
 
 Sink = Callable[[Entry], None]
 
@@ -72,9 +75,8 @@ class World:
         self._base_faults = plan.faults  # restored when a slow link ends
         self.faults = FaultPlan(plan.seed)
         self.cluster = SimulatedNodes(plan.shape, self._publish, self._transmit, write)
-        self.uplinks: dict[str, Uplink] = {}  # by host
-        if plan.bandwidth is not None:
-            self.uplinks = {host_of(name): Uplink(plan.bandwidth) for name in self.cluster.nodes}
+        self.uplinks = {host_of(name): Uplink[Datagram]() for name in self.cluster.nodes}
+        self._codec = Codec("", b"")
         self._begin(command, **header)
 
     def _begin(self, command: str, **header: bool) -> None:
@@ -84,6 +86,8 @@ class World:
         self.faults.on_change = self._faults_changed
         if plan.faults != PERFECT:
             self.faults.set_everywhere(plan.faults)
+        if plan.bandwidth is not None:
+            self.faults.set_bandwidth(plan.bandwidth.bytes_per_second, plan.bandwidth.max_queued)
         for fault in plan.acts:
             self._schedule(fault.t, "act", fault)
         for ask in plan.asks:
@@ -124,7 +128,7 @@ class World:
     def heal(self) -> None:
         """End all faults and recover all nodes that can; deaf leaders stay cut off."""
         self._base_faults = PERFECT  # or a pending link repair would restore the faults
-        self.faults.clear()
+        self.faults.clear_all_but_bandwidth()
         self._cut_deaf_links()
         self.recover(self.cluster.servers)
 
@@ -245,26 +249,48 @@ class World:
     # --- the network ---------------------------------------------------------------------
 
     def _transmit(self, sender: str, to: str, envelopes: list[Envelope]) -> None:
-        if not self.uplinks or host_of(sender) == host_of(to):
-            self._carry(self.faults.fate(sender, to), sender, to, envelopes)
+        self._dispatch(sender, to, envelopes)
+
+    def _dispatch(
+        self, sender: str, to: str, envelopes: list[Envelope], delay: float = 0.0
+    ) -> None:
+        """Put messages on the network, behind the sender's uplink if the bandwidth is limited."""
+        if not self.faults.rules.is_limited(sender, to):
+            self._cross(sender, to, envelopes, delay)
             return
         uplink = self.uplinks[host_of(sender)]
-        dropped = uplink.enqueue(sender, to, envelopes, self.now)
-        self._carry(Fate("loss", ()), sender, to, dropped)
+        for size, part in split_into_datagrams(self._codec, sender, to, envelopes):
+            if not uplink.enqueue((sender, to), Datagram(part, delay), size, self.now):
+                self._carry(Fate(QUEUE_FULL, ()), sender, to, part)
         self._schedule_departure(uplink)
 
-    def _schedule_departure(self, uplink: Uplink) -> None:
+    def _schedule_departure(self, uplink: Uplink[Datagram]) -> None:
         if (t := uplink.next_departure) is not None:
             self._schedule(t, "depart", uplink)
 
-    def _depart(self, uplink: Uplink) -> None:
+    def _depart(self, uplink: Uplink[Datagram]) -> None:
         if uplink.next_departure != self.now:
             return  # stale: another connection has taken a share since
-        envelopes = uplink.depart(self.now)
+        (envelopes, delay), waited = uplink.depart()
         sender = envelopes[0].sender
         to = envelopes[0].to
-        self._carry(self.faults.fate(sender, to), sender, to, envelopes)
+        if waited >= MIN_REPORTED_WAIT:
+            for envelope in envelopes:
+                self._publish(to, Delayed(envelope.id, sender, QUEUED, waited))
+        self._cross(sender, to, envelopes, delay)
         self._schedule_departure(uplink)
+
+    def _follow_bandwidth(self) -> None:
+        """Give the uplinks the bandwidth of the fault plan."""
+        bandwidth = self.faults.rules.bandwidth
+        for uplink in self.uplinks.values():
+            if uplink.bandwidth != bandwidth:
+                uplink.set_bandwidth(bandwidth, self.now)
+                self._schedule_departure(uplink)
+
+    def _cross(self, sender: str, to: str, envelopes: list[Envelope], delay: float) -> None:
+        """Let messages that have left their host meet their fate. Only scenarios have a `delay`."""
+        self._carry(self.faults.fate(sender, to), sender, to, envelopes)
 
     def _carry(self, fate: Fate, sender: str, to: str, envelopes: list[Envelope]) -> None:
         if fate.lost:
@@ -300,6 +326,7 @@ class World:
             sink(entry)
 
     def _faults_changed(self, plan: dict[str, Any], reason: str) -> None:
+        self._follow_bandwidth()
         self._publish("network", FaultsChanged(plan, reason))
 
     def _schedule(self, t: float, kind: str, payload: Any) -> None:

@@ -108,10 +108,17 @@ LOSSES: Final = {
     "cut": "the link is cut",
     "partition": "the network is split",
     "loss": "the network dropped it",
+    "queue full": "the sender's link was full",
     "drop": "the scenario dropped it",
     **dict.fromkeys(("failed", "crashed", "broken"), "the node is down"),
 }
 """Why a message was lost, by the reason in the event."""
+
+_DELAYS: Final = {
+    "hold": "held back",
+    "queue": "leaving a narrow link after {:.3f} s",
+    "delay": "delayed by {:.3f} s",
+}
 
 GAP_VALUES: Final = {
     "no-op": "a no-op",
@@ -336,7 +343,7 @@ def _worded_fields(event: ev.Event) -> dict[str, Any]:
         case ev.Lost(reason=reason):
             return {"reason": LOSSES.get(reason, reason)}
         case ev.Delayed(by=by, seconds=seconds):
-            return {"delay": "held back" if by == "hold" else f"delayed by {seconds:.3f} s"}
+            return {"delay": _DELAYS.get(by, _DELAYS["delay"]).format(seconds)}
         case ev.GapFilled(outcome=outcome):
             return {"outcome": GAP_VALUES.get(outcome, outcome)}
         case ev.Waiting(count=count):

@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.roles.events import Overflowed, Refused
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.wire.codec import MAX_DATAGRAM, Codec, payload_of
-from paxos_engine.wire.delay_queue import DelayQueue
 from paxos_engine.wire.fields import WireError
 from paxos_engine.wire.fragments import FRAGMENT_MARKER, Address, Reassembler, split_datagram
+from paxos_engine.wire.injector import FaultInjector
 from paxos_engine.wire.sender import PublishEvent, Sender
 
 if TYPE_CHECKING:
@@ -232,18 +232,18 @@ class MessagePump(Sender):
     def _transmit(self, to: str, data: bytes, ids: range) -> None:
         address = self._peers.get(to)
         if address is None:
-            self._lose(to, ids, f"no node {to} is known")
+            self.lose(to, ids, f"no node {to} is known")
             return
         self.bytes_sent += len(data)
         try:
             for fragment in split_datagram(data, self._max_send_bytes):
                 self._sock.sendto(fragment, address)
         except OSError as error:
-            self._lose(to, ids, f"the system refused it: {error.strerror}")
+            self.lose(to, ids, f"the system refused it: {error.strerror}")
 
 
 class AdversarialMessagePump(MessagePump):
-    """A pump that loses, duplicates, delays and reorders the datagrams that it sends.
+    """A pump that throttles, loses, duplicates, delays and reorders the datagrams that it sends.
 
     A delayed datagram waits until the node's loop calls `tick`, and later ones may overtake it.
 
@@ -267,30 +267,17 @@ class AdversarialMessagePump(MessagePump):
     ) -> None:
         super().__init__(name, sock, codec, peers, publish)
         self.plan = plan
-        self._delayed = DelayQueue()
+        self._injector = FaultInjector(self, self._transmit)
 
     @property
     def deadline(self) -> float | None:
         """When the next delayed datagram is due."""
-        return self._delayed.deadline
+        return self._injector.deadline
 
     def tick(self, now: float) -> None:
         """Send the delayed datagrams that are due, and report what the kernel has dropped."""
-        if self._delayed.deadline is not None:
-            for datagram in self._delayed.pop_due(now):
-                self._transmit(datagram.to, datagram.data, datagram.ids)
+        self._injector.release(self.plan, now)
         super().tick(now)
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
-        fate = self.plan.fate(self.name, to)
-        if fate.untouched:
-            self._transmit(to, data, ids)
-        elif fate.lost:
-            self._lose(to, ids, fate.lost)
-        else:
-            for position, copy in enumerate(fate.copies):
-                self._count_copy(to, ids, copy, is_duplicate=position > 0)
-                if copy.delay > 0:
-                    self._delayed.add(now + copy.delay, to, data, ids)
-                else:
-                    self._transmit(to, data, ids)
+        self._injector.send(self.plan, to, data, ids, now)

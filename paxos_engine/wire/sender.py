@@ -52,7 +52,7 @@ class Sender:
                     else:
                         self._publish_sent(publish, to, batches[to][done : done + count])
                     if len(data) > MAX_DATAGRAM:
-                        self._lose(to, ids, f"too large: {len(data):,} bytes fit no datagram")
+                        self.lose(to, ids, f"too large: {len(data):,} bytes fit no datagram")
                     else:
                         self._dispatch(to, data, ids, now)
                 done += count
@@ -72,13 +72,21 @@ class Sender:
     def _id(self, number: int) -> str:
         return f"{self.name}.{number}"
 
-    def _lose(self, to: str, ids: range, reason: str) -> None:
+    def lose(self, to: str, ids: range, reason: str) -> None:
+        """Count and trace the loss of the messages numbered `ids`."""
         self.counts["lost"] += len(ids)
         if self._publish is not None:
             for number in ids:
                 self._publish(to, Lost(self._id(number), self.name, reason))
 
-    def _count_copy(self, to: str, ids: range, copy: DatagramCopy, *, is_duplicate: bool) -> None:
+    def note_delay(self, to: str, ids: range, by: str, seconds: float) -> None:
+        """Count and trace a delay of the messages numbered `ids`."""
+        self.counts["delayed"] += len(ids)
+        if self._publish is not None:
+            for number in ids:
+                self._publish(to, Delayed(self._id(number), self.name, by, seconds))
+
+    def note_copy(self, to: str, ids: range, copy: DatagramCopy, *, is_duplicate: bool) -> None:
         """Count and trace a copy of a datagram, if it is a duplicate or delayed."""
         is_delayed = copy.delay > 0
         if is_duplicate:

@@ -6,6 +6,8 @@ from contextlib import closing
 from types import SimpleNamespace
 from unittest.mock import Mock
 
+import pytest
+
 from paxos_engine.distributed.process.pump import ZmqPump
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.faults.profiles import LinkFaults
@@ -16,24 +18,26 @@ from tests.wire.network import Net, beat
 FAULTS = LinkFaults(loss=0.2, duplicate=0.3, reorder=0.3, gap=0.2)
 
 
-def send_heartbeats(pump):
-    """Send heartbeats to A1 under `FAULTS`; return the pump's deadline after each."""
+def send_heartbeats(pump, bandwidth):
+    """Send heartbeats to A2 under `FAULTS`; return the pump's deadline after each."""
     pump.plan = FaultPlan(4)
     pump.plan.set_everywhere(FAULTS)
+    pump.plan.set_bandwidth(bandwidth, max_queued=3)
     deadlines = []
     for number in range(40):
         now = number / 10
         pump.tick(now)
-        pump.send({"A1": [Outgoing("A1", beat(number), 0)]}, now)
+        pump.send({"A2": [Outgoing("A2", beat(number), 0)]}, now)
         deadlines.append(pump.deadline)
     pump.tick(100.0)
     return deadlines
 
 
-def test_both_pumps_lose_duplicate_and_delay_the_same_messages(monkeypatch):
+@pytest.mark.parametrize("bandwidth", [None, 500])
+def test_both_pumps_lose_duplicate_and_delay_the_same_messages(bandwidth, monkeypatch):
     dialer = Mock()
     monkeypatch.setattr("paxos_engine.distributed.process.pump.Dialer", lambda *_: dialer)
-    spec = SimpleNamespace(fingerprint="test", nodes={"L1": None, "A1": None}, leaders=("L1",))
+    spec = SimpleNamespace(fingerprint="test", nodes={"L1": None, "A2": None}, leaders=("L1",))
     spec.listen_address = Mock()
     spec.local_address = Mock()
     published = []
@@ -47,11 +51,13 @@ def test_both_pumps_lose_duplicate_and_delay_the_same_messages(monkeypatch):
         disks=SimpleNamespace(header=lambda: b""),
     )
     with closing(Net(adversarial=True)) as net:
-        assert send_heartbeats(pump) == send_heartbeats(net.pumps["L1"])
-        over_udp = net.settle("A1")
+        assert send_heartbeats(pump, bandwidth) == send_heartbeats(net.pumps["L1"], bandwidth)
+        over_udp = net.settle("A2")
     over_zmq = []
     for call in dialer.send.call_args_list:
-        over_zmq += net.codec.decode(*call.args, "A1")
+        over_zmq += net.codec.decode(*call.args, "A2")
     assert over_zmq == over_udp
     assert published == net.published
     assert {type(event) for _, event in published} == {Sent, Lost, Duplicated, Delayed}
+    reasons = {event.reason for _, event in published if isinstance(event, Lost)}
+    assert ("queue full" in reasons) == bool(bandwidth)

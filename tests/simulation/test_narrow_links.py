@@ -16,16 +16,13 @@ from paxos_engine.roles.events import Answered, Sent
 from paxos_engine.roles.messages import (
     Accept,
     CatchUpReply,
-    Envelope,
     Promise,
     Reply,
     Request,
     SnapshotChunk,
 )
-from paxos_engine.roles.values import Command
 from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.trial import run_plan
-from paxos_engine.simulation.uplinks import Bandwidth, Uplink
 
 LARGE = write_of(40_000)
 REVISION_3 = EarlierConfig(leaders=3, acceptors=3, revision=3)
@@ -56,19 +53,6 @@ class CountingWorld(NarrowWorld):
         assert self.run(self.now + 60, lambda: logs[0].state == logs[1].state)
 
 
-def test_connections_share_an_uplink_and_a_full_queue_drops() -> None:
-    uplink = Uplink(Bandwidth(40_000, max_queued=2))
-    request = Request(Command("C1", 1, LARGE))
-    to_l2 = [Envelope(f"C1.{n}", "C1", "L2", request) for n in (1, 2, 3)]
-    assert uplink.enqueue("C1", "L2", to_l2, 0.0) == to_l2[2:]
-    assert not uplink.enqueue("C1", "L3", [Envelope("C1.4", "C1", "L3", request)], 0.5)
-    departures = {}
-    while (t := uplink.next_departure) is not None:
-        [envelope] = uplink.depart(t)
-        departures[envelope.id] = round(t, 1)
-    assert departures == {"C1.1": 1.5, "C1.4": 2.5, "C1.2": 3.0}
-
-
 @pytest.mark.parametrize(
     ("mbit", "size", "count"),
     [(2, 20, 300), (2, 1_000, 30), (2, 40_000, 1), (2, 40_000, 10), (100, 40_000, 40)],
@@ -87,7 +71,7 @@ def test_that_holds_under_every_option(option) -> None:
 def test_that_holds_on_a_link_that_was_wide_until_now() -> None:
     world = NarrowWorld(1_000)
     needed = world.bytes_for(LARGE, 20)
-    world.uplinks = {host: Uplink(Bandwidth(1_250_000)) for host in world.uplinks}
+    world.faults.set_bandwidth(1_250_000)
     assert world.bytes_for(LARGE, 20) <= 1.5 * needed
 
 
@@ -137,7 +121,7 @@ def test_a_leader_that_catches_up_gets_each_page_about_once(snapshot_every, kind
     for key in range(12):
         world.bytes_for(f"set k{key} {'x' * 31_000}", 1)
     world.run(world.now + 2)
-    world.uplinks = {host: Uplink(Bandwidth(75_000)) for host in world.uplinks}
+    world.faults.set_bandwidth(75_000)
     world.do("recover", "L1")
     world.until_level("L1", "L3")
     assert 12 <= world.sent[kind] <= 18

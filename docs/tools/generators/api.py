@@ -45,7 +45,10 @@ MEMBERS: Final = {
     "ClusterConfig": "explain",
     "ClusterView": "apply apply_all advance copy acceptors primaries gaps open_gaps log",
     "Evidence": "",
-    "FaultPlan": "set_profile partition cut heal set_disk_delay clear describe to_dict from_dict",
+    "FaultPlan": (
+        "set_profile partition cut heal set_bandwidth set_disk_delay clear describe to_dict"
+        " from_dict"
+    ),
     "Lab": """single from_cluster from_past from_recording from_scenario note do choices pending
         submit take_over history primary status unanswered now chosen focus acceptors
         acceptor_changes violations linearizability undo redo rewind go_to branch branches switch

@@ -18,8 +18,8 @@ from paxos_engine.roles.effects import Outgoing
 from paxos_engine.roles.events import Refused
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.wire.codec import MAX_DATAGRAM, Codec
-from paxos_engine.wire.delay_queue import DelayQueue
 from paxos_engine.wire.fields import WireError
+from paxos_engine.wire.injector import FaultInjector
 from paxos_engine.wire.sender import PublishEvent, Sender
 
 MAX_PEER_MESSAGE_BYTES: Final = MAX_HEADER_BYTES + MAX_DATAGRAM + 64
@@ -59,7 +59,7 @@ class ZmqPump(Sender):
         # CURVE authenticates the sender, so the datagram's own MAC needs no secret.
         super().__init__(name, Codec(spec.fingerprint, key.public), publish)
         self.plan: FaultPlan | None = None  # the faults to inject
-        self._delayed = DelayQueue()
+        self._injector = FaultInjector(self, self._transmit)
         self.bytes_sent = 0
         self.blocked: tuple[str, ...] = ()  # the nodes that the fault plan cuts off
         self.heard_at: dict[str, float] = {}  # by peer
@@ -83,7 +83,7 @@ class ZmqPump(Sender):
     @property
     def deadline(self) -> float | None:
         """When the next delayed datagram is due."""
-        return self._delayed.deadline
+        return self._injector.deadline
 
     def fileno(self) -> int:
         """Return the socket's descriptor. It is edge-triggered, so prefer to poll `socket`."""
@@ -138,8 +138,8 @@ class ZmqPump(Sender):
 
     def tick(self, now: float) -> None:
         """Send the delayed datagrams that are due."""
-        for datagram in self._delayed.pop_due(now):
-            self._outbox.append((datagram.to, datagram.data, datagram.ids))
+        if self.plan is not None:
+            self._injector.release(self.plan, now)
         if self._outbox:
             self._flush_outbox()
 
@@ -174,18 +174,13 @@ class ZmqPump(Sender):
 
     def _dispatch(self, to: str, data: bytes, ids: range, now: float) -> None:
         """Queue a datagram, with the same faults as in `AdversarialMessagePump`."""
-        fate = None if self.plan is None else self.plan.fate(self.name, to)
-        if fate is None or fate.untouched:
-            self._outbox.append((to, data, ids))
-        elif fate.lost:
-            self._lose(to, ids, fate.lost)
+        if self.plan is None:
+            self._transmit(to, data, ids)
         else:
-            for position, copy in enumerate(fate.copies):
-                self._count_copy(to, ids, copy, is_duplicate=position > 0)
-                if copy.delay > 0:
-                    self._delayed.add(now + copy.delay, to, data, ids)
-                else:
-                    self._outbox.append((to, data, ids))
+            self._injector.send(self.plan, to, data, ids, now)
+
+    def _transmit(self, to: str, data: bytes, ids: range) -> None:
+        self._outbox.append((to, data, ids))
 
     def _flush_outbox(self) -> None:
         self._flush_events()
@@ -194,5 +189,5 @@ class ZmqPump(Sender):
             if to in self._peers and self._peers[to].send(header + data):
                 self.bytes_sent += len(data)
             else:
-                self._lose(to, ids, "unreachable")
+                self.lose(to, ids, "unreachable")
         self._outbox.clear()
