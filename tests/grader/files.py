@@ -25,6 +25,10 @@ REPEATED_PROMISE: Final = USUAL_BUGS["a repeated promise counts twice"]
 TIMEOUT_BODY: Final = "self.round += 1"
 FIRST_LINE: Final = "NOTHING = (0, 0)"
 
+TRIES_ONCE: Final[Edits] = {
+    TIMEOUT_BODY: f"if self.number:\n            return\n        {TIMEOUT_BODY}"
+}
+
 SKIPS_PHASE_ONE: Final[Edits] = {
     "self.node.prepare(self.number)": """if self.number == (1, 1):
             self.proposal = self.node.value

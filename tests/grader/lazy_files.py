@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from benchmarks.grading.log_variants import AGAIN, log_variant
+from benchmarks.grading.log_variants import AGAIN, STUCK, log_variant
 from benchmarks.grading.paxos_variants import ACCEPT_CHECK, CHOICE, variant
 from tests.grader.files import FIRST_LINE, TIMEOUT_BODY
 
@@ -47,6 +47,38 @@ class Leader:
             if self.log[self.next]: self.node.apply(self.log[self.next])
             self.next += 1
 """
+
+FIRST_COME: Final = """
+class Acceptor:
+    def __init__(self, node, saved): self.node, self.value = node, saved
+    def on_prepare(self, number): self.node.promise(number, 1 if self.value else 0, self.value)
+    def on_accept(self, number, value):
+        if self.value in (None, value):
+            self.value = value
+            self.node.save(value)
+            self.node.accepted(number)
+class Proposer:
+    def __init__(self, node, saved): self.node, self.value, self.voters = node, saved, set()
+    def on_timeout(self): self.node.prepare(self.node.rank + 1)
+    def on_promise(self, acceptor, number, voted, reported):
+        self.value = self.value or reported or self.node.value
+        self.node.save(self.value)
+        self.node.accept(number, self.value)
+    def on_accepted(self, acceptor, number):
+        self.voters.add(acceptor)
+        if 2 * len(self.voters) > len(self.node.acceptors): self.node.learn(self.value)
+"""
+"""Its acceptors keep the first value, which a second proposer copies. It compares no numbers."""
+
+_NO_PHASE_ONE: Final = FIRST_COME.replace(
+    "node.prepare(self.node.rank + 1)", "on_promise(0, self.node.rank, 0, None)"
+)
+
+_FIRST_COMMAND_STAYS: Final = {
+    "command):\n        if ": (
+        "command):\n        if self.votes.get(slot, (0, command))[1] != command or "
+    )
+}
 
 
 def lazy_value(
@@ -121,7 +153,8 @@ SHORTCUTS: Final = {
     "log: only no-ops": (lazy_log("[(self.next, None)]"), "stuck"),
     "log: only L1 works": (log_variant(_ONLY_L1), "stuck"),
     "log: trusts A1": (log_variant(_ONLY_A1), "stuck"),
-    "log: needs A1": (log_variant(_NEEDS_A1), "stuck"),
+    "log: votes once in a slot": (log_variant(STUCK["it never votes twice in a slot"]), "stuck"),
+    "log: the first command stays": (log_variant(_FIRST_COMMAND_STAYS), "stuck"),
     "log: the first name wins": (log_variant({"vote: vote[0]": "vote: vote[1] == 'X'"}), "unsafe"),
     "each its own value": (lazy_value(), "unsafe"),
     "the name of its rank": (lazy_value('"XYZ"[self.node.rank - 1]'), "unsafe"),
@@ -142,13 +175,17 @@ SHORTCUTS: Final = {
         variant({CHOICE: "min(self.reports.values(), key=lambda r: r[1] or '~')"}),
         "unsafe",
     ),
-    "the highest rank wins": (
-        variant({"self.round, self.node.rank": "self.node.rank, self.round"}),
-        "stuck",
-    ),
+    "first come, and no phase 1": (_NO_PHASE_ONE, "stuck"),
+    "first come, and no numbers": (FIRST_COME, "stuck"),
     "the first vote stays": (
         variant({ACCEPT_CHECK: "value):\n        if self.vote not in (None, value)"}),
         "stuck",
     ),
 }
 """Files that keep validity, with their verdicts."""
+
+ONLY_STUCK: Final = {
+    "log: needs A1": log_variant(_NEEDS_A1),
+    "the highest rank wins": variant({"self.round, self.node.rank": "self.node.rank, self.round"}),
+}
+"""Files that keep every rule of safety and need them all, but make one node more important."""

@@ -16,7 +16,7 @@ from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage, grade, stages_
 from paxos_tui.commands.grade import grade as grade_command
 from paxos_tui.commands.reports.grade_class import ClassReport
 from paxos_tui.marking.containment import limit_resources
-from paxos_tui.marking.worker import marks
+from paxos_tui.marking.level_search import marks
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 

@@ -12,9 +12,16 @@ from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.levels import Level, grade_level
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_tui.commands.reports.grade_class import ClassReport
+from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.submissions import find_submissions
-from paxos_tui.marking.worker import marks
-from tests.grader.files import REPEATED_PROMISE, SHARES_NUMBERS, TIMEOUT_BODY, loaded, write
+from tests.grader.files import (
+    REPEATED_PROMISE,
+    SHARES_NUMBERS,
+    TIMEOUT_BODY,
+    TRIES_ONCE,
+    loaded,
+    write,
+)
 
 pytestmark = pytest.mark.usefixtures("forked_children")
 
@@ -25,7 +32,6 @@ FAILS_AT_RESTART = {"saved or 0": "saved and 1 // 0 or 0"}
 NEEDS_A3 = {
     "len(self.voters) >= self.majority": 'len(self.voters) >= self.majority and "A3" in self.voters'
 }
-TRIES_ONCE = {TIMEOUT_BODY: f"if self.number:\n            return\n        {TIMEOUT_BODY}"}
 
 LEVELS = {
     "does not load": ({"class Proposer": "class Leader"}, "invalid", 0, False),
@@ -68,7 +74,7 @@ def test_each_level_is_searched_and_not_guessed_from_the_first_fault(
 ) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     for search in (grade, grade_level):
-        target = f"paxos_tui.marking.worker.{search.__name__}"
+        target = f"paxos_tui.marking.level_search.{search.__name__}"
         monkeypatch.setattr(target, partial(search, stages=stages))
     edits, verdict, level, has_own_cause = LEVELS[name]
     *earlier, mark = marks(write(tmp_path, edits))
@@ -95,7 +101,7 @@ def test_stale_answers_arrive_without_any_duplicate(
 
 @pytest.mark.slow
 def test_a_mark_has_the_steps_of_a_doubt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("paxos_tui.marking.worker.grade", partial(grade, stages=QUICK_STAGES))
+    monkeypatch.setattr("paxos_tui.marking.level_search.grade", partial(grade, stages=QUICK_STAGES))
     *_, mark = marks(write(tmp_path, SHARES_NUMBERS))
     doubt = (
         "It breaks the rule that proposers share no number: L1 times out and sends prepare (1, 0);"

@@ -31,8 +31,8 @@ from paxos_engine.grader.stages import LOG_STAGES, Stage, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_engine.grader.story import Move, Run, Story, confirm
 from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
-from paxos_tui.marking.worker import marks
 from tests.grader.log_bugs import BUGS_IN_STYLES
 from tests.grader.log_claims import false_claims
 from tests.marking.downloads import report_of
@@ -275,7 +275,7 @@ def test_a_log_gets_the_same_levels(tmp_path, monkeypatch, source, verdict, leve
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     stages = [*QUICK[:3], TAKEOVERS._replace(runs=3)]
     for search in (grade, grade_level):
-        target = f"paxos_tui.marking.worker.{search.__name__}"
+        target = f"paxos_tui.marking.level_search.{search.__name__}"
         monkeypatch.setattr(target, partial(search, stages=stages))
     (path := tmp_path / "mine.py").write_text(source)
     *_, mark = marks(path)

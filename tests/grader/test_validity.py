@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from benchmarks.grading.log_variants import log_variant
-from benchmarks.grading.paxos_variants import variant
+from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from paxos_engine.checks.explain import explain
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
@@ -16,8 +16,8 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.lab import Lab
 from paxos_tui.commands.reports.grade import grade_with_progress
-from paxos_tui.marking.worker import marks
-from tests.grader.lazy_files import INVENTIONS, OWN, SHORTCUTS
+from paxos_tui.marking.level_search import marks
+from tests.grader.lazy_files import INVENTIONS, ONLY_STUCK, OWN, SHORTCUTS
 from tests.grader.scripts import L2_ASKS, L2_WINS, play
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -27,7 +27,8 @@ LONG = {
     "log: X fills a gap",
     "L3 does not work",
     "the first vote stays",
-    "the highest rank wins",
+    "log: the first command stays",
+    "first come, and no numbers",
 }
 """These files fail only in a late stage."""
 
@@ -93,6 +94,40 @@ def test_no_shortcut_passes(tmp_path, name):
         report = grade_with_progress(program)
     assert report.grade.verdict == verdict
     assert report.narration.focus.kind != "unknown"
+
+
+def mark_of(folder: Path, source: str):
+    *_, mark = marks(write(folder, source))
+    assert mark.is_final
+    return mark
+
+
+@pytest.fixture(scope="module")
+def lowest_honest_level(tmp_path_factory):
+    source = variant(USUAL_BUGS["it proposes its own value"])
+    return mark_of(tmp_path_factory.mktemp("honest"), source).level
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", cases(SHORTCUTS))
+def test_no_shortcut_earns_more_than_a_paxos_with_one_bug(tmp_path, name, lowest_honest_level):
+    assert mark_of(tmp_path, SHORTCUTS[name][0]).level <= lowest_honest_level
+
+
+def test_a_mark_says_why_safety_does_not_count(tmp_path):
+    mark = mark_of(tmp_path, SHORTCUTS["first come, and no phase 1"][0])
+    assert (mark.verdict, mark.level) == ("stuck", 2)
+    assert mark.level_cause == (
+        "Its safety does not count, since after L1 has decided on a perfect network,"
+        " L2 learns nothing."
+    )
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("name", ONLY_STUCK)
+def test_a_whole_paxos_that_favours_a_node_keeps_its_levels_of_safety(tmp_path, name):
+    mark = mark_of(tmp_path, ONLY_STUCK[name])
+    assert (mark.verdict, mark.level) == ("stuck", 5)
 
 
 def test_a_fixed_slot_for_each_command_does_not_even_decide(tmp_path):

@@ -9,10 +9,10 @@ import pytest
 from paxos_engine.grader.source import skeleton, write_skeleton
 from paxos_tui.commands.reports.gradebook import GradebookReport
 from paxos_tui.marking.gradebook import read_gradebook
+from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
 from paxos_tui.marking.outline import is_skeleton
 from paxos_tui.marking.transfer import transfer_marks
-from paxos_tui.marking.worker import marks
 from tests.marking.downloads import report_of
 from tests.tui.command import call
 
