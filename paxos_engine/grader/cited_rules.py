@@ -12,6 +12,7 @@ class CodeRule(StrEnum):
     """What a node's code has to do in order to keep the rules of the proof."""
 
     VOTE_PROMISES = "accepting a number promises it"
+    VOTES_AGAIN = "an acceptor may vote again under a higher number, also for another value"
     REPORTS_HIGHEST = "a promise reports the vote with the highest number"
     TAKES_HIGHEST = "the reported value with the highest number is proposed"
     MAJORITY_PROMISES = "a majority promises a number before a value is proposed under it"

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
+from paxos_engine.grader.messages import NO_OP, TIMEOUT
 from paxos_engine.grader.narration import Focus, Narration
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.steps import ACCEPTOR
@@ -28,10 +29,8 @@ class CitedLesson(NamedTuple):
     kinds: tuple[str, ...] = ()
 
 
-_FIRST: Final = CitedLesson("1", "two-phases", "Agree on one value")
-
 LESSONS: Final = (
-    _FIRST,
+    CitedLesson("1", "two-phases", "Agree on one value", rules=(LogRule.VOTES,)),
     CitedLesson("2", "majority", "A majority is enough", kinds=("large quorum",)),
     CitedLesson(
         "3",
@@ -51,17 +50,11 @@ LESSONS: Final = (
         "5",
         "replace",
         "Accepted is not chosen",
-        rules=(Rule.REQUESTED_VALUE, LogRule.REQUESTED_COMMAND),
+        rules=(Rule.REQUESTED_VALUE, LogRule.REQUESTED_COMMAND, CodeRule.VOTES_AGAIN),
         kinds=("none proposed",),
     ),
     CitedLesson("6", "highest", "Two reports", rules=(Rule.ALLOWED_VALUE, CodeRule.TAKES_HIGHEST)),
-    CitedLesson(
-        "7",
-        "stale-accept",
-        "A message from the past",
-        rules=(Rule.KEEPS_PROMISE, LogRule.VOTES),
-        kinds=("accept refused",),
-    ),
+    CitedLesson("7", "stale-accept", "A message from the past", rules=(Rule.KEEPS_PROMISE,)),
     CitedLesson(
         "7b",
         "vote-promises",
@@ -84,6 +77,7 @@ LESSONS: Final = (
             "stale vote",
             "kept promise",
             "kept vote",
+            "not counted",
         ),
     ),
     CitedLesson(
@@ -117,6 +111,8 @@ LESSONS: Final = (
     CitedLesson("16", "retry", "Pay only once", rules=(LogRule.APPLIES_ONCE,)),
 )
 
+_BY_ID: Final = {lesson.id: lesson for lesson in LESSONS}
+
 _LOST_IN_CRASH: Final = ("forgotten", "not saved", "saved late", "saved early", "not restored")
 """The kinds of cause that blame a save or a restart."""
 
@@ -124,6 +120,9 @@ _LOST_IN_CRASH: Final = ("forgotten", "not saved", "saved late", "saved early", 
 def lesson_for(narration: Narration) -> CitedLesson | None:
     """Return the lesson about a story's cause. An error that breaks no rule of Paxos has none."""
     focus = narration.focus
+    is_stuck = narration.story.fault is Fault.STUCK
+    if is_stuck and (name := _lesson_about_stall(narration)):
+        return _BY_ID[name]
     breached = narration.breach.rule if narration.breach else None
     rule = _rule_about_crashes(focus) or focus.rule or breached
     by_kind = [lesson for lesson in LESSONS if focus.kind in lesson.kinds]
@@ -131,7 +130,38 @@ def lesson_for(narration: Narration) -> CitedLesson | None:
     if fitting := by_kind or by_rule:
         return fitting[0]
     # Any other stall lacks a message of the two phases.
-    return _FIRST if narration.story.fault is Fault.STUCK else None
+    return _BY_ID["two-phases"] if is_stuck else None
+
+
+def _lesson_about_stall(narration: Narration) -> str:
+    """Return the id of the lesson about what has come before a stall, or "".
+
+    A story has no needless steps, so an earlier attempt in it has a part in the stall.
+    """
+    focus = narration.focus
+    *earlier, last = (
+        move.message for move in narration.moves[: focus.step] if move.node == focus.node
+    )
+    match focus.kind:
+        case "silent" if TIMEOUT in earlier:
+            return "duel"
+        case "prepare refused" if any(message.has_number for message in earlier):
+            return "adopt"
+        case "no accept" if any(message.reports_vote for message in (*earlier, last)):
+            return "adopt"
+        case "not applied":
+            return _lesson_about_next_slot(narration)
+    return ""
+
+
+def _lesson_about_next_slot(narration: Narration) -> str:
+    """Return the id of the lesson about the no-op or repeat that has stopped a leader, or ""."""
+    applied = narration.applied[narration.focus.node]
+    log = [chosen[0] if chosen else "" for chosen in narration.slots.values()]
+    rest = log[log.index(applied[-1]) + 1 :] if applied else log
+    if rest[:1] == [NO_OP]:
+        return "gap"
+    return "retry" if rest and rest[0] in applied else ""
 
 
 def _rule_about_crashes(focus: Focus) -> CodeRule | None:

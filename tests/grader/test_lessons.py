@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.grading.log_variants import UNSAFE, log_variant
-from benchmarks.grading.paxos_variants import variant
+from benchmarks.grading.log_variants import STUCK, UNSAFE, log_variant
+from benchmarks.grading.paxos_variants import ACCEPT_CHECK, PREPARE_CHECK, variant
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
 from paxos_engine.grader.lessons import LESSONS
@@ -16,7 +16,8 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import Grade
 from paxos_tui.commands.reports.grade import GradeReport, grade_with_progress
 from paxos_tui.course.pages import pseudocode
-from tests.grader.files import loaded
+from tests.grader.files import TRIES_ONCE, loaded
+from tests.grader.lazy_files import SHORTCUTS
 from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
 from tests.tui.lessons import COURSE
 from tests.tui.vocabulary import introduction_of
@@ -32,6 +33,7 @@ STATEMENTS = {
     Rule.LEARNS_CHOSEN: "learns a value only after a majority has voted for that proposal",
     Rule.OWN_NUMBERS: "no two leaders share a number",
     CodeRule.VOTE_PROMISES: "an acceptor that votes also raises its promise to that number",
+    CodeRule.VOTES_AGAIN: "an acceptor may vote again under a higher number",
     CodeRule.REPORTS_HIGHEST: "reports the acceptor's last vote: its number and its value",
     CodeRule.TAKES_HIGHEST: "takes the value with the highest number",
     CodeRule.MAJORITY_PROMISES: "proposes only after a majority has promised its number",
@@ -55,7 +57,7 @@ STATEMENTS = {
     LogRule.PROPOSES: "propose its command in the next free instance",
     LogRule.FINISHES: "propose the highest-numbered reported value, or else a no-op",
     LogRule.OUTBIDS: "tries again with a higher number",
-    LogRule.VOTES: "vote, unless you have promised a higher number",
+    LogRule.VOTES: "votes for it, unless it has promised a higher number",
 }
 """The words in which its lesson states each rule."""
 
@@ -130,12 +132,52 @@ MISTAKES = {
     "log: an old vote": (log_variant(UNSAFE["an old vote counts"]), "duplicate"),
 }
 
+STOPS_AT_REPORT = {
+    "self.proposal = value or": "if value: return\n            self.proposal = value or"
+}
+
+STALLS = {
+    "votes only once": (variant({ACCEPT_CHECK: f"{ACCEPT_CHECK} or self.vote"}), "replace"),
+    "refuses what it has promised": (
+        variant({ACCEPT_CHECK: ACCEPT_CHECK.replace("<", "<=")}),
+        "two-phases",
+    ),
+    "never answers an accept": (variant({"self.node.accepted(number)": "pass"}), "two-phases"),
+    "never answers a prepare": (variant({"self.node.promise(": "print("}), "two-phases"),
+    "tries only once": (variant(TRIES_ONCE), "duel"),
+    "never tries": (SHORTCUTS["only L1 works"][0], "two-phases"),
+    "promises nothing after a vote": (
+        variant({PREPARE_CHECK: f"{PREPARE_CHECK} or self.vote"}),
+        "adopt",
+    ),
+    "never proposes": (variant({"self.node.accept(": "print("}), "two-phases"),
+    "gives up at a report": (variant(STOPS_AT_REPORT), "adopt"),
+    "log: votes once in a slot": (SHORTCUTS["log: votes once in a slot"][0], "replace"),
+    "log: the first command stays": (SHORTCUTS["log: the first command stays"][0], "replace"),
+    "log: stops at a no-op": (log_variant(STUCK["a no-op stops it"]), "gap"),
+    "log: stops at a repeat": (log_variant(STUCK["it stops at a repeat"]), "retry"),
+}
+
 
 @pytest.mark.usefixtures("forked_children")
 @pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("name", MISTAKES)
 def test_the_lesson_is_about_the_mistake_and_not_its_symptom(tmp_path: Path, name: str) -> None:
     source, lesson = MISTAKES[name]
-    (tmp_path / "mine.py").write_text(source)
-    with Program(tmp_path / "mine.py") as program:
-        assert grade_with_progress(program).as_data()["story"]["lesson"] == lesson
+    assert cited_lesson(tmp_path, source) == lesson
+
+
+@pytest.mark.usefixtures("forked_children")
+@pytest.mark.quick_one_in(len(STALLS))
+@pytest.mark.parametrize("name", STALLS)
+def test_a_stuck_file_is_sent_to_the_lesson_that_does_what_it_refuses(
+    tmp_path: Path, name: str
+) -> None:
+    source, lesson = STALLS[name]
+    assert cited_lesson(tmp_path, source) == lesson
+
+
+def cited_lesson(folder: Path, source: str) -> str | None:
+    (folder / "mine.py").write_text(source)
+    with Program(folder / "mine.py") as program:
+        return grade_with_progress(program).as_data()["story"]["lesson"]

@@ -18,6 +18,7 @@ from paxos_engine.grader.blame.execution_trace import (
 )
 from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
 from paxos_engine.grader.blame.statements import is_attribute
+from paxos_engine.grader.cited_rules import CodeRule
 from paxos_engine.grader.messages import (
     TIMEOUT,
     Kind,
@@ -250,7 +251,8 @@ def _bound_by_vote(evidence: Evidence, stall: Cause, trace: ExecutionTrace) -> C
         noted |= changed_by(trace.of(earlier.step))
     tests = [point for point in points if point.statement.is_condition]
     readers = (trace.reader(test, noted) for test in tests[::-1])
-    return stall._replace(text=text, lines=lines_of(*readers, last_test(points), *points[-1:]))
+    lines = lines_of(*readers, last_test(points), *points[-1:])
+    return stall._replace(text=text, lines=lines, rule=CodeRule.VOTES_AGAIN)
 
 
 def _with_promise(evidence: Evidence, stall: Cause) -> Cause:

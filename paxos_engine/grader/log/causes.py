@@ -252,9 +252,15 @@ def _refused(evidence: Evidence, accept: Sent, step: int) -> Cause:
         text = f"{accept.node} keeps proposing under {number_text(number)}"
         text += f", although {acceptor} has promised a higher number"
         return Cause(accept.step, "low number", text, (), LogRule.OUTBIDS)
-    text = f"{acceptor} does not vote for slot {accept.message.slot} under {number_text(number)}"
-    rule = LogRule.VOTES
-    return Cause(step, "accept refused", text, (), rule)
+    slot = accept.message.slot
+    text = f"{acceptor} does not vote for slot {slot} under {number_text(number)}"
+    votes = evidence.sent("accepted", node=acceptor)
+    earlier = [vote.message for vote in votes if vote.step < step and vote.message.slot == slot]
+    if not earlier:
+        return Cause(step, "accept refused", text, (), LogRule.VOTES)
+    text += f", where it has voted for {_command_text(earlier[-1].value)}"
+    text += f" under {number_text(earlier[-1].number)}"
+    return Cause(step, "accept refused", text, (), CodeRule.VOTES_AGAIN)
 
 
 def _kind_of(broken: Rule | Fault) -> str:
