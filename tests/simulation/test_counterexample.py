@@ -23,9 +23,9 @@ COMMAND = Command("C1", 1, "x")
         ("L2", Accept(TWO, 1, COMMAND, 0), None, "L1 hears L2 propose under 1.L2"),
         (
             *("C1", Request(COMMAND), Prepare(ONE, 1, 1, 1)),
-            "L1 is asked by C1, prepares 1.L1 once more, for instance 1 alone",
+            "L1 is asked by C1 for x, prepares 1.L1 once more, for instance 1 alone",
         ),
-        ("C1", Request(COMMAND), Heartbeat(ONE, 0), "L1 is asked by C1, leads under 1.L1"),
+        ("C1", Request(COMMAND), Heartbeat(ONE, 0), "L1 is asked by C1 for x, leads under 1.L1"),
     ],
 )
 def test_a_turn_is_told(sender: str, heard: Message, answer: Message | None, said: str) -> None:

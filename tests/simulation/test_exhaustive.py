@@ -83,14 +83,14 @@ def test_a_shortest_path_reads_step_by_step() -> None:
     lines = tell_path(path)
     assert lines[0] == "L1 prepares 1.L1"
     assert lines[1] == "A1 promises 1.L1 to L1 with nothing accepted"
-    assert lines[4] == "L1 is asked by C1, proposes C1's command under 1.L1"
+    assert lines[4] == "L1 is asked by C1 for X, proposes X under 1.L1"
     assert lines[-1].startswith("L2 hears the votes of")
 
 
 def test_a_path_says_when_a_node_crashes() -> None:
     crash = searched("forget-promises")[1].path
     assert crash is not None
-    assert "A1 crashes and comes back, accepts C1's command under 1.L1" in tell_path(crash)
+    assert "A1 crashes and comes back, accepts X under 1.L1" in tell_path(crash)
 
 
 def test_breadth_first_no_state_before_the_violation_breaks_agreement() -> None:

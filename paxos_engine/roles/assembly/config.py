@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from paxos_engine.roles.acceptor import PAGE_BYTES, PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
@@ -52,11 +52,14 @@ class ProtocolConfig(Parameters):
         rules: the classes that implement the protocol.
         run: a suffix that makes client ids unique across runs on the same log; may be empty.
         page_bytes: the approximate limit on value bytes in one page of a promise.
+        paired_clients: whether each client begins with an open session, and asks the leader of its
+            own rank first. Their commands then compete for instance 1.
     """
 
     rules: Rules = RIGHT
     run: str = ""
     page_bytes: int = PAGE_BYTES
+    paired_clients: bool = field(default=False, kw_only=True)
 
     @property
     def classes(self) -> Rules:
@@ -90,10 +93,12 @@ class ProtocolConfig(Parameters):
         rng = random.Random(f"{self.seed}/{name}/{incarnation}")
         if name in self.client_names:
             client = f"{name}-{self.run}" if self.run else name
+            rank = self.client_names.index(name) + 1 if self.paired_clients else 0
             return rules.client(
                 name,
-                self.leader_names,
+                (*self.leader_names[rank:], *self.leader_names[:rank]),  # it asks the last first
                 rng,
+                session=paired_session(rank) if self.paired_clients else 0,
                 retry_after=self.timing.retry_after,
                 room=self.room,
                 client=client,
@@ -111,4 +116,12 @@ class ProtocolConfig(Parameters):
             phase_one=rules.phase_one,
         )
         leader.snapshot_tracker.write_off(written_off)
+        if self.paired_clients:
+            for rank, client in enumerate(self.client_names, 1):
+                leader.log.open_initial_session(client, paired_session(rank))
         return leader
+
+
+def paired_session(rank: int) -> int:
+    """Return the id of a paired client's session: an instance that its short run never reaches."""
+    return 1_000_000 + rank

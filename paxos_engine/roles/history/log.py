@@ -147,9 +147,9 @@ class ReplicatedLog:
         self._extend_prefix()
         return True
 
-    def open_initial_session(self, client: str) -> None:
-        """Open session 0 without using an instance, for single-instance Paxos."""
-        self._sessions.open(client, 0)
+    def open_initial_session(self, client: str, session: int = 0) -> None:
+        """Open a session without using an instance, for single-instance Paxos."""
+        self._sessions.open(client, session)
 
     def reply(self, command: Command) -> tuple[int, str] | None:
         """Return the cached (instance, result) of an applied command, or None."""

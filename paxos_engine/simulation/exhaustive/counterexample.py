@@ -15,7 +15,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.events import Entry, Header
 from paxos_engine.roles.messages import Envelope, Message
-from paxos_engine.roles.values import ProposalNumber, Value, commands_of
+from paxos_engine.roles.values import NOOP, ProposalNumber, Value, commands_of
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
 from paxos_engine.simulation.exhaustive.steps import (
     Deliver,
@@ -23,13 +23,12 @@ from paxos_engine.simulation.exhaustive.steps import (
     Packet,
     RoleSteps,
     SearchInput,
+    command_of,
 )
 from paxos_engine.simulation.input_log import InputLog
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleReplayer, ScheduleStep
-
-CLIENT_FAILOVER_SECONDS: Final = 10.0
-"""Time after which a client is certain to have retried with the next leader."""
+from paxos_engine.trace.value_text import text_of
 
 STEP_SECONDS: Final = 1e-6
 """Time between replayed steps, short enough that no timer fires."""
@@ -38,13 +37,14 @@ STEP_SECONDS: Final = 1e-6
 class PathTurn(NamedTuple):
     """One node's turn in a counterexample: its inputs in order, and the messages it sent.
 
-    An echo sends a message without changing the node's state.
+    An echo sends a message without changing the node's state. Only the final turns have `learned`.
     """
 
     node: str
     inputs: tuple[SearchInput, ...]
     sent: tuple[Packet, ...] = ()
     is_echo: bool = False
+    learned: Value | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,7 +134,8 @@ class _PathBuilder:
         voters = self._moves.votes_by_number(self._state)[number]
         vote = msg.Accepted(number, ((1, 1),))
         received = self._moves.votes_to_learn(number, value, voters)
-        return PathTurn(leader, (*inputs, *(Deliver(voter, vote) for voter in received)))
+        inputs += [Deliver(voter, vote) for voter in received]
+        return PathTurn(leader, tuple(inputs), learned=value)
 
     def _remembers(self, leader: str, accept: msg.Accept) -> bool:
         """Return whether `leader` still holds `accept` as its proposal for that number."""
@@ -202,9 +203,8 @@ def tell_path(path: Counterexample) -> list[str]:
 
 
 def _format_value(value: Value) -> str:
-    """Describe a value by the clients that submitted it."""
-    owners = dict.fromkeys(f"{command.client}'s command" for command in commands_of(value))
-    return " and ".join(owners) or "the no-op"
+    contents = dict.fromkeys(text_of(command.value) for command in commands_of(value))
+    return " and ".join(contents) or "the no-op"
 
 
 def _format_turn(turn: PathTurn) -> str:
@@ -228,8 +228,8 @@ def _format_input(item: SearchInput, node: str) -> str:
             return f"hears {sender} lead under {number}"
         case Deliver(sender=sender, message=msg.Accept(number=number)) if node.startswith("L"):
             return f"hears {sender} propose under {number}"
-        case Deliver(sender=sender, message=msg.Request()):
-            return f"is asked by {sender}"
+        case Deliver(sender=sender, message=msg.Request(command=command)):
+            return f"is asked by {sender} for {_format_value(command)}"
         case _:
             return ""
 
@@ -270,7 +270,8 @@ def _format_learning(turn: PathTurn) -> str:
     votes = [x.sender for x in delivered if isinstance(x.message, msg.Accepted)]
     number = next(x.message.number for x in delivered if isinstance(x.message, msg.Accepted))
     noun = "a vote" if len(votes) == 1 else "the votes"
-    return f"{turn.node} hears {noun} of {' and '.join(votes)} for {number}, and learns its value"
+    learned = _format_value(turn.learned or NOOP)
+    return f"{turn.node} hears {noun} of {' and '.join(votes)} for {number}, and learns {learned}"
 
 
 class ReplayedPath(NamedTuple):
@@ -298,32 +299,33 @@ def play_path(path: Counterexample, command: str = "") -> ReplayedPath:
     replayer = ScheduleReplayer(plan, (entries.append,), command, input_log.write)
     replayer.run(list(_steps(path)), lambda: False)
     entries.append(input_log.entry(entries[-1].seq + 1, entries[-1].t, plan.shape))
+    broken = dict.fromkeys(violation.rule for violation in check_entries(entries).violations)
+    return ReplayedPath(entries, list(broken))
+
+
+def check_entries(entries: Sequence[Entry]) -> SafetyChecker:
+    """Return a checker that has observed a replayed path."""
     header = entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
     checker = SafetyChecker.of(header)
     for entry in entries[1:]:
         checker.observe(entry)
-    broken = dict.fromkeys(violation.rule for violation in checker.violations)
-    return ReplayedPath(entries, list(broken))
+    return checker
 
 
 def _steps(path: Counterexample) -> Iterator[ScheduleStep]:
     config = path.bounds.shape
-    start = 0.0
-    for position, client in enumerate(config.client_names, 1):
-        # A client tries the last leader first, then the others in order. Let each client time out
-        # until it has sent its request to its own leader.
-        yield ScheduleStep("ask", 0.0, 0.0, client, (f"of {client}",))
-        for turns in range(1, position % len(config.leader_names) + 1):
-            t = turns * CLIENT_FAILOVER_SECONDS
-            start = max(start, t)
-            yield ScheduleStep("turn", t, t, client)
-    clock = (start + STEP_SECONDS * count for count in range(1, 1_000_000))
+    clock = (STEP_SECONDS * count for count in range(1, 1_000_000))
     for node in (*config.leader_names, *config.acceptor_names):
         t = next(clock)
         yield ScheduleStep("turn", t, t, node)
+    waiting = set(config.client_names)
     for turn in (*path.turns, *path.learning):
         for item in turn.inputs:
+            if isinstance(item, Deliver) and item.sender in waiting:
+                waiting.remove(item.sender)
+                t = next(clock)
+                yield ScheduleStep("ask", t, t, item.sender, (command_of(turn.node).value,))
             yield from _step(turn.node, item, next(clock))
 
 

@@ -28,7 +28,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cache
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.leader import PaxosLeader
@@ -51,8 +51,14 @@ from paxos_engine.simulation.exhaustive.steps import (
     PacketTable,
     RoleSteps,
     SearchInput,
+    SearchRefused,
     request_of,
 )
+from paxos_engine.simulation.variant_quorums import require_counted_quorums
+
+MAX_SILENT_STEPS: Final = 50
+MAX_SILENT_STATES: Final = 3_000
+"""Limits on one turn, far above those of the built-in rules. A variant's counter has no end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +96,7 @@ class Bounds:
             phase1=self.phase1,
             phase2=self.phase2,
             rules=self.rules,
+            paired_clients=True,
         )
 
 
@@ -112,7 +119,7 @@ class Moves:
 
     A cluster state is a tuple of interned ids. With `symmetric`, the acceptor ids are sorted. This
     is sound because acceptors differ only in name, no leader state between turns names an acceptor
-    (asserted with `RoleSteps.is_symmetric`), and an acceptor's messages are part of its state.
+    (checked with `RoleSteps.is_symmetric`), and an acceptor's messages are part of its state.
     Permuting acceptors thus preserves turns and verdicts, and one state per orbit suffices (Clarke,
     Enders, Filkorn, Jha: "Exploiting Symmetry in Temporal Logic Model Checking").
 
@@ -123,6 +130,7 @@ class Moves:
 
     def __init__(self, bounds: Bounds, symmetric: bool = True) -> None:
         config = bounds.shape
+        require_counted_quorums(config)
         self.bounds = bounds
         self.shape = config
         self.symmetric = symmetric
@@ -154,6 +162,14 @@ class Moves:
         ]
         acceptor = self._node_states.intern(NodeState(self.acceptor_steps.start, 0))
         return (self._leaders.intern(tuple(leaders)), *[acceptor] * len(self.shape.acceptor_names))
+
+    def require_equal_acceptors(self) -> None:
+        """Raise `SearchRefused` unless the first acceptor stood for all in the steps so far."""
+        if self.bounds.rules.acceptor is RIGHT.acceptor:
+            return
+        for name in self.shape.acceptor_names[1:]:
+            if not self.acceptor_steps.acts_like(self._steps(name)):
+                raise SearchRefused(f"{name} behaves unlike {self.acceptor_steps.name}")
 
     def canonical(self, state: State) -> State:
         """Return the representative of `state` under permutations of the acceptors."""
@@ -311,9 +327,8 @@ class Moves:
         outcomes, _ = self._turns(steps, node, inputs)
         found: dict[int, tuple[SearchInput, ...]] = {}
         for successor in self._without_subsumed(steps, outcomes, inputs):
-            assert steps.is_symmetric(successor.state), (
-                "a leader between turns knows acceptors by name"
-            )
+            if not steps.is_symmetric(successor.state):
+                raise SearchRefused("its leaders remember acceptors by name")
             new = list(self._leaders[leaders])
             new[leader_index] = self._node_states.intern(successor)
             found[self._leaders.intern(tuple(new))] = outcomes[successor]
@@ -377,6 +392,8 @@ class Moves:
                 elif successor not in silent:
                     silent.add(successor)
                     todo.append((successor, (*consumed, item)))
+            if len(consumed) > MAX_SILENT_STEPS or len(silent) > MAX_SILENT_STATES:
+                raise SearchRefused(f"the state of {steps.name} grows with each repeated message")
         return outcomes, silent
 
     def _within_bounds(self, steps: RoleSteps, node: NodeState, item: SearchInput) -> bool:

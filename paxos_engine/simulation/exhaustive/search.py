@@ -21,6 +21,8 @@ MAX_STATES: Final = 3_000_000
 PROGRESS_EVERY: Final = 256
 """Number of states expanded between progress callbacks."""
 
+_INTERRUPTED: Final = "it was interrupted"
+
 ProgressCallback: TypeAlias = Callable[[int, int], None]
 """Called with the number of states found so far and the current depth in turns."""
 
@@ -48,6 +50,11 @@ class Searched:
     seconds: float
     unfinished: str = ""
     path: Counterexample | None = None
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Whether a KeyboardInterrupt ended the search."""
+        return self.unfinished == _INTERRUPTED
 
     @property
     def verdict(self) -> str:
@@ -83,6 +90,9 @@ class Search:
 
         Args:
             told: the progress callback.
+
+        Raises:
+            ValueError: the rules tell acceptors apart, or have states without end.
         """
         began = time.monotonic()
         bad = None
@@ -90,7 +100,7 @@ class Search:
         try:
             bad, unfinished = self._search(told)
         except KeyboardInterrupt:
-            unfinished = "it was interrupted"
+            unfinished = _INTERRUPTED
         steps = [*self.moves.leader_steps, self.moves.acceptor_steps]
         return Searched(
             self.bounds,
@@ -125,6 +135,7 @@ class Search:
                         next_level.append(successor)
             level = next_level
             self.depth += bool(level)
+        moves.require_equal_acceptors()
         return None, ""
 
     def _path_to(self, state: State) -> list[State]:

@@ -12,7 +12,7 @@ from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.assembly.clone import clone
-from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.assembly.config import ProtocolConfig, paired_session
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope, Message
@@ -30,8 +30,15 @@ FROZEN_TIME: Final = 0.0
 ACCEPTORS: Final = "acceptors"
 LEADERS: Final = "leaders"
 
+VALUES: Final = "XYZUVWRST"
+"""The value that each leader is asked for, by rank."""
+
 
 T = TypeVar("T")
+
+
+class SearchRefused(ValueError):
+    """The rules break an assumption of the exhaustive search; the text says which."""
 
 
 class Packet(NamedTuple):
@@ -59,8 +66,9 @@ SearchInput: TypeAlias = Deliver | LocalEvent
 
 
 def command_of(leader: str) -> Command:
-    """Return the first command of a leader's client, which opens a session."""
-    return Command(f"C{leader[1:]}", 0, "open session")
+    """Return the first command of a leader's client: X for L1, Y for L2, and so on."""
+    rank = int(leader[1:])
+    return Command(f"C{rank}", 1, VALUES[rank - 1], oldest=1, session=paired_session(rank))
 
 
 def instance_about(message: Message) -> int | None:
@@ -184,6 +192,16 @@ class RoleSteps:
             cached = self._check_symmetric(state)
             self._symmetric_cache[state] = cached
         return cached
+
+    def acts_like(self, other: RoleSteps) -> bool:
+        """Return whether `other` sends the same messages in every step computed so far."""
+        counterparts = {self.start: other.start}
+        for (state, item), (successor, sent) in self._steps.items():
+            other_successor, other_sent = other.step(counterparts[state], item)
+            if other_sent != sent:
+                return False
+            counterparts.setdefault(successor, other_successor)
+        return True
 
     def _check_symmetric(self, state: int) -> bool:
         names = self._config.acceptor_names

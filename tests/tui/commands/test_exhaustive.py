@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import judge_trace
+from paxos_engine import Lab, judge_trace
 from paxos_tui.commands.reports.exhaustive import _violated
 from paxos_tui.commands.reports.explore_text import WIDTH
 from tests.tui.command import call
@@ -34,12 +34,23 @@ def test_a_wrong_rule_is_shown_step_by_step_and_recorded(tmp_path: Path) -> None
     assert "two values are learned after 12 turns" in out
     assert "The path, and how two leaders then learn:" in out
     assert "  1. L1 prepares 1.L1" in out
-    assert " 14. L2 hears the votes of A1 and A1 for 1.L2, and learns its value" in out
+    assert " 14. L2 hears the votes of A1 and A1 for 1.L2, and learns Y" in out
     assert max(map(len, out.replace(str(file), "").splitlines())) <= WIDTH
     judgement = judge_trace(file)
     assert judgement.verdict == "violated"
     assert judgement.violations[0].rule in out
     assert judgement.header.command.startswith("paxos-tui explore --exhaustive")
+
+
+def test_the_picture_of_a_path_has_the_values_x_and_y_and_no_detour(tmp_path: Path) -> None:
+    file = str(tmp_path / "path.jsonl")
+    call("explore", "--exhaustive", "--rounds", "1", "--rule", "accept-below", "--record", file)
+    ladder = call("replay", file, "--ladder", "--width", "200").stdout
+    assert "accept #1 X 1.L1" in ladder
+    assert "accept #1 Y 1.L2" in ladder
+    assert "session" not in ladder
+    assert "request again" not in ladder
+    assert Lab.from_recording(file).violations
 
 
 def test_a_path_that_is_longer_than_the_search_went_says_why() -> None:
