@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
-from paxos_engine.roles.assembly.rule_set import USER_CODE, RuleSet
+from paxos_engine.roles.assembly.rule_set import USER_CODE, RuleSet, is_variant_name
 from paxos_engine.scenarios.actions import Action, SwitchRules
 from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
 
@@ -283,3 +283,13 @@ class Scenario:
     def code_line(self) -> int | None:
         """The line of the first step that switches to the user's code, if one does."""
         return next((step.line for step in self.steps if SwitchRules(USER_CODE) in step.do), None)
+
+    @property
+    def variant_lines(self) -> dict[str, int]:
+        """The variants that its steps switch to, each with the line of such a step."""
+        return {
+            action.name: step.line
+            for step in self.steps
+            for action in step.do
+            if isinstance(action, SwitchRules) and is_variant_name(action.name)
+        }

@@ -6,6 +6,7 @@ while they run: after its first copy a node was 10% slower, and a view 25%.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from inspect import get_annotations
 from types import FunctionType
@@ -18,16 +19,33 @@ MISSING: Final = object()
 
 _CLASS_LEVEL_TYPES: Final = (FunctionType, property)
 
+_OWN_PACKAGES: Final = frozenset({"paxos_engine", "paxos_tui", "msgspec", *sys.stdlib_module_names})
+
 _cache: Final[dict[type[Any], Sequence[str]]] = {}
+_user_cache: Final[dict[type[Any], Sequence[str]]] = {}
 
 
 def attributes_of(obj: object) -> Sequence[str]:
-    """Return the object's attributes that `__init__` assigns or its class annotates."""
-    cached = _cache.get(type(obj))
-    if cached is None:
-        cached = _find_attributes(obj)
-        _cache[type(obj)] = cached
-    return cached
+    """Return the object's attributes that `__init__` assigns or its class annotates.
+
+    A user's class may assign attributes anywhere, so its objects are asked for their `__dict__`.
+    """
+    kind = type(obj)
+    cached = _cache.get(kind)
+    if cached is not None:
+        return cached
+    if kind not in _user_cache:
+        if not is_user_class(kind):
+            _cache[kind] = _find_attributes(obj)
+            return _cache[kind]
+        _user_cache[kind] = _find_attributes(obj)
+    return list(dict.fromkeys((*_user_cache[kind], *getattr(obj, "__dict__", ()))))
+
+
+def is_user_class(kind: type[Any]) -> bool:
+    """Return whether a class or one of its bases comes from neither this program nor Python."""
+    modules = (base.__module__ for base in kind.__mro__)
+    return any(module.partition(".")[0] not in _OWN_PACKAGES for module in modules)
 
 
 def _find_attributes(obj: object) -> Sequence[str]:

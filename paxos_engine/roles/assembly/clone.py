@@ -52,12 +52,13 @@ def clone(obj: T, shared: Iterable[object] = ()) -> T:
     return copied
 
 
-def clone_replacing(obj: T, replacements: Mapping[Any, Any]) -> T:
+def clone_replacing(obj: T, replacements: Mapping[Any, Any], fresh: Iterable[object] = ()) -> T:
     """Return a deep copy in which the classes and quorums in `replacements` are exchanged.
 
     An object of a replaced class gets the new class, and so does an attribute that holds the class.
+    Attributes that only the new class has are copied from the object of that class in `fresh`.
     """
-    copied: T = _ReplacingCopier(replacements).copy(obj)
+    copied: T = _ReplacingCopier(replacements, fresh).copy(obj)
     return copied
 
 
@@ -118,8 +119,9 @@ class _Copier:
 class _ReplacingCopier(_Copier):
     """A copier that exchanges classes and quorums; see `clone_replacing`."""
 
-    def __init__(self, replacements: Mapping[Any, Any]) -> None:
+    def __init__(self, replacements: Mapping[Any, Any], fresh: Iterable[object]) -> None:
         super().__init__({})
+        self._fresh = {type(obj): obj for obj in fresh}
         self._replacements = replacements
 
     def _copy_object(self, obj: Any) -> Any:
@@ -127,12 +129,22 @@ class _ReplacingCopier(_Copier):
         new = copy(obj) if isinstance(obj, Struct) else object.__new__(kind)
         self._memo[id(obj)] = new
         for name in attributes_of(obj):
+            if not (kind.__dictoffset__ or hasattr(kind, name)):
+                continue  # the new class has slots, and none for this attribute of the old one
             value = getattr(obj, name, MISSING)
             if isinstance(value, type | Quorums):
                 setattr(new, name, self._replacements.get(value, value))
             elif value is not MISSING:
                 setattr(new, name, self.copy(value))
+        if kind is not type(obj) and kind in self._fresh:
+            self._add_attributes(new, self._fresh[kind])
         return new
+
+    def _add_attributes(self, new: object, fresh: object) -> None:
+        copier = _Copier({id(fresh): new})
+        for name in attributes_of(fresh):
+            if hasattr(fresh, name) and not hasattr(new, name):
+                setattr(new, name, copier.copy(getattr(fresh, name)))
 
 
 def _all_immutable(items: Iterable[Any]) -> bool:
