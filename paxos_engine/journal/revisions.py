@@ -1,7 +1,7 @@
 """Earlier revisions of the protocol. A recording is replayed under the revision that wrote it.
 
 Like a wrong rule, each is a subclass of the roles. It undoes the changes of the next revision.
-Revision 3 needs none, because it differs only in the parameters that `EarlierConfig` sets.
+Revisions 3 and 4 need none, because they differ only in the parameters that `EarlierConfig` sets.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from paxos_engine.roles.new_disks.disks import DiskTable
 FIRST_REVISION: Final = 1
 """The protocol up to version 0.3.0, whose recordings name no revision."""
 
-CURRENT_REVISION: Final = 4
+CURRENT_REVISION: Final = 5
 
 
 class ForgetfulSender(SnapshotSender):
@@ -90,6 +90,8 @@ class EarlierConfig(ProtocolConfig):
     eager_bytes: int = field(default=ALWAYS_EAGER, kw_only=True)
     polls_peers: bool = field(default=False, kw_only=True)
     final_veto: bool = field(default=False, kw_only=True)
+    # The behaviour up to revision 4.
+    strict_elections: bool = field(default=False, kw_only=True)
 
     @property
     def classes(self) -> Rules:

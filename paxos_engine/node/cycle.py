@@ -11,9 +11,9 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Protocol
 
-from paxos_engine.roles.effects import Effects, Outgoing, Role
+from paxos_engine.roles.effects import Effects, Outgoing, Role, earliest
 from paxos_engine.roles.events import Delivered, Event, Synced, TimerRanOut
-from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.messages import Envelope, Prepare
 from paxos_engine.roles.network.coalesce import coalesce_outbox
 from paxos_engine.storage.disk import Disk
 
@@ -67,10 +67,17 @@ class NodeCycle:
         self.awaits_sync = False  # the outbox depends on records that are not durable yet
         self._compact = False  # whether the role has asked to replace the WAL by a checkpoint
         self._outbox: dict[str, list[Outgoing]] = defaultdict(list)
+        self._prepares_expire_at: float | None = None  # of those in the outbox; see `Effects`
+        self._flush_at: float | None = None  # set if the outbox waits only for the next turn
         self._sync_after = sync_after
         self._disk = disk
         self._transport = transport
         self._publish = publish
+
+    @property
+    def deadline(self) -> float | None:
+        """When a turn is needed to sync or to send; None if nothing waits."""
+        return self.sync_at if self._flush_at is None else earliest((self._flush_at, self.sync_at))
 
     def resume(self, other: NodeCycle) -> None:
         """Copy the sync state and the outbox of `other`, to continue from a checkpoint."""
@@ -79,6 +86,8 @@ class NodeCycle:
         self._mark = other._mark
         self._unsynced = other._unsynced
         self._compact = other._compact
+        self._prepares_expire_at = other._prepares_expire_at
+        self._flush_at = other._flush_at
         for to, batch in other._outbox.items():
             self._outbox[to] = batch.copy()
 
@@ -127,6 +136,8 @@ class NodeCycle:
                 self.sync_at = None
         if effects.compact:
             self._compact = True
+        if effects.prepares_expire_at is not None:
+            self._prepares_expire_at = effects.prepares_expire_at
         for outgoing in effects.messages:
             outgoing.cause = cause
             self._outbox[outgoing.to].append(outgoing)
@@ -140,6 +151,7 @@ class NodeCycle:
         Raises:
             DiskFailure: the write or fsync failed; no message that depends on it was sent.
         """
+        self._flush_at = None
         if not self.awaits_sync:
             self._flush_outbox(now)
         if self._unsynced and self.sync_at is None:
@@ -150,7 +162,10 @@ class NodeCycle:
             self.sync_at = now + wait
         if self.sync_at is not None and now >= self.sync_at:
             self._sync()
-            self._flush_outbox(now)
+            if self._prepares_expire_at is not None and self._disk.kind == "disk":
+                self._flush_at = now  # a real sync blocks, so only the next turn knows the time
+            else:
+                self._flush_outbox(now)
 
     def _sync(self) -> None:
         written = self._disk.sync()
@@ -162,6 +177,10 @@ class NodeCycle:
 
     def _flush_outbox(self, now: float) -> None:
         """Send the outbox, whose records must be durable, then compact the WAL if requested."""
+        if self._prepares_expire_at is not None:
+            if now >= self._prepares_expire_at:
+                self._drop_prepares()
+            self._prepares_expire_at = None
         if self._outbox:
             outbox = coalesce_outbox(self._outbox)
             self._outbox.clear()
@@ -172,3 +191,9 @@ class NodeCycle:
             self._compact = False
             self._disk.replace(self.role.checkpoint())
             self.disk_results.append(0)
+
+    def _drop_prepares(self) -> None:
+        for to, batch in list(self._outbox.items()):
+            batch[:] = [outgoing for outgoing in batch if type(outgoing.message) is not Prepare]
+            if not batch:
+                del self._outbox[to]

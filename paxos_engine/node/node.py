@@ -123,7 +123,7 @@ class Node:
         """The time of the next timer or sync; None if there is none or the node is down."""
         if self.status != "up":
             return None
-        return earliest((self.role.deadline, self._cycle.sync_at))
+        return earliest((self.role.deadline, self._cycle.deadline))
 
     @property
     def awaits_sync(self) -> bool:
@@ -418,7 +418,7 @@ class Node:
         cycle.end_turn(now)
         if self._was_joining:
             self._was_joining = self.is_joining
-        return earliest((deadline, cycle.sync_at))
+        return earliest((deadline, cycle.deadline))
 
     def _drop_messages(self, envelopes: Iterable[Envelope]) -> None:
         """Consume and drop the messages; any left in the inbox would trigger another turn."""

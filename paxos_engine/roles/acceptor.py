@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
-from typing import Final, NamedTuple
+from typing import Final
 
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.effects import (
@@ -31,6 +31,7 @@ from paxos_engine.roles.events import (
     Refused,
     Rejected,
 )
+from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.messages import (
     KINDS,
     Accept,
@@ -44,7 +45,6 @@ from paxos_engine.roles.messages import (
     Nack,
     Prepare,
     PreVote,
-    PreVoteReply,
     Promise,
     Rejoin,
 )
@@ -59,13 +59,6 @@ PAGE_BYTES: Final = 32_000
 
 REPORT_OVERHEAD: Final = 40
 """The bytes that a reported vote takes in a page, besides its value."""
-
-
-class _LastHeartbeat(NamedTuple):
-    """The number of the last primary that an acceptor heard, and when it did."""
-
-    number: ProposalNumber
-    heard_at: float
 
 
 class PaxosAcceptor(Role):
@@ -94,13 +87,13 @@ class PaxosAcceptor(Role):
         self.disks: DiskTable = ()
         self.is_joining = False  # whether its new disk waits to be admitted
         self.highest = ZERO  # the highest number promised anywhere
+        self.last_heartbeat = LastHeartbeat()
         self._protocol = protocol
         self._distinguished = distinguished
         self._page_bytes = page_bytes
         self._rounds = BoundedWatermark(MAX_ROUND_JUMP)
         self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
         self._mark = 0  # how many records have been written
-        self._last_heartbeat = _LastHeartbeat(ZERO, 0.0)
         self._votes = Votes()
         # Single-instance promises, stored only if they differ from the number of the vote.
         self._promises: dict[int, ProposalNumber] = {}
@@ -125,6 +118,7 @@ class PaxosAcceptor(Role):
         """Handle one message; an invalid message is dropped with a `Refused` event."""
         effects = Effects(self._mark, self._mark)
         message = envelope.message
+        self.last_heartbeat.on_message(now)
         if self.is_joining:
             self._receive_while_joining(envelope, effects)
         elif type(message) is Accept or type(message) is Accepts or type(message) is Prepare:
@@ -137,7 +131,7 @@ class PaxosAcceptor(Role):
         elif type(message) is Heartbeat:
             self._answer_heartbeat(envelope, message, now, effects)
         elif type(message) is PreVote:
-            self._answer_pre_vote(envelope.sender, now, effects)
+            effects.send(envelope.sender, self.last_heartbeat.reply(now))
         elif type(message) is not Admit:  # admissions are repeated
             effects.emit(_refused(envelope, f"an acceptor takes no {KINDS[type(message)]}"))
         # A crash must not undo a promise or vote that was already sent (paper 2.5).
@@ -259,13 +253,7 @@ class PaxosAcceptor(Role):
         self._compact(envelope, heartbeat, effects)
         effects.send(envelope.sender, HeartbeatReply(heartbeat.number, self.highest))
         if heartbeat.leads:
-            self._last_heartbeat = _LastHeartbeat(heartbeat.number, now)
-
-    def _answer_pre_vote(self, leader: str, now: float, effects: Effects) -> None:
-        """Tell `leader` which primary this acceptor heard last, and how long ago."""
-        heartbeat = self._last_heartbeat
-        milliseconds_ago = max(0, round((now - heartbeat.heard_at) * 1000))
-        effects.send(leader, PreVoteReply(heartbeat.number, milliseconds_ago))
+            self.last_heartbeat.on_heartbeat(heartbeat.number, now)
 
     # --- a new disk ----------------------------------------------------------------------
 

@@ -98,6 +98,7 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
     `mark` is the log sequence number: the count of all records that the role has ever written.
     `required_mark` is the mark that must be durable before messages are sent. `compact` is set when
     the role has discarded state, so that the driver may replace the WAL with `Role.checkpoint()`.
+    If `prepares_expire_at` is set, the driver drops the prepares that still wait for the disk then.
     """
 
     mark: int = 0
@@ -106,6 +107,7 @@ class Effects(Struct, gc=False):  # nothing in its lists refers back to it
     records: list[Record] = field(default_factory=list)
     messages: list[Outgoing] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
+    prepares_expire_at: float | None = None
 
     def record(self, record: Record) -> int:
         """Add a record that must be durable before this step's messages leave; return its mark."""

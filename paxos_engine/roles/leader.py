@@ -8,6 +8,7 @@ election in `leading/election.py`, and the admission of new disks in `new_disks/
 
 from __future__ import annotations
 
+import math
 import random
 from collections.abc import Iterable
 from typing import Final
@@ -30,7 +31,8 @@ from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.leading.election import Election, LeaderState
 from paxos_engine.roles.leading.gaps import GapTimer
 from paxos_engine.roles.leading.heartbeat import HeartbeatTracker
-from paxos_engine.roles.leading.pre_vote import PreVotePoll
+from paxos_engine.roles.leading.lenient import LenientDetector, LenientPoll, LenientTracker
+from paxos_engine.roles.leading.pre_vote import PreVotePoll, Recheck
 from paxos_engine.roles.leading.proposer import Proposals
 from paxos_engine.roles.leading.quorum_probe import PhaseOneRequest, QuorumProbe
 from paxos_engine.roles.leading.retransmit import retransmit_timers
@@ -114,8 +116,13 @@ class PaxosLeader(Role):
         self.number = ZERO
         rank = everyone.index(name) + 1
         self.election = election(name, rank, len(everyone), timing, rng)
-        self._pre_vote = PreVotePoll(self.election, quorums, rng, config.final_veto)
-        self._heartbeats = HeartbeatTracker(quorums, timing)
+        if config.strict_elections:
+            self._pre_vote = PreVotePoll(self.election, quorums, rng)
+            self._heartbeats = HeartbeatTracker(quorums, timing, config.mode == "classic")
+        else:
+            self._pre_vote = LenientPoll(self.election, quorums, rng, config.final_veto)
+            self._heartbeats = LenientTracker(quorums, timing)
+            self.election.failure_detector = LenientDetector(timing)
 
         # What is chosen. Every leader keeps this up to date, in every state.
         self.learner = learner(quorums, self.peers, config, log, protocol)
@@ -229,11 +236,12 @@ class PaxosLeader(Role):
         if suspects_primary and not self._pre_vote.defers_claim(now, effects):
             reason = "no heartbeat" if self.election.primary else "no primary known"
             effects.emit(Suspected(self.election.primary_number, reason))
+            self._pre_vote.on_claim(now)
             self._prepare("takeover", now, effects)
         elif may_claim and now >= self._pre_vote.ask_at:
             self._pre_vote.start(effects)
         if (phase := self._phase_one) is not None and now >= phase.retransmit_at:
-            phase.send_prepares(now, self.timing, self._rng, effects)
+            self._send_prepares(phase, now, effects)
         if self.state is PRIMARY:
             if now >= self._heartbeats.next_at:
                 self._send_heartbeat(now, effects)
@@ -287,6 +295,8 @@ class PaxosLeader(Role):
                 self.learner.restore(record)
         for _ in self.log.apply_ready():
             pass  # these events were already emitted before the restart
+        if self.log.highest_chosen:
+            self._pre_vote.on_history_restored()
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this leader's durable state."""
@@ -357,6 +367,8 @@ class PaxosLeader(Role):
         if self.state is PRIMARY:
             self._propose_more(now, effects)
             self._watch_for_gaps(now, effects)
+            if self._heartbeats.owes_announcement and self.may_say_that_it_leads(now):
+                self._send_heartbeat(now, effects)  # at once, before a follower claims
         else:
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
@@ -403,7 +415,24 @@ class PaxosLeader(Role):
             number, first, self.quorums, reason, admits, self._eager_bytes
         )
         self._enter_phase_one(phase, now, effects)
-        phase.send_prepares(now, self.timing, self._rng, effects)
+        self._send_prepares(phase, now, effects)
+
+    def _send_prepares(self, phase: PhaseOne, now: float, effects: Effects) -> None:
+        """Send the prepares, or first repeat the pre-vote if its result has lapsed.
+
+        A slow disk or a cut link may hold up a claim until the primary works again. Once an
+        acceptor has promised, it is too late to spare that primary.
+        """
+        lapses_at = self._pre_vote.lapses_at
+        if self.state is PRIMARY or phase.has_promise or lapses_at == math.inf:
+            phase.send_prepares(now, self.timing, self._rng, effects)
+        elif now < lapses_at:
+            phase.send_prepares(now, self.timing, self._rng, effects)
+            phase.retransmit_at = min(phase.retransmit_at, lapses_at)
+            effects.prepares_expire_at = lapses_at
+        else:
+            self._pre_vote.ask(effects)
+            phase.schedule_retry(now, self.timing, self._rng)
 
     def _enter_phase_one(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Pause the proposals until `phase` is complete. A primary stays the primary meanwhile."""
@@ -507,6 +536,14 @@ class PaxosLeader(Role):
     def _on_pre_vote_reply(
         self, acceptor: str, reply: PreVoteReply, now: float, effects: Effects
     ) -> None:
+        """Follow a primary that `acceptor` hears, even if that calls off a claim of our own."""
+        phase = self._phase_one
+        if self.state is PREPARING and phase is not None and not phase.has_promise:
+            result = self._pre_vote.recheck(acceptor, reply, now)
+            if result is Recheck.CONFIRMED:
+                self._send_prepares(phase, now, effects)
+            elif result is Recheck.VETOED:
+                self._step_down(Yielded(reply.number, f"{acceptor} hears it"), now, effects)
         if self.state is FOLLOWING and self._pre_vote.on_reply(acceptor, reply, now):
             self._request_handler.on_primary(reply.number.leader, reply.number, effects)
 
@@ -526,7 +563,7 @@ class PaxosLeader(Role):
         if leads:
             effects.send_all(self.peers, heartbeat)
         self._heartbeats.report_quorum_change(self.number, now, effects)
-        self._heartbeats.schedule_next(now)
+        self._heartbeats.schedule_next(now, leads)
 
     def may_say_that_it_leads(self, now: float) -> bool:
         """Return whether phase 1 is complete and a quorum still responds (scenario S15)."""

@@ -94,12 +94,17 @@ class PhaseOne:
         return tuple(self._complete)
 
     @property
+    def has_promise(self) -> bool:
+        """Whether any acceptor is known to have promised."""
+        return any(self._pages.values())
+
+    @property
     def is_unanswered(self) -> bool:
         """Whether no acceptor has promised, despite many retransmissions.
 
         Such a claim can only obstruct a primary that does reach a quorum.
         """
-        return self.attempts >= MAX_UNANSWERED_ATTEMPTS and not any(self._pages.values())
+        return self.attempts >= MAX_UNANSWERED_ATTEMPTS and not self.has_promise
 
     @property
     def highest_reported(self) -> int:
@@ -131,6 +136,10 @@ class PhaseOne:
             if acceptor not in self._complete and not timer.is_under_way(now):
                 timer.on_request(now)
                 effects.send(acceptor, self.next_prepare(acceptor))
+        self.schedule_retry(now, timing, rng)
+
+    def schedule_retry(self, now: float, timing: Timing, rng: random.Random) -> None:
+        """Set the time of the next attempt, and back off."""
         self.retransmit_at = now + timing.retransmit_timeout(self.attempts, rng)
         self.attempts += 1
 

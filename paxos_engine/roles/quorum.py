@@ -38,9 +38,14 @@ class Quorums:
         return cls(names, majority(len(names)), majority(len(names)))
 
     @property
+    def both_phases(self) -> int:
+        """How many acceptors make a quorum of either phase."""
+        return max(self.phase1, self.phase2)
+
+    @property
     def admission(self) -> int:
         """How many promises admit a new disk: enough to meet every quorum (new-disk rule 4)."""
-        return max(self.phase1, self.phase2)
+        return self.both_phases
 
     def distinct(self, voters: Iterable[str]) -> frozenset[str]:
         """Return the acceptors among `voters`, each once: a duplicate is no second vote."""

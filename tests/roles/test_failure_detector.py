@@ -43,6 +43,11 @@ def receive_heartbeats(
     return now
 
 
+def growing_gaps(longest: int) -> list[float]:
+    """Return gaps of 1, 2, ... `longest` heartbeat intervals."""
+    return [intervals * HEARTBEAT_INTERVAL for intervals in range(1, longest + 1)]
+
+
 def timeout_in_heartbeats(election: Election, last: float) -> float:
     """Return the time from `last` until suspicion, in heartbeat intervals."""
     return (election.suspect_at - last) / HEARTBEAT_INTERVAL
@@ -64,23 +69,35 @@ def test_timeout_grows_when_every_other_heartbeat_is_lost() -> None:
 
 def test_the_timeout_grows_to_a_past_gap_plus_one_heartbeat() -> None:
     election = follower()
-    last = receive_heartbeats(
-        election,
-        [HEARTBEAT_INTERVAL, 6 * HEARTBEAT_INTERVAL, HEARTBEAT_INTERVAL, HEARTBEAT_INTERVAL],
-    )
+    last = receive_heartbeats(election, [*growing_gaps(6), HEARTBEAT_INTERVAL, HEARTBEAT_INTERVAL])
     assert timeout_in_heartbeats(election, last) > 6.0
+
+
+def test_a_silence_beyond_the_timeout_does_not_raise_it() -> None:
+    election = follower()
+    last = receive_heartbeats(election, [3 * HEARTBEAT_INTERVAL, HEARTBEAT_INTERVAL] * 5)
+    assert timeout_in_heartbeats(election, last) == pytest.approx(2.5)
+
+
+def test_the_reports_of_acceptors_do_not_raise_the_timeout() -> None:
+    election = follower()
+    now = receive_heartbeats(election, [])
+    for gap in growing_gaps(6):
+        now += gap
+        assert election.on_indirect_heartbeat(PRIMARY, now)
+    assert timeout_in_heartbeats(election, now) == pytest.approx(2.5)
 
 
 def test_timeout_returns_to_normal_after_steady_heartbeats() -> None:
     election = follower()
-    last = receive_heartbeats(election, [6 * HEARTBEAT_INTERVAL, *[HEARTBEAT_INTERVAL] * 200])
+    last = receive_heartbeats(election, [*growing_gaps(6), *[HEARTBEAT_INTERVAL] * 200])
     assert timeout_in_heartbeats(election, last) == pytest.approx(2.5)
 
 
 def test_the_timeout_is_capped() -> None:
     election = follower()
-    last = receive_heartbeats(election, [1000.0, HEARTBEAT_INTERVAL])
-    assert election.suspect_at - last <= LONGEST_SILENCE * TIMING.election_timeout
+    last = receive_heartbeats(election, [*growing_gaps(9), 1.9])
+    assert election.suspect_at - last == pytest.approx(LONGEST_SILENCE * TIMING.election_timeout)
 
 
 def test_gap_between_two_primaries_does_not_raise_the_timeout() -> None:

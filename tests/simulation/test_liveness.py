@@ -44,7 +44,7 @@ class NeverForwards(PaxosLeader):
 class NoVeto(Election):
     """Claims although an acceptor hears the primary."""
 
-    def on_indirect_heartbeat(self, number, at):
+    def is_rival(self, number):
         return False
 
 
@@ -86,7 +86,7 @@ def test_a_core_fails_leaders_that_pass_when_everything_heals(rules, seed, verdi
 def test_a_core_fails_a_leader_that_claims_after_a_late_veto() -> None:
     plan = generate_plan(LATE_VETO_SEED, liveness=True)
     assert run_plan(plan).good
-    overruled = replace(plan, shape=replace(plan.shape, final_veto=False))
+    overruled = replace(plan, shape=replace(plan.shape, final_veto=False, strict_elections=False))
     assert "elections go on" in run_plan(overruled).stuck
 
 

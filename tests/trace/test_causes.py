@@ -54,7 +54,7 @@ def test_a_primary_that_hears_no_quorum_says_that_it_falls_silent_and_when_that_
     emitted = [e.event for e in trace_of(plan, 6.0) if isinstance(e.event, FellSilent)]
     assert [(event.heard, event.needed, event.over) for event in emitted] == [
         (("A1",), 2, False),
-        (("A1", "A2", "A3"), 2, True),
+        (("A1", "A2"), 2, True),  # as soon as a quorum has answered
     ]
 
 

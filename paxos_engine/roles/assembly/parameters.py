@@ -35,7 +35,9 @@ class Parameters:
         phase2: the phase 2 quorum size; 0 for a majority.
         eager_bytes: the most bytes that are sent again without evidence of their loss.
         polls_peers: whether a leader that hears no primary asks its peers what is chosen.
-        final_veto: whether a pre-vote's veto also calls off a claim that is overdue.
+        final_veto: whether a veto calls off an overdue claim even without `strict_elections`.
+        strict_elections: whether only fresh news, from enough acceptors for both phases, decides
+            who leads.
     """
 
     leaders: int = 2
@@ -57,6 +59,7 @@ class Parameters:
     eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
     polls_peers: bool = field(default=True, kw_only=True)
     final_veto: bool = field(default=True, kw_only=True)
+    strict_elections: bool = field(default=True, kw_only=True)
 
     @property
     def leader_names(self) -> tuple[str, ...]:

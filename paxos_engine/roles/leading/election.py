@@ -110,9 +110,22 @@ class FailureDetector:
         """Record a heartbeat and update the longest recent gap."""
         if self._last_heartbeat_at is not None:
             gap = now - self._last_heartbeat_at
-            self._longest_gap = max(gap, GAP_DECAY * self._longest_gap)
+            self._add_gap(0.0 if self._is_outage(gap) else gap)
         self._last_heartbeat_at = now
         self._grace_used = False
+
+    def on_report(self, at: float) -> None:
+        """Record that an acceptor had a heartbeat: the gap was ours, and not the primary's."""
+        self._add_gap(0.0)
+        self._last_heartbeat_at = at
+        self._grace_used = False
+
+    def _add_gap(self, gap: float) -> None:
+        self._longest_gap = max(gap, GAP_DECAY * self._longest_gap)
+
+    def _is_outage(self, gap: float) -> bool:
+        """Return whether a gap says nothing of the next: this leader, or the primary, was away."""
+        return gap > self.timeout
 
     def on_false_suspicion(self) -> None:
         """Tolerate twice the silence, until steady heartbeats shorten the timeout again."""
@@ -169,17 +182,28 @@ class Election:
         self.primary: str | None = None
         self.primary_number = ZERO
         self.suspect_at = 0.0
+        self.failure_detector = FailureDetector(timing)
+        self._scheduled_at = 0.0  # `suspect_at`, unless that was set from outside
         self._leaders = leaders
-        self._failure_detector = FailureDetector(timing)
         self._heard_at = float("-inf")
         self._failed_claims = 0  # since a primary was last known
         self._rng = rng
 
+    @property
+    def is_forced(self) -> bool:
+        """Whether `suspect_at` was set from outside, as the user does to force a claim."""
+        return self.suspect_at != self._scheduled_at
+
+    def set_timer(self, deadline: float) -> None:
+        """Suspect the primary at `deadline`."""
+        self.suspect_at = deadline
+        self._scheduled_at = deadline
+
     def start(self, now: float) -> None:
         """Start the election timer, with a shorter timeout in a new cluster."""
         wait = FIRST_CLAIM if self.rounds.highest == 0 else 1.0
-        self._failure_detector.reset()
-        self.suspect_at = now + self._randomized_timeout() * wait
+        self.failure_detector.reset()
+        self.set_timer(now + self._randomized_timeout() * wait)
 
     def observe_number(self, number: ProposalNumber) -> bool:
         """Record a number that our next number must exceed; return False if it is implausible."""
@@ -203,25 +227,33 @@ class Election:
         """Return whether a heartbeat under `theirs` is from the current primary or a newer one."""
         return theirs >= self.primary_number
 
+    def is_rival(self, number: ProposalNumber) -> bool:
+        """Return whether `number` is another leader's, whose heartbeats this one heeds."""
+        return number != ZERO and number.leader != self.name and self.heeds(number)
+
     def on_heartbeat(self, sender: str, number: ProposalNumber, now: float) -> None:
         """Record a heartbeat from the primary and reset the election timer."""
         if number != self.primary_number:
-            self._failure_detector.reset()
-        self._failure_detector.on_heartbeat(now)
+            self.failure_detector.reset()
+        self.failure_detector.on_heartbeat(now)
+        self._follow(sender, number, now)
+
+    def _follow(self, sender: str, number: ProposalNumber, now: float) -> None:
         self.primary = sender
         self.primary_number = number
         self._failed_claims = 0
         self._heard_at = now
-        self.suspect_at = now + self._randomized_timeout()
+        self.set_timer(now + self._randomized_timeout())
 
     def on_indirect_heartbeat(self, number: ProposalNumber, at: float) -> bool:
         """Count a heartbeat that an acceptor received at `at`; return False if it is stale."""
         is_newer = at > self._heard_at + NEWER_HEARTBEAT_MARGIN * self.timing.heartbeat_every
-        if number == ZERO or number.leader == self.name:
-            return False  # the acceptor knows no primary, or only us
-        if not is_newer or not self.heeds(number):
+        if not is_newer or not self.is_rival(number):
             return False
-        self.on_heartbeat(number.leader, number, at)
+        if number != self.primary_number:
+            self.failure_detector.reset()
+        self.failure_detector.on_report(at)
+        self._follow(number.leader, number, at)
         return True
 
     def on_progress(self, number: ProposalNumber, now: float) -> None:
@@ -232,11 +264,11 @@ class Election:
         it for ever (scenario S15).
         """
         if number == self.primary_number and self.primary != self.name:
-            self.suspect_at = max(self.suspect_at, now + self._failure_detector.timeout)
+            self.set_timer(max(self.suspect_at, now + self.failure_detector.timeout))
 
     def on_false_suspicion(self) -> None:
         """Record that this leader has claimed against a primary that was only busy."""
-        self._failure_detector.on_false_suspicion()
+        self.failure_detector.on_false_suspicion()
 
     def suspects(self, now: float) -> bool:
         """Return whether the election timer has expired, so that the primary is suspected.
@@ -249,8 +281,8 @@ class Election:
             return False
         is_late = now > self.suspect_at + self.timing.heartbeat_every
         follows_a_peer = self.primary not in (None, self.name)
-        if is_late and follows_a_peer and self._failure_detector.use_grace():
-            self.suspect_at = now + self.timing.heartbeat_every
+        if is_late and follows_a_peer and self.failure_detector.use_grace():
+            self.set_timer(now + self.timing.heartbeat_every)
             return False
         return True
 
@@ -273,7 +305,7 @@ class Election:
         self._failed_claims += 1
         mean_wait = self._randomized_timeout() * growth
         jitter = 0.5 + self._rng.random()
-        self.suspect_at = now + mean_wait * jitter
+        self.set_timer(now + mean_wait * jitter)
 
     def _randomized_timeout(self) -> float:
         """Return the election timeout, which is longer for each candidate of a higher rank."""
@@ -282,7 +314,7 @@ class Election:
             candidates_above -= 1  # the suspected primary is not a candidate
         rank_factor = 1.0 + RANK_STEP * candidates_above
         jitter = 1.0 + 0.1 * self._rng.random()
-        return self._failure_detector.timeout * rank_factor * jitter
+        return self.failure_detector.timeout * rank_factor * jitter
 
 
 class PortElection(Election):

@@ -22,15 +22,23 @@ class HeartbeatTracker:
     Args:
         quorums: the acceptors and the quorum sizes.
         timing: the intervals and timeouts.
+        needs_phase_one: whether each command needs a quorum of phase 1 too, as in classic mode.
     """
 
-    def __init__(self, quorums: Quorums, timing: Timing) -> None:
+    def __init__(self, quorums: Quorums, timing: Timing, needs_phase_one: bool = False) -> None:
         self.next_at = 0.0
+        self.owes_announcement = False  # whether the last heartbeat did not say that we lead
         self._quorums: Final = quorums
         self._timing: Final = timing
+        self._needs_phase_one: Final = needs_phase_one
         self._last_response: dict[str, float] = {}  # acceptor -> time
         self._beats_without_quorum = 0  # consecutive
         self._loss_reported = False  # whether `FellSilent` is in effect
+
+    @property
+    def _needed(self) -> int:
+        """How many acceptors the primary needs to get a command chosen."""
+        return self._quorums.both_phases if self._needs_phase_one else self._quorums.phase2
 
     def restart(self, now: float) -> None:
         """Make a heartbeat due now, and discard earlier responses as stale."""
@@ -67,15 +75,16 @@ class HeartbeatTracker:
         if quorum_lost != self._loss_reported:
             self._loss_reported = quorum_lost
             active = tuple(sorted(self.active_acceptors(now)))
-            effects.emit(FellSilent(number, active, self._quorums.phase2, not quorum_lost))
+            effects.emit(FellSilent(number, active, self._needed, not quorum_lost))
 
-    def schedule_next(self, now: float) -> None:
-        """Schedule the next heartbeat."""
+    def schedule_next(self, now: float, said_that_it_leads: bool) -> None:
+        """Schedule the next heartbeat, after one was sent."""
+        self.owes_announcement = not said_that_it_leads
         self.next_at = now + self._timing.heartbeat_every
 
     def has_quorum(self, now: float) -> bool:
-        """Return whether a phase 2 quorum responded within the election timeout (scenario S15)."""
-        return len(self.active_acceptors(now)) >= self._quorums.phase2
+        """Return whether enough acceptors responded within the election timeout (scenario S15)."""
+        return len(self.active_acceptors(now)) >= self._needed
 
     def active_acceptors(self, now: float) -> frozenset[str]:
         """Return the acceptors that responded within the election timeout."""

@@ -4,16 +4,20 @@ A leader that misses heartbeats cannot distinguish a failed primary from a cut l
 can. It makes no claim if any acceptor still receives heartbeats, or if less than a quorum replies:
 its higher number would only disrupt a leader that does reach a quorum. (Raft does likewise: Ongaro,
 "Consensus: Bridging Theory and Practice", 2014, section 9.6.)
+
+Old news is no evidence. A reply counts only if it reports a silence, only for the poll that is
+open, and only for a while. The result of a poll lapses too, if the prepares cannot leave in time.
 """
 
 from __future__ import annotations
 
 import math
 import random
+from enum import Enum
 from typing import Final
 
 from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.leading.election import Election
+from paxos_engine.roles.leading.election import GRACE, Election
 from paxos_engine.roles.messages import PreVote, PreVoteReply
 from paxos_engine.roles.quorum import Quorums
 
@@ -24,6 +28,14 @@ Replies then arrive in time, even if one is lost, and do not delay a takeover.
 """
 
 
+class Recheck(Enum):
+    """The state of the poll that a candidate repeats, because the first has lapsed."""
+
+    UNDECIDED = "undecided"
+    CONFIRMED = "confirmed"
+    VETOED = "vetoed"
+
+
 class PreVotePoll:
     """Sends one leader's pre-votes and counts the replies.
 
@@ -31,56 +43,76 @@ class PreVotePoll:
         election: the leader's election state.
         quorums: the acceptors and the quorum sizes.
         rng: the source of jitter.
-        final_veto: see `Parameters`.
     """
 
-    def __init__(
-        self, election: Election, quorums: Quorums, rng: random.Random, final_veto: bool = True
-    ) -> None:
-        self._final_veto = final_veto
+    def __init__(self, election: Election, quorums: Quorums, rng: random.Random) -> None:
         self._election = election
         self._quorums = quorums
         self._rng = rng
         self._polled_deadline = -1.0  # the `suspect_at` for which the last pre-vote was sent
         self._attempts = 0
-        self._answered: set[str] = set()
+        self._silences: dict[str, float] = {}  # acceptor -> when its report of a silence came
+        self._has_history = False
+        self.lapses_at = math.inf  # from then on, a claim needs another poll for its prepares
 
     @property
     def ask_at(self) -> float:
         """When the next pre-vote starts: once per election timeout, except in a new cluster."""
         election = self._election
-        is_new_cluster = election.rounds.highest == 0
-        has_asked = self._polled_deadline == election.suspect_at
-        if is_new_cluster or has_asked or election.primary == election.name:
+        if self._is_new_cluster or self._is_open or election.primary == election.name:
             return math.inf
         return election.suspect_at - LEAD_FRACTION * election.timing.election_timeout
 
+    @property
+    def _is_new_cluster(self) -> bool:
+        return self._election.rounds.highest == 0 and not self._has_history
+
+    @property
+    def _is_open(self) -> bool:
+        """Whether a poll runs. Any sign of a primary moves the election timer, and so ends it."""
+        return self._polled_deadline == self._election.suspect_at
+
+    def on_history_restored(self) -> None:
+        """Record that the cluster is not new, although this leader has never used a round."""
+        self._has_history = True
+
+    # --- before a claim ------------------------------------------------------------------
+
     def start(self, effects: Effects) -> None:
         """Start a new pre-vote with all acceptors."""
-        self._answered.clear()
-        self._attempts = 0
-        self._send(effects)
-
-    def _send(self, effects: Effects) -> None:
+        self._forget_replies()
         self._polled_deadline = self._election.suspect_at
+        self.ask(effects)
+
+    def _forget_replies(self) -> None:
+        self._silences.clear()
+        self._attempts = 0
+
+    def ask(self, effects: Effects) -> None:
+        """Ask all acceptors which primary they hear."""
         effects.send_all(self._quorums.acceptors, PreVote(self._election.primary_number))
 
     def defers_claim(self, now: float, effects: Effects) -> bool:
-        """Return whether a claim must wait for a quorum of replies, and if so retransmit.
+        """Return whether a claim must wait for a quorum of replies, and if so ask again.
 
-        A claim without a pre-vote, such as one that the user forces, does not wait.
+        A claim that the user forces does not wait, nor does the first in a new cluster.
         """
         election = self._election
-        if self._polled_deadline != election.suspect_at or self._reaches_quorum:
+        if not self._is_open:
+            if election.is_forced or self._is_new_cluster:
+                return False
+            self._forget_replies()  # the leader has slept through the time for its poll
+        if self._has_quorum(now):
             return False
-        election.suspect_at = now + election.timing.retransmit_timeout(self._attempts, self._rng)
+        self._defer_to(now + election.timing.retransmit_timeout(self._attempts, self._rng))
         self._attempts += 1
-        self._send(effects)
+        self.ask(effects)
         return True
 
-    @property
-    def _reaches_quorum(self) -> bool:
-        return len(self._answered) >= self._quorums.phase1
+    def _defer_to(self, deadline: float) -> None:
+        """Move the election timer, and keep the poll open."""
+        self._election.set_timer(deadline)
+        self._polled_deadline = deadline
 
     def on_reply(self, acceptor: str, reply: PreVoteReply, now: float) -> bool:
         """Count a pre-vote reply; return whether it shows that a primary is alive.
@@ -89,12 +121,48 @@ class PreVotePoll:
         """
         election = self._election
         if election.on_indirect_heartbeat(reply.number, now - reply.ago / 1000):
-            if self._final_veto:
-                self._attempts = 0  # or the other replies, with the same news, would make a quorum
+            election.set_timer(max(now, election.suspect_at))  # overdue, it would mean a stall
             return True
-        self._answered.add(acceptor)
-        if self._attempts and self._reaches_quorum:
-            # The claim has been waiting for this quorum, so it is due now.
-            election.suspect_at = min(now, election.suspect_at)
-            self._polled_deadline = election.suspect_at
+        if self._is_open and self._reports_silence(reply):
+            self._silences[acceptor] = now
+            if self._attempts and self._has_quorum(now):
+                self._defer_to(min(now, election.suspect_at))  # the claim has waited for this
         return False
+
+    def _reports_silence(self, reply: PreVoteReply) -> bool:
+        """Return whether the acceptor had missed a heartbeat of every rival when it replied."""
+        election = self._election
+        is_overdue = reply.ago / 1000 > GRACE * election.timing.heartbeat_every
+        return is_overdue or not election.is_rival(reply.number)
+
+    def _has_quorum(self, now: float) -> bool:
+        """Return whether enough acceptors for both phases have lately reported a silence.
+
+        With fewer, the leader could win phase 1 and then choose nothing. An acceptor that answers
+        every request always counts, even at the longest backoff.
+        """
+        timing = self._election.timing
+        oldest = now - timing.retransmit_at_most - timing.election_timeout
+        recent = sum(at >= oldest for at in self._silences.values())
+        return recent >= self._quorums.both_phases
+
+    # --- during a claim that no acceptor has promised yet ---------------------------------
+
+    def on_claim(self, now: float) -> None:
+        """Let a claim's prepares leave for one heartbeat interval, or for ever if it is forced."""
+        self._forget_replies()
+        self.lapses_at = math.inf
+        if not self._election.is_forced:
+            self.lapses_at = now + self._election.timing.heartbeat_every
+
+    def recheck(self, acceptor: str, reply: PreVoteReply, now: float) -> Recheck:
+        """Count a reply to a candidate, whose prepares wait if its first poll has lapsed."""
+        if now < self.lapses_at:
+            return Recheck.UNDECIDED
+        if not self._reports_silence(reply):
+            return Recheck.VETOED
+        self._silences[acceptor] = now
+        if not self._has_quorum(now):
+            return Recheck.UNDECIDED
+        self.on_claim(now)
+        return Recheck.CONFIRMED

@@ -36,7 +36,7 @@ from paxos_engine.roles.values import ZERO
 
 TIMER_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"_gaps", "_heartbeats", "_pre_vote", "_probe"},
-    Election: {"suspect_at", "_failed_claims", "_failure_detector", "_heard_at"},
+    Election: {"failure_detector", "suspect_at", "_failed_claims", "_heard_at", "_scheduled_at"},
     Learner: {"ask_at", "_last_chunk_at", "_log_source", "_page_timer", "_turn", "poll"},
     Proposals: {
         "retransmit_timers",
@@ -75,7 +75,7 @@ BOOKKEEPING_FIELDS: Final[dict[type, set[str]]] = {
 """State that only reaches the trace or the disk; the search tracks the disk separately."""
 
 HINT_FIELDS: Final[dict[type, set[str]]] = {
-    PaxosAcceptor: {"_instances", "_last_heartbeat", "_rounds"},
+    PaxosAcceptor: {"last_heartbeat", "_instances", "_rounds"},
     Election: {"primary", "primary_number"},
     Learner: {"_asked_from", "_instances", "_target"},
     DeferredRequests: {"primary_number"},
