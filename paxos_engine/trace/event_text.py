@@ -12,6 +12,7 @@ from msgspec.structs import asdict
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO, Value
+from paxos_engine.trace.message_ids import sender_in_id
 from paxos_engine.trace.nack_causes import NackCauses
 from paxos_engine.trace.value_text import brief_clauses, value_text
 from paxos_engine.trace.wording import counted, cut_clauses, list_clauses, listed
@@ -61,7 +62,7 @@ SENTENCES: Final = {
     "overflow": "loses {count} of its datagrams|: its receive buffer is full",
     "timer": "handles a timer",
     "prepared": "begins phase 1| under {number}{for_instances}| ({reason})",
-    "proposed": "proposes " + _PROPOSAL + "|,| with promises from {acceptors}",
+    "proposed": "proposes " + _PROPOSAL + "{grounds}",
     "accepted": "accepts " + _PROPOSAL,
     "rejected": (
         "answers {number}| for instance {instance}| with a nack|, because it has promised"
@@ -321,12 +322,20 @@ def _range_clauses(preposition: str, *spans: tuple[int, int | None]) -> list[str
     return [f" {preposition} {head}", *rest] if is_plural else ["", f" {preposition} {head}", *rest]
 
 
+def _promiser_clauses(promises: tuple[str, ...]) -> list[str]:
+    """Name who has promised, which only our own ids show."""
+    acceptors = dict.fromkeys(map(sender_in_id, promises))
+    if not acceptors or "" in acceptors:
+        return [""]
+    first, *rest = cut_clauses(list_clauses(acceptors), 80)
+    return ["", ",", f" with promises from {first}", *rest]
+
+
 def _worded_fields(event: ev.Event) -> dict[str, Any]:
     """Return the placeholders that are not plain fields, each as text or as a list of clauses."""
     match event:
         case ev.Proposed(promises=promises):
-            acceptors = dict.fromkeys(promise.partition(".")[0] for promise in promises)
-            return {"acceptors": cut_clauses(list_clauses(acceptors), 80)}
+            return {"grounds": _promiser_clauses(promises)}
         case ev.Learned(source=source, voters=voters, peer=peer):
             how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
             return {"how": how}

@@ -9,6 +9,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Nack, Promise
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.message_ids import sender_in_id
 
 
 class Fate(NamedTuple):
@@ -28,6 +29,7 @@ class Arrivals:
         self.sent: dict[str, ev.Entry] = {}  # by message id
         self._first_seq: int | None = None
         self._has_messages = False
+        self._ids_name_senders = True  # as far as the entries show
         self._replies: defaultdict[tuple[type, ProposalNumber], list[str]] = defaultdict(list)
         self._delivered: dict[str, ev.Entry] = {}
         self._lost: dict[str, ev.Entry] = {}
@@ -44,6 +46,7 @@ class Arrivals:
                 self._has_messages = True
                 if isinstance(body, Promise | Nack):
                     self.sent[message] = entry
+                    self._ids_name_senders &= sender_in_id(message) == entry.node
                     self._replies[type(body), body.number].append(message)
                     self._copies[message] = 1
             case ev.Delivered(message) if message in self.sent:
@@ -69,6 +72,15 @@ class Arrivals:
                 and disk_of(page.disks, acceptor) >= dropped.disk
             )
         ]
+
+    def sender(self, message: str) -> str:
+        """Return who sent a promise, or "" if that is unknown.
+
+        Ids are opaque. Only if the `sent` is not among the entries does one of our own form count.
+        """
+        if sent := self.sent.get(message):
+            return sent.node
+        return sender_in_id(message) if self._ids_name_senders else ""
 
     def are_known_since(self, entry: ev.Entry) -> bool:
         """Return whether the entries show the messages from `entry` on."""

@@ -187,6 +187,11 @@ class Evidence:
         yield from _of_kind(self._by_command.get((client, sequence), ()), kind)
 
     @property
+    def names(self) -> set[str]:
+        """The nodes and the clients that the entries show."""
+        return {node for node, _ in self._by_node} | {client for client, _ in self._by_command}
+
+    @property
     def voted_on(self) -> list[int]:
         """The instances with a vote that is on disk."""
         return sorted(self._votes)
@@ -299,23 +304,48 @@ class Evidence:
         """Return the promises that `proposal` is based on, one per acceptor.
 
         If it cites fewer than a quorum, the earliest others that its leader had heard count too.
+        A promise that the entries do not show has no entry, and perhaps no acceptor.
         """
-        found: dict[str, ReceivedPromise] = {}
-        for message in proposal[1].promises:
-            acceptor = message.partition(".")[0]
-            known = found.get(acceptor)
-            if known is None or known.entry is None:
-                found[acceptor] = self._find_promise(acceptor, message, proposal)
         entry, proposed = proposal
+        senders = {message: self.arrivals.sender(message) for message in proposed.promises}
+        is_cited = bool(senders) and all(senders.values())
+        if not is_cited and not self._shows_phase_one(proposal):
+            return self._promises_made(proposal)
+        found: dict[str, ReceivedPromise] = {}
+        for message, acceptor in senders.items():
+            known = found.get(acceptor)
+            if acceptor and (known is None or known.entry is None):
+                found[acceptor] = self._find_promise(acceptor, message, proposal)
         is_short = len(found) < self.quorum[0]
         arrived = self.arrivals.delivered_promises(proposed.number) if is_short else []
         for delivery, message, page in arrived:
-            acceptor = message.partition(".")[0]
+            acceptor = self.arrivals.sender(message)
             counts = page.final and in_range(proposed.instance, page.first, page.last)
             is_wanted = acceptor not in found and len(found) < self.quorum[0]
             if counts and is_wanted and delivery.seq < entry.seq:
                 found[acceptor] = self._find_promise(acceptor, message, proposal)
         return list(found.values())
+
+    def _shows_phase_one(self, proposal: Proposal) -> bool:
+        """Return whether the entries have all messages of the phase 1 behind `proposal`."""
+        entry, proposed = proposal
+        prepares = self.of_node(entry.node, ev.Prepared)
+        first = next((found for found, event in prepares if event.number == proposed.number), None)
+        if first is None and self.is_whole:
+            first = entry
+        return first is not None and self.arrivals.are_known_since(first)
+
+    def _promises_made(self, proposal: Proposal) -> list[ReceivedPromise]:
+        """Return the promises behind a proposal whose messages are not known.
+
+        They are certain only if no more acceptors had promised than a quorum needs.
+        """
+        needed = self.quorum[0]
+        found = [self._find_promise(node.name, "", proposal) for node in self.view.acceptors]
+        made = [promise for promise in found if promise.entry is not None]
+        if self.is_whole and len(made) <= needed:
+            return made
+        return [ReceivedPromise("", None, None)] * needed
 
     def _find_promise(self, acceptor: str, message: str, proposal: Proposal) -> ReceivedPromise:
         """Find an acceptor's report in its promise message, or else its `Promised` event."""

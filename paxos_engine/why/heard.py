@@ -105,5 +105,5 @@ def _cited(evidence: Evidence, takeover: Takeover) -> set[str]:
         return set()  # proposals name the promises for their instance
     for _, proposed in evidence.of_node(takeover.prepared.node, ev.Proposed):
         if proposed.number == takeover.number:
-            return {message.partition(".")[0] for message in proposed.promises}
+            return set(map(evidence.arrivals.sender, proposed.promises))
     return set()
