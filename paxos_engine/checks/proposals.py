@@ -3,7 +3,8 @@
 ("Paxos Made Simple", 2.2, P2c and phase 2 (a): the value is that of the highest-numbered proposal
 among the responses of a majority, or any value if they reported no proposals.)
 
-Memory: up to `MESSAGES_KEPT` promise messages for each of a leader's last `NUMBERS_KEPT` numbers.
+Memory: up to `MESSAGES_KEPT` promise messages for each of a leader's last `NUMBERS_KEPT` numbers,
+and for lower ones under which it still prepares single instances: each may count its own rounds.
 Single-instance promises are dropped once the instance is proposed.
 """
 
@@ -24,6 +25,9 @@ DEMANDED: Final = "what is proposed is what the promises demand"
 
 NUMBERS_KEPT: Final = 2
 """Proposal numbers of one leader for which promises are kept: the present one, and one before."""
+
+MAX_NUMBERS_IN_USE: Final = 64
+"""The limit for one leader's numbers, including the lower ones that single instances still use."""
 
 MESSAGES_KEPT: Final = 100_000
 """Promise messages that are kept for one number: some millions of reported instances."""
@@ -46,6 +50,8 @@ class _PromiseSet:
     pages: dict[str, _PromisePage] = field(default_factory=dict)  # message -> page, oldest first
     singles: dict[int, list[str]] = field(default_factory=lambda: defaultdict(list))
     proposed: IntSet = field(default_factory=IntSet)  # only those with single-instance promises
+    preparing: set[int] = field(default_factory=set)  # single instances that are not proposed yet
+    is_revived: bool = False  # whether only the promises for `preparing` are complete
     evicted: bool = False
     justification: _Justification | None = None
 
@@ -125,10 +131,26 @@ class ProposalValueCheck(InvariantCheck):
             if event.to == event.body.number.leader:
                 self._store(entry, event.message, event.body)
         elif type(event) is Prepared:
-            self._promises_for(event.number)
+            self._on_prepared(event)
         return None
 
     # --- storing promises ----------------------------------------------------------------
+
+    def _on_prepared(self, event: Prepared) -> None:
+        number = event.number
+        if event.from_instance != event.to_instance:
+            self._promises_for(number)
+            return
+        for other, stored in self._numbers.items():
+            if other.rank == number.rank:
+                stored.preparing.discard(event.from_instance)
+        is_retired = number <= self._retired.get(number.rank, ZERO)
+        is_new = number not in self._numbers
+        if is_new:
+            self._numbers[number] = _PromiseSet(is_revived=is_retired)
+        self._numbers[number].preparing.add(event.from_instance)
+        if is_new:
+            self._retire_old(number.rank)
 
     def _promises_for(self, number: ProposalNumber) -> _PromiseSet | None:
         """Return or create the promise set of `number`; None if it is already evicted."""
@@ -137,14 +159,18 @@ class ProposalValueCheck(InvariantCheck):
             return known
         if number <= self._retired.get(number.rank, ZERO):
             return None
-        known = _PromiseSet()
-        self._numbers[number] = known
-        own = sorted(other for other in self._numbers if other.rank == number.rank)
+        self._numbers[number] = _PromiseSet()
+        self._retire_old(number.rank)
+        return self._numbers.get(number)
+
+    def _retire_old(self, rank: int) -> None:
+        own = sorted(number for number in self._numbers if number.rank == rank)
         for old in own[:-NUMBERS_KEPT]:
+            if self._numbers[old].preparing and old in own[-MAX_NUMBERS_IN_USE:]:
+                continue
             for message in self._numbers.pop(old).pages:
                 self._in_flight.pop(message, None)
-            self._retired[number.rank] = old
-        return self._numbers.get(number)
+            self._retired[rank] = max(old, self._retired.get(rank, ZERO))
 
     def _store(self, entry: Entry, message: str, body: Promise) -> None:
         stored = self._promises_for(body.number)
@@ -175,8 +201,9 @@ class ProposalValueCheck(InvariantCheck):
 
     def _check_proposal(self, entry: Entry, event: Proposed) -> Violation | None:
         stored = self._promises_for(event.number)
-        if stored is None:
+        if stored is None or (stored.is_revived and event.instance not in stored.preparing):
             return None
+        stored.preparing.discard(event.instance)
         justification = stored.justification
         if justification is None or justification.promises != event.promises:
             justification = self._justify(stored, event)
