@@ -162,6 +162,11 @@ class AgreementChecker(InvariantCheck):
         decision = self._decided.get(instance)
         return _number(decision) if decision else None
 
+    def voters(self, instance: int, number: ProposalNumber) -> set[str]:
+        """Return the acceptors with a durable vote under a number that has not decided."""
+        ballot = self._open.get(instance, {}).get(number)
+        return set(ballot.voters) if ballot else set()
+
     def evidence(self, instance: int) -> tuple[int, ...]:
         """Return the `seq` of each deciding vote; for an old decision, only the last."""
         recent = self._recent.get(instance)

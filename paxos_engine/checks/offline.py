@@ -13,12 +13,12 @@ from typing import Any, Final, Literal, TypeAlias
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.checks.recording_checker import ORDER_FREE_RULES, RecordingChecker
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.reader import Damage, Recording
+from paxos_engine.trace.recording.reader import Damage, Recording, place_text
 
 MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""
@@ -28,15 +28,19 @@ Verdict: TypeAlias = Literal["safe", "violated", "not checked"]
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """One evidence entry of a violation, with its line number (from 1) and description."""
+    """One evidence entry of a violation, with its line number (from 1) and description.
+
+    `file` is empty unless the trace has several.
+    """
 
     line: int
     seq: int
     t: float
     text: str
+    file: str = ""
 
     def __str__(self) -> str:
-        return f"line {self.line:,}, {self.t:.3f} s: {self.text}"
+        return f"{place_text(self.file, self.line)}, {self.t:.3f} s: {self.text}"
 
 
 @dataclass(slots=True)
@@ -54,6 +58,8 @@ class Judgement:
         reported: the trace contains a `violation` event, but this check found none.
         proof: the evidence for the first violation.
         omitted_violations: how many further violations were found; `violations` has the first.
+        slip: the first line that departs from the format, and what it should be; or empty.
+        unordered: why the order between the files of several processes is unknown; or empty.
     """
 
     header: Header
@@ -69,6 +75,8 @@ class Judgement:
     reported: bool = False
     proof: list[Proof] = field(default_factory=list)
     omitted_violations: int = 0
+    slip: str = ""
+    unordered: str = ""
 
     def __post_init__(self) -> None:
         # The first release had no `other_machine`, so its positional calls arrive one field early.
@@ -103,25 +111,22 @@ def judge_trace(
         TraceFormatError: it is not a trace, or of a later version.
         OSError: the file cannot be read.
     """
-    file = PinnedFile(Path(path))  # read twice
-    judgement = check_recording(Recording(file_lines(file), str(path)), progress)
-    if judgement.violations:
-        proof = Recording(file_lines(file), str(path))
-        judgement.proof = find_evidence(proof, judgement.violations[0].evidence)
-    return judgement
+    file = PinnedFile(Path(path))
+    return judge_recording(lambda: Recording(file_lines(file), str(path)), progress)
 
 
-def check_recording(
-    recording: Recording, progress: Callable[[int], None] = lambda entries: None
+def judge_recording(
+    read: Callable[[], Recording], progress: Callable[[int], None] = lambda entries: None
 ) -> Judgement:
-    """Check a trace against every rule, without looking for the lines that prove a violation."""
-    checker = SafetyChecker.of(recording.header)
+    """Check a trace against every rule; `read` opens it at its start, as often as is needed."""
+    recording = read()
+    checker = RecordingChecker(recording.header, read)
     clients = ClientHistory()
     judgement = Judgement(recording.header, checker.rules)
     claims: list[Violation] = []
     for entry in recording:
-        if recording.skip:
-            checker.miss(recording.gap)
+        if recording.skip or recording.slip:
+            checker.follow(recording)
         checker.observe(entry)
         clients.observe(entry)
         judgement.entries += 1
@@ -129,22 +134,36 @@ def check_recording(
             claims.append(entry.event)
         if judgement.entries % 10_000 == 0:
             progress(judgement.entries)
-    if recording.gap:
-        checker.miss(recording.gap)
+    checker.finish(recording)
     judgement.agreed = checker.agreed
     judgement.left_out = recording.left_out
     judgement.damage = recording.damage
-    judgement.why_unchecked = str(recording.damage) if recording.damage else checker.unchecked
-    if recording.unknown_messages:
-        judgement.why_unchecked += f"; it has {recording.unknown_messages}"
+    judgement.slip = str(checker.slip or "")
+    judgement.why_unchecked = _why_unchecked(checker, recording)
     judgement.violations = checker.violations
     judgement.omitted_violations = checker.omitted_violations
+    if checker.unordered:
+        judgement.rules = tuple(rule for rule in checker.rules if rule in ORDER_FREE_RULES)
+        judgement.unordered = checker.unordered
     if not (judgement.violations or judgement.why_unchecked):
         _check_linearizability(clients, judgement)
     judgement.reported = bool(claims) and not judgement.violations
     judgement.violations = judgement.violations or claims
     judgement.hole = checker.hole
+    if judgement.violations:
+        judgement.proof = find_evidence(read(), judgement.violations[0].evidence)
     return judgement
+
+
+def _why_unchecked(checker: RecordingChecker, recording: Recording) -> str:
+    if checker.slip:
+        return checker.unchecked
+    reason = checker.unchecked
+    if damage := recording.damage:
+        reason = f"{damage.file} is {damage}" if damage.file else str(damage)
+    return (
+        f"{reason}; it has {recording.unknown_messages}" if recording.unknown_messages else reason
+    )
 
 
 def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None:
@@ -176,5 +195,5 @@ def find_evidence(recording: Recording, evidence: Collection[int]) -> list[Proof
             break
         if entry.seq in wanted_set:
             text = f"{entry.node} {tell(entry.event)}"
-            found.append(Proof(recording.line, entry.seq, entry.t, text))
+            found.append(Proof(recording.line, entry.seq, entry.t, text, recording.file))
     return found

@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from paxos_engine import TraceFormatError
-from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument
+from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument, unreadable
 
 
 @click.command()
@@ -27,13 +27,17 @@ from paxos_tui.commands.shared.files import INCOMPLETE, trace_argument
 @click.option("--at", type=click.IntRange(0), help="Explain the state after this event.")
 @click.option("--word", help="What a sign, or a term of Paxos or Raft, means; needs no FILE.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) -> None:
+def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: Any) -> None:
     """Explain something in a recording.
 
     Each sentence names the events that prove it. For example:
     paxos-tui explain run.jsonl --instance 4
 
-    The exit code is 3 if the recording is damaged, or lacks the events that hold the answer.
+    Several files, one for each process, are merged by their messages. --event then also says
+    where an event stands in them.
+
+    The exit code is 3 if the recording is damaged, departs from the format, or lacks the events
+    that hold the answer.
     """
     from paxos_engine.why.glossary import TERMS
     from paxos_tui.commands.reports.explain import answer_from, question_of, show
@@ -45,14 +49,14 @@ def explain(file: Path | None, word: str | None, as_json: bool, **asked: Any) ->
             raise click.ClickException(f"{word!r} is not explained here: choose from {known}")
         click.echo("\n".join(meanings(word)))
         return
-    if file is None:
+    if not files:
         raise click.ClickException("which recording? give a FILE; --record makes one")
     try:
-        answer = answer_from(file, question_of(**asked))
+        answer = answer_from(files, question_of(**asked))
     except TraceFormatError as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
-        raise click.ClickException(f"cannot read {file}: {error.strerror or error}") from error
-    show(answer.explanation, answer.notes, as_json=as_json)
+        raise click.ClickException(unreadable(error, files)) from error
+    show(answer, as_json=as_json)
     if answer.is_incomplete:
         sys.exit(INCOMPLETE)

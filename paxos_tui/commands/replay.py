@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import shlex
 import sys
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from paxos_engine import TraceFile, TraceFormatError
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.files import trace_argument
+from paxos_tui.commands.shared.files import trace_argument, unreadable
 from paxos_tui.commands.shared.options import console_options
 from paxos_tui.picture.selection import Span, parse_span
+
+if TYPE_CHECKING:
+    from paxos_tui.timeline.timeline import RecordedTimeline
 
 
 def _span(context: click.Context, parameter: click.Parameter, text: str | None) -> Span | None:
@@ -47,7 +51,7 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
 )
 @console_options
 def replay(
-    file: Path,
+    files: tuple[Path, ...],
     ladder: bool,
     mermaid: bool,
     chart: bool,
@@ -64,6 +68,7 @@ def replay(
 
     FILE may come from another program, and may still be growing. A damaged file is read up to the
     damage. It may be compressed with gzip or zstd. When printing, - is standard input.
+    Several files, one for each process, are merged by their messages, as they are at the start.
 
     First keys: space plays, . and , step, ! goes to a violation, # to an event, ? explains all.
     "paxos-tui help console" explains them too.
@@ -81,28 +86,38 @@ def replay(
     if (instances or events) and not (ladder or mermaid):
         fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
     if not (ladder or mermaid or chart):
-        require_terminal(f"paxos-tui replay {shlex.quote(str(file))} --ladder")
+        require_terminal(f"paxos-tui replay {shlex.join(map(str, files))} --ladder")
     plain = bool(console["plain"])
     try:
         if chart:
             from paxos_tui.commands.reports.chart import show_chart
 
-            show_chart(file, as_json=as_json, width=width, plain=plain)
+            show_chart(files, as_json=as_json, width=width, plain=plain)
             return
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show
 
             show(
-                file, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
+                files, mermaid=mermaid, width=width, plain=plain, instances=instances, events=events
             )
             return
-        trace = TraceFile(file)
+        timeline = open_timeline(files)
     except TraceFormatError as error:
         fail(str(error))
     except OSError as error:
-        fail(f"cannot read {file}: {error.strerror or error}")
+        fail(unreadable(error, files))
+    sys.exit(open_console(prepare_console(**console), timeline=timeline))
+
+
+def open_timeline(files: Sequence[Path]) -> RecordedTimeline:
+    """Return the timeline of a recording, or of the merged files of its processes."""
+    from paxos_tui.commands.shared.traces import merged_file
     from paxos_tui.text import visible
     from paxos_tui.timeline.timeline import RecordedTimeline
 
-    timeline = RecordedTimeline(trace, f"paxos-tui replay {visible(file.name, 40)}")
-    sys.exit(open_console(prepare_console(**console), timeline=timeline))
+    title = f"paxos-tui replay {visible(' '.join(file.name for file in files), 40)}"
+    if len(files) == 1:
+        return RecordedTimeline(TraceFile(files[0]), title)
+    timeline = RecordedTimeline(merged_file(files), title)
+    timeline.origin = None  # the lab would find no inputs to replay
+    return timeline

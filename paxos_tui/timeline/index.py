@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections import deque
+from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from paxos_engine import (
@@ -18,14 +19,15 @@ from paxos_engine import (
     Ladder,
     MessageLog,
     Place,
-    SafetyChecker,
     Violation,
     explain,
     instance_of,
 )
+from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
+from paxos_engine.trace.recording.reader import Slip
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
@@ -218,14 +220,15 @@ class RecordedIndex(TraceIndex):
         self._reader = source.read(source.start)
         self._ended = False
         self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
-        self._checker = SafetyChecker.of(source.header)
+        self._checker = RecordingChecker(source.header, self._reread)
+        self._slip_at_end: Slip | None = None  # more lines may still repair it
         super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
         self._check(source.start.entry)
 
     @property
     def unchecked(self) -> str:
         """The reason why the safety check is incomplete; empty if it is complete."""
-        return self._checker.unchecked
+        return str(self._slip_at_end or self._checker.unchecked)
 
     @property
     def rules(self) -> int:
@@ -237,11 +240,13 @@ class RecordedIndex(TraceIndex):
         if self._ended:
             self._reader = self._source.read(self.place)
             self._ended = False
+            if self._slip_at_end:
+                self._slip_at_end = None
+                self.unchecked_from = self.unchecked_from if self.unchecked else None
         for _ in range(max_entries):
             entry = next(self._reader, None)
-            if isinstance(self._reader, EntryReader) and self._reader.skip is not None:
-                self.skips[self._reader.line] = self._reader.skip
-                self._checker.miss(self._reader.gap)
+            if isinstance(self._reader, EntryReader):
+                self._follow(self._reader, is_at_end=entry is None)
             self.has_unknown_events |= self._reader.left_out > 0
             if entry is None:
                 self._record_unchecked()
@@ -259,6 +264,18 @@ class RecordedIndex(TraceIndex):
         """Return the nearest position up to `line` from which the source can be read."""
         found = self._places.before(line)
         return found[1] if found else self._source.start
+
+    def _reread(self) -> Iterator[Entry]:
+        reader = self._source.read(self._source.start)
+        return iter(lambda: next(reader, None), None)
+
+    def _follow(self, reader: EntryReader, *, is_at_end: bool) -> None:
+        """Take note of the lines that `reader` has left out."""
+        if reader.skip is not None:
+            self.skips[reader.line] = reader.skip
+        self._checker.follow(reader)
+        if is_at_end:
+            self._slip_at_end = self._checker.slip_at_end(reader)
 
     def _check(self, entry: Entry) -> None:
         if (found := self._checker.observe(entry)) is not None:

@@ -8,7 +8,7 @@ from itertools import islice
 
 import pytest
 
-from paxos_engine.checks.offline import check_recording
+from paxos_engine.checks.offline import judge_recording
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import ALL_EVENTS, Sent
 from paxos_engine.roles.messages import KINDS
@@ -20,6 +20,7 @@ from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.reader import Recording
 from tests.checks.field_changes import field_of, subject_of, with_field
 from tests.checks.field_rules import HARMLESS, HARMLESS_SUBJECTS, LIES, Lie, to_zero
+from tests.trace.verdicts import engine_verdict
 
 BURST = SimulationPlan(
     seed=0,
@@ -36,7 +37,12 @@ CASES = [(subject, field) for subject in LIES for field in LIES[subject]]
 
 
 def verdict(lines: list[bytes]) -> str:
-    return check_recording(Recording(lines)).verdict
+    """Return the verdict of `check`. If it tells a slip, the invariants alone must object too."""
+    judgement = judge_recording(lambda: Recording(lines))
+    if not judgement.slip:
+        return judgement.verdict
+    assert judgement.verdict != "safe"
+    return engine_verdict(lines)[0]
 
 
 @cache

@@ -6,7 +6,12 @@ import pytest
 
 from paxos_engine.checks.explain import MAX_LINES, explain
 from paxos_engine.checks.linearizability import LINEARIZABLE
-from paxos_engine.checks.offline import MAX_EVIDENCE_SHOWN, check_recording, find_evidence
+from paxos_engine.checks.offline import (
+    MAX_EVIDENCE_SHOWN,
+    Judgement,
+    find_evidence,
+    judge_recording,
+)
 from paxos_engine.checks.recent import RecentEntries
 from paxos_engine.roles.events import Crashed, Entry, Header, Violation
 from paxos_engine.trace.recording.json_codec import to_line
@@ -21,6 +26,10 @@ def recording(entries: list[Entry]) -> Recording:
     return Recording(
         [to_line(entry) for entry in (Entry(0, 0.0, "cluster", HEADER), *entries)], "run"
     )
+
+
+def judged(entries: list[Entry]) -> Judgement:
+    return judge_recording(lambda: recording(entries))
 
 
 def one_command(value: str, result: str) -> History:
@@ -38,13 +47,13 @@ def syncs(count: int) -> list[Entry]:
 
 def test_a_right_run_is_safe_and_its_answers_are_checked_too() -> None:
     entries = one_command("get k", "(none)").entries
-    judgement = check_recording(recording(entries))
+    judgement = judged(entries)
     assert (judgement.verdict, judgement.agreed, judgement.entries) == ("safe", 1, len(entries) + 1)
     assert (judgement.rules[-1], judgement.hole, judgement.reported) == (LINEARIZABLE, "", False)
 
 
 def test_the_answers_of_another_state_machine_are_not_called_linearizable() -> None:
-    judgement = check_recording(recording(one_command("get k", "42").entries))
+    judgement = judged(one_command("get k", "42").entries)
     assert (judgement.verdict, judgement.other_machine) == ("safe", "'get k' returned '42'")
     assert LINEARIZABLE not in judgement.rules
 
@@ -56,7 +65,7 @@ def test_a_read_that_misses_an_answered_write_is_a_violation() -> None:
     history.restart("L1", None, applied=1).apply("L1", 2, write).answer(write, 2)
     history.submit(read).propose("L1", n(1), 3, read).choose(3, read)
     history.apply("L1", 3, read, result="(none)").answer(read, 3, "(none)")
-    violations = check_recording(recording(history.entries)).violations
+    violations = judged(history.entries).violations
     assert [violation.rule for violation in violations] == [LINEARIZABLE.name]
 
 
@@ -64,12 +73,12 @@ def test_a_read_that_misses_an_answered_write_is_a_violation() -> None:
 def test_a_recording_that_lacks_an_entry_is_neither_safe_nor_violated(missing: int) -> None:
     entries = one_command("get k", "(none)").entries
     del entries[missing]
-    assert check_recording(recording(entries)).verdict == "not checked"
+    assert judged(entries).verdict == "not checked"
 
 
 def test_a_violation_that_only_the_run_itself_has_found_counts() -> None:
     claim = Violation("a rule", (1,), "it broke")
-    judgement = check_recording(recording(History().emit("cluster", claim).entries))
+    judgement = judged(History().emit("cluster", claim).entries)
     assert (judgement.violations, judgement.reported) == ([claim], True)
 
 

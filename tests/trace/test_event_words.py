@@ -6,7 +6,7 @@ import json
 import re
 
 from paxos_engine import tell
-from paxos_engine.checks.offline import check_recording
+from paxos_engine.checks.offline import judge_recording
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles import events as ev
 from paxos_engine.scenarios import perform, shipped_scenario
@@ -26,10 +26,12 @@ def test_every_message_of_an_unknown_kind_is_counted() -> None:
     sent = {"t": 0, "node": "L1", "event": "sent", "to": "A1", "kind": "hello"}
     sent |= {"message": "L1.1", "after": 0, "cause": ""}
     lines = [json.dumps({"seq": seq, **sent}).encode() for seq in range(1, 432)]
-    recording = Recording([to_line(ENTRIES[0]), *lines])
+    lines.insert(0, to_line(ENTRIES[0]))
     unknown = "has 431 messages of a kind that this version does not know, such as 'hello'"
-    verdict = check_recording(recording).why_unchecked
+    verdict = judge_recording(lambda: Recording(lines)).why_unchecked
     assert verdict == f"431 entries of the trace were missed; it {unknown}"
+    recording = Recording(lines)
+    list(recording)
     assert recording.omissions == [unknown]
 
 

@@ -58,3 +58,18 @@ def test_check_calls_the_recording_on_the_page_safe(tmp_path):
     path.write_text(RECORDING, encoding="utf-8")
     result = CliRunner().invoke(check, [str(path)])
     assert result.exit_code == 0, result.output
+
+
+def test_the_messages_on_the_page_complete_its_recording(tmp_path):
+    (block,) = re.findall(r"```text\n(.*?)```", DOCUMENT, re.DOTALL)
+    shown = {line["seq"]: line for line in map(json.loads, block.splitlines())}
+    for seq in (7, 10, 14):
+        sent = shown[seq]
+        arrival = {"event": "delivered", "message": sent["message"], "from": sent["node"]}
+        shown[seq + 1] = {"t": sent["t"], "node": sent["to"], **arrival}
+    others = map(json.loads, RECORDING.replace(', "level": "protocol"', "").splitlines())
+    lines = [(shown.get(seq) or next(others)) | {"seq": seq} for seq in range(17)]
+    path = tmp_path / "example.jsonl"
+    path.write_text("".join(f"{json.dumps(line)}\n" for line in lines), encoding="utf-8")
+    result = CliRunner().invoke(check, [str(path), "--json"])
+    assert (result.exit_code, json.loads(result.output)["checks_left_out"]) == (0, [])

@@ -10,7 +10,7 @@ from __future__ import annotations
 import heapq
 import math
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -22,12 +22,14 @@ MAX_WAIT: Final = 2.0
 """Seconds for which an arrival waits for a `sent` that is not in its sender's files."""
 
 _MESSAGE_IDS: Final = 2**48  # they wrap around
-_ARRIVALS: Final = (ev.Delivered, ev.Lost, ev.Refused)
+ARRIVALS: Final = (ev.Delivered, ev.Lost, ev.Refused)
 _STATE_REPORTS: Final = frozenset({ev.FaultsChanged, ev.WrittenOff, ev.Crashed, ev.Restarted})
 
 
 @dataclass(slots=True)
-class _Stream:
+class Stream:
+    """The events of one process that wait to be merged."""
+
     name: str
     plan: dict[str, Any]  # the last fault plan that the node reported
     queue: deque[TimedEvent] = field(default_factory=deque)
@@ -53,7 +55,7 @@ class CausalMerge:
     def __init__(self, header: ev.Header, nodes: Iterable[str]) -> None:
         self.header = header
         self.origin: float | None = None
-        self._streams = {name: _Stream(name, header.faults) for name in nodes}
+        self._streams = {name: Stream(name, header.faults) for name in nodes}
         self._acceptors = frozenset(header.acceptors)
         self._decisions = DecisionDetector(header.quorum[1], self._append)
         self._plan = header.faults
@@ -132,11 +134,15 @@ class CausalMerge:
                 return True
             else:
                 heapq.heappush(ready, (stream.queue[0][0], stream.name))
+        return self._give_up(blocked)
+
+    def _give_up(self, blocked: Mapping[str, list[tuple[float, str]]]) -> bool:
+        """Stop waiting for a sender that will not write; return whether the merge can go on."""
         return any(self._give_up_on(self._streams[sender]) for sender in blocked)
 
     def _awaited_sender(self, event: ev.Event) -> str:
         """Return the node whose `sent` has to come before `event`, or ""."""
-        if not isinstance(event, _ARRIVALS) or event.from_ not in self._streams:
+        if not isinstance(event, ARRIVALS) or event.from_ not in self._streams:
             return ""
         sender = self._streams[event.from_]
         number = _message_number(event.message)
@@ -145,7 +151,7 @@ class CausalMerge:
         is_queued = sender.queued_sends and not _is_before(number, sender.queued_sends[0])
         return sender.name if is_queued or not sender.after_hole else ""
 
-    def _give_up_on(self, sender: _Stream) -> bool:
+    def _give_up_on(self, sender: Stream) -> bool:
         """Assume a hole if `sender` has stopped writing its events; return whether it has."""
         if sender.queue:
             return False
@@ -157,20 +163,26 @@ class CausalMerge:
         sender.queue.append((-math.inf, "trace", skipped))
         return True
 
-    def _merge_next(self, stream: _Stream) -> None:
+    def _merge_next(self, stream: Stream) -> None:
         t, node, event = stream.queue.popleft()
-        if self.origin is None:
-            self.origin = t
-        self._t = max(self._t, t - self.origin)
+        self._advance_clock(t)
         stream.awaited_since = None
         if type(event) is ev.Sent:
             stream.last_send = stream.queued_sends.popleft()
             stream.after_hole = False
         elif type(event) in _STATE_REPORTS and not self._changes_state(stream, event):
             return
+        self._publish(node, event)
+
+    def _advance_clock(self, t: float) -> None:
+        if self.origin is None:
+            self.origin = t
+        self._t = max(self._t, t - self.origin)
+
+    def _publish(self, node: str, event: ev.Event) -> None:
         (self._decisions.publish if node in self._acceptors else self._append)(node, event)
 
-    def _changes_state(self, stream: _Stream, event: ev.Event) -> bool:
+    def _changes_state(self, stream: Stream, event: ev.Event) -> bool:
         """Track a state that is reported more than once; return whether `event` changes it."""
         is_news = True
         match event:

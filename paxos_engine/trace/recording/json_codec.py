@@ -22,6 +22,7 @@ from msgspec.structs import fields
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Restarted, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
+from paxos_engine.trace.recording import forms
 from paxos_engine.trace.recording.json_schema import decode_usual
 from paxos_engine.trace.recording.released_text import translate
 
@@ -40,6 +41,9 @@ TIME_DECIMALS: Final = 6
 EVENTS_BY_NAME: Final = {event.name: event for event in ALL_EVENTS}
 MESSAGES_BY_KIND: Final[dict[str, type[Any]]] = {kind: message for message, kind in KINDS.items()}
 
+_DECISIVE_OPTIONS: Final = frozenset({"level", "voters", "duplicate_of", "expired", "more"})
+"""Fields whose default would change a verdict, so that a misspelling must not be ignored."""
+
 
 class TraceFormatError(ValueError):
     """A line is not a valid trace entry; the message gives the reason."""
@@ -51,18 +55,20 @@ class UnknownEvent(TraceFormatError):
     Args:
         text: the error message.
         seq: the entry's sequence number.
+        correction: what the line should say, if it is a known event under another name.
     """
 
-    def __init__(self, text: str, seq: int) -> None:
+    def __init__(self, text: str, seq: int, correction: str = "") -> None:
         super().__init__(text)
         self.seq = seq
+        self.correction = correction
 
 
 class UnknownMessage(UnknownEvent):
     """A `sent` entry has a message of the unknown `kind`, which is given in quotes."""
 
-    def __init__(self, kind: str, seq: int) -> None:
-        super().__init__(f"unknown kind of message {kind}", seq)
+    def __init__(self, kind: str, seq: int, correction: str = "") -> None:
+        super().__init__(f"unknown kind of message {kind}", seq, correction)
         self.kind = kind
 
 
@@ -72,6 +78,7 @@ class _Field(NamedTuple):
     write: Coder
     read: Coder
     default: Any
+    form: forms.Form
 
 
 def to_line(entry: Entry) -> bytes:
@@ -92,7 +99,8 @@ def _decode_any(line: bytes) -> Entry:
     except UnicodeDecodeError as error:
         raise TraceFormatError(describe_utf8_error(error)) from error
     except json.JSONDecodeError as error:
-        raise TraceFormatError(f"not JSON (at character {error.pos + 1})") from error
+        problem = f"not JSON (at character {error.pos + 1})"
+        raise TraceFormatError(f"{problem}: {forms.LINE_FORM}") from error
     except RecursionError as error:
         raise TraceFormatError("not JSON (nested too deeply)") from error
     except ValueError as error:
@@ -136,47 +144,68 @@ def from_json(raw: dict[str, Any]) -> Entry:
         TraceFormatError: `raw` is not an entry, lacks a field, or has one of the wrong type.
     """
     if not isinstance(raw, dict):
-        raise TraceFormatError("an entry is an object")
-    try:
-        seq = raw["seq"]
-        t = raw["t"]
-        node = raw["node"]
-        name = _text(raw["event"])
-    except KeyError as error:
-        raise TraceFormatError(f"an entry lacks {error}") from error
+        raise TraceFormatError(f"an entry is an object: {forms.LINE_FORM}")
+    for key in ("seq", "t", "node", "event"):
+        if key not in raw:
+            raise _lacking("an entry", key, forms.FORMS_BY_KEY[key], raw)
+    name = _read_common("an entry", raw, "event", _text)
     kind = EVENTS_BY_NAME.get(name)
     if kind is None:
-        raise UnknownEvent(f"unknown event {name!r:.60}", _integer(seq))
+        meant = forms.event_with_fields(raw) or forms.intended_name(name, tuple(EVENTS_BY_NAME))
+        correction = meant and f'the event {name!r:.60} is unknown: write "event": "{meant}"'
+        seq = _read_common("an entry", raw, "seq", _integer)
+        raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction)
     values = _read_fields(kind, name, raw)
+    seq = _read_common(name, raw, "seq", _integer)
     if kind is Sent:
-        values["body"] = _message(raw, _integer(seq))
+        values["body"] = _message(raw, seq)
+    t = _read_common(name, raw, "t", _seconds)
+    node = _read_common(name, raw, "node", _text)
+    return Entry(seq, t, node, translate(kind(**values)))
+
+
+def _read_common(name: str, raw: dict[str, Any], key: str, read: Coder) -> Any:
+    """Read one of the four fields that every line has."""
     try:
-        return Entry(_integer(seq), _seconds(t), _text(node), translate(kind(**values)))
+        return read(raw[key])
     except TraceFormatError as error:
-        raise TraceFormatError(f"{name}: {error}") from error
+        form = forms.FORMS_BY_KEY[key].of(key)
+        raise TraceFormatError(f"{name}: {error}; {key!r} should be {form}") from error
+
+
+def _lacking(name: str, key: str, form: forms.Form, raw: dict[str, Any]) -> TraceFormatError:
+    written = forms.other_spelling(key, raw)
+    instead = written and f" (it has {written!r:.60})"
+    return TraceFormatError(f"{name} lacks {key!r}{instead}, which should be {form.of(key)}")
 
 
 def _message(raw: dict[str, Any], seq: int) -> Message:
     if "kind" not in raw:
-        raise TraceFormatError("sent lacks 'kind'")
-    name = _text(raw["kind"])
+        raise _lacking("sent", "kind", forms.KIND_FORM, raw)
+    name = raw["kind"]
+    if type(name) is not str:
+        form = forms.KIND_FORM.of("kind")
+        raise TraceFormatError(f"sent: 'kind' is {name!r:.60}, but should be {form}")
     kind = MESSAGES_BY_KIND.get(name)
     if kind is None:
-        raise UnknownMessage(f"{name!r:.60}", seq)
+        meant = forms.intended_name(name, tuple(MESSAGES_BY_KIND))
+        correction = meant and f'the message {name!r:.60} is unknown: write "kind": "{meant}"'
+        raise UnknownMessage(f"{name!r:.60}", seq, correction)
     message: Message = kind(**_read_fields(kind, name, raw))
     return message
 
 
 def _read_fields(kind: type, name: str, raw: dict[str, Any]) -> dict[str, Any]:
     values: dict[str, Any] = {}
-    for field, key, _, read, default in _fields(kind):
+    for field, key, _, read, default, form in _fields(kind):
         if key in raw:
             try:
                 values[field] = read(raw[key])
             except (TypeError, ValueError, KeyError, IndexError, AttributeError) as error:
-                raise TraceFormatError(f"{name}: {key!r} is {raw[key]!r:.60}") from error
-        elif default is NODEFAULT:
-            raise TraceFormatError(f"{name} lacks {key!r}")
+                problem = f"{name}: {key!r} is {raw[key]!r:.60}"
+                raise TraceFormatError(f"{problem}, but should be {form.of(key)}") from error
+        elif default is NODEFAULT or (key in _DECISIVE_OPTIONS and forms.other_spelling(key, raw)):
+            raise _lacking(name, key, form, raw)
         else:
             values[field] = default
     return values
@@ -191,7 +220,8 @@ def _fields(kind: type) -> tuple[_Field, ...]:
         if kind is not Sent or field.name != "body":
             key = field.name.rstrip("_")
             write, read = _QUORUM if key == "quorum" else _coder(hints[field.name])
-            found.append(_Field(field.name, key, write, read, field.default))
+            form = forms.form_of(key, hints[field.name])
+            found.append(_Field(field.name, key, write, read, field.default, form))
     return tuple(found)
 
 

@@ -11,6 +11,7 @@ from typing import Final
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
+from paxos_engine.trace.recording.forms import HEADER_EXAMPLE
 from paxos_engine.trace.recording.json_codec import (
     TraceFormatError,
     UnknownEvent,
@@ -26,20 +27,57 @@ VERSION: Final = 1
 
 RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
 
-NO_HEADER: Final = "a recording begins with its header"
+NO_HEADER: Final = f"a recording begins with its header, such as {HEADER_EXAMPLE}"
+
+SEQ_RULE: Final = (
+    "each line's seq should be one more than the last, and a process that counts by itself needs"
+    " a file of its own"
+)
+
+MERGE_NODE: Final = "merge"
+"""The node of what a merge of files writes itself: the header, and at most one `Skipped`.
+
+After that one, the order between the files is unknown, but each node's own lines are complete.
+"""
 
 TRUNCATED: Final = "it ends in the middle"
 
 
 @dataclass(frozen=True, slots=True)
 class Damage:
-    """Why the rest of a trace cannot be read, and from which line on (the first is 1)."""
+    """Why the rest of a trace cannot be read, and from which line on (the first is 1).
+
+    `file` is empty unless the trace has several.
+    """
 
     line: int
     reason: str
+    file: str = ""
 
     def __str__(self) -> str:
         return f"damaged at line {self.line:,}: {self.reason}"
+
+
+@dataclass(frozen=True, slots=True)
+class Slip:
+    """A departure from the format, which says nothing about the Paxos that wrote the trace.
+
+    Attributes:
+        seq: of the first line that shows it.
+        text: what is wrong, and what the line should be.
+        place: that line in words, such as "line 7"; empty if only `seq` is known.
+        spares_votes: whether the votes are still counted rightly, so that two values are two.
+        taints_earlier: whether it may also have caused violations before this line.
+    """
+
+    seq: int
+    text: str
+    place: str = ""
+    spares_votes: bool = False
+    taints_earlier: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.place or f'event {self.seq}'}: {self.text}"
 
 
 class EntryReader:
@@ -50,7 +88,8 @@ class EntryReader:
     stands for a message of an unknown kind. `hole` says how many entries are missing right before
     the one that was returned last, without a `Skipped` that says so; at the end, how many are
     missing before lines that were left out. `skip` is a `Skipped` entry that stands for that hole,
-    or for the events before a recording that began late; None if nothing is missing.
+    or for the events before a recording that began late; None if nothing is missing. `slip` is the
+    first line that was left out although it is a known event or message under another name.
 
     Args:
         lines: the lines of the file that follow `last`, each with its line end.
@@ -62,8 +101,10 @@ class EntryReader:
         self.line = line  # of the entry that was returned last
         self.damage: Damage | None = None
         self.left_out = 0
+        self.first_unknown = ""  # the place of the first line that was left out
         self.hole = ""
         self.skip: Entry | None = None
+        self.slip: Slip | None = None
         self._lines = lines
         self._last = last
         self._seq = last.seq  # of the previous line, even an omitted one
@@ -80,6 +121,16 @@ class EntryReader:
 
     def __next__(self) -> Entry:
         return next(self._entries)
+
+    @property
+    def file(self) -> str:
+        """The file that holds `line`, if the trace has several; otherwise empty."""
+        return ""
+
+    @property
+    def place(self) -> str:
+        """Where the entry that was returned last stands, in words."""
+        return place_text(self.file, self.line)
 
     @property
     def gap(self) -> str:
@@ -110,6 +161,8 @@ class EntryReader:
             found.append(f"has {self.unknown_messages}")
         if self.left_out:
             found.append(f"has {counted(self.left_out, 'event')} that this version does not know")
+        if self.slip:
+            found.append(f"departs from the format at {self.slip}")
         return found
 
     def with_skips(self) -> Iterator[Entry]:
@@ -157,13 +210,16 @@ class EntryReader:
             seq = error.seq
             self._unknown_messages += 1
             self._unknown_kind = self._unknown_kind or error.kind
+            self._note_slip(error)
             entry = Entry(seq, self._last.t, "trace", Skipped(1))
         except UnknownEvent as error:
             seq = error.seq
             self.left_out += 1
+            self.first_unknown = self.first_unknown or self.place
+            self._note_slip(error)
         is_skip = False
         if seq <= self._seq:
-            raise TraceFormatError(f"seq {seq} comes after {self._seq}")
+            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}")
         if entry is not None and type(entry.event) is Skipped:
             is_skip = True
             self._skipped += entry.event.count
@@ -173,6 +229,11 @@ class EntryReader:
         self._seq = seq
         self._last = entry or self._last
         return entry
+
+    def _note_slip(self, error: UnknownEvent) -> None:
+        if error.correction and self.slip is None:
+            is_message = isinstance(error, UnknownMessage)
+            self.slip = Slip(error.seq, error.correction, self.place, spares_votes=is_message)
 
     def _count_missing(self, count: int) -> None:
         """Count the entries missing before the current line.
@@ -219,6 +280,11 @@ class Recording(EntryReader):
     def header(self) -> Header:
         """The configuration of the recorded run."""
         return self._header
+
+
+def place_text(file: str, line: int) -> str:
+    """Return a line in words; `file` is empty if there is only one."""
+    return f"{file}, line {line:,}" if file else f"line {line:,}"
 
 
 def _read_header(lines: Iterator[bytes], name: str) -> Entry:

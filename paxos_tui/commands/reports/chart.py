@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
@@ -17,7 +17,7 @@ from paxos_tui.activity.intervals import Interval
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.commands.shared.files import INCOMPLETE
-from paxos_tui.commands.shared.progress import read_with_progress
+from paxos_tui.commands.shared.traces import read_with_progress, trace_name
 from paxos_tui.picture.activity_chart import ActivityChartPicture, plot_cells
 from paxos_tui.picture.activity_text import describe_outage, run_summary
 from paxos_tui.picture.ascii import to_ascii
@@ -35,11 +35,11 @@ MAX_JSON_INTERVALS: Final = 1_000
 MAX_LISTED_OUTAGES: Final = 10
 
 
-def show_chart(file: Path, *, as_json: bool, width: int | None, plain: bool) -> None:
+def show_chart(files: Sequence[Path], *, as_json: bool, width: int | None, plain: bool) -> None:
     """Print the activity of a recording. Exit with `INCOMPLETE` if events are missing.
 
     Args:
-        file: the recording.
+        files: the recording, or one file for each process.
         as_json: print the series in place of the chart.
         width: cells of a line; None for those of the terminal.
         plain: whether to draw only ASCII glyphs.
@@ -48,7 +48,7 @@ def show_chart(file: Path, *, as_json: bool, width: int | None, plain: bool) -> 
         TraceFormatError: it is no trace.
         OSError: it cannot be read.
     """
-    with read_with_progress(file) as recording:
+    with read_with_progress(files) as recording:
         view = ClusterView(kept=INSTANCES_KEPT)
         series = ActivitySeries(recording.header, view)
         for entry in recording.with_skips():
@@ -66,7 +66,7 @@ def show_chart(file: Path, *, as_json: bool, width: int | None, plain: bool) -> 
         for line in _text_lines(window, width, glyphs):
             click.echo(to_ascii(line) if glyphs is ASCII else line)
     for omission in recording.omissions:
-        click.echo(f"paxos-tui: {file} {omission}", err=True)
+        click.echo(f"paxos-tui: {trace_name(files)} {omission}", err=True)
     if not is_complete:
         sys.exit(INCOMPLETE)
 

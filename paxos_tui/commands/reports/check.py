@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import json
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
 
 import click
 
-from paxos_engine import LINEARIZABLE, Judgement, SafetyChecker, judge_trace, warn_of
+from paxos_engine import LINEARIZABLE, Damage, Judgement, SafetyChecker, warn_of
+from paxos_engine.checks.offline import Proof, judge_recording
+from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.progress import event_progress
-from paxos_tui.text import chosen_count_text, counted, invariant_count_text
+from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
 """The exit code for each verdict. Code 2 is for bad input, such as a file that is no trace."""
@@ -21,30 +23,32 @@ EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
 ALL_RULES: Final = (*SafetyChecker.INVARIANTS, LINEARIZABLE)
 MAX_OTHER_RULES: Final = 5
 WIDTH: Final = 100
+INDENT: Final = " " * 11
 
 
-def check_file(path: Path) -> Judgement:
-    """Check the trace at `path`, showing progress on a terminal.
+def check_file(*paths: Path) -> Judgement:
+    """Check a recording, or the files of its processes, showing progress on a terminal.
 
     Raises:
         TraceFormatError: it is no trace.
         OSError: it cannot be read.
     """
+    files = traces.pin(paths)
     with event_progress() as progress:
-        return judge_trace(path, progress)
+        return judge_recording(lambda: traces.read(files), progress)
 
 
-def show(path: Path, judgement: Judgement, *, as_json: bool) -> None:
+def show(paths: Sequence[Path], judgement: Judgement, *, as_json: bool) -> None:
     """Print the result as text or JSON."""
-    output = [json.dumps(as_data(path, judgement))] if as_json else lines(path, judgement)
+    output = [json.dumps(as_data(paths, judgement))] if as_json else lines(paths, judgement)
     for line in output:
         click.echo(line)
 
 
-def lines(path: Path, judgement: Judgement) -> Iterator[str]:
+def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     """Yield the lines of the text report."""
     header = judgement.header
-    yield f"recording  {path}"
+    yield f"recording  {', '.join(map(str, paths))}"
     if header.command:
         yield f"made by    {header.command}"
     yield (
@@ -56,9 +60,11 @@ def lines(path: Path, judgement: Judgement) -> Iterator[str]:
     yield f"instances  {_chosen(judgement)}"
     yield f"checks     {_checks(judgement)}"
     for line in _skipped_checks(judgement):
-        yield from _wrapped(line, "           ")
-    if judgement.damage:
-        yield f"DAMAGED    {path} is {judgement.damage}"
+        yield from _wrapped(line, INDENT)
+    if damage := judgement.damage:
+        yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
+    if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
+        yield from _labelled("format", judgement.slip)
     yield from _verdict(judgement)
 
 
@@ -69,7 +75,9 @@ def _checks(judgement: Judgement) -> str:
 
 def _skipped_checks(judgement: Judgement) -> Iterator[str]:
     """Yield a line for each kind of check that this trace does not support, with the reason."""
-    if unchecked := _unchecked_invariants(judgement):
+    if judgement.unordered:
+        yield "the others depend on the order between the files, which is not known throughout."
+    elif unchecked := _unchecked_invariants(judgement):
         level = judgement.header.level
         named = "; ".join(unchecked)
         yield f"not checked, because a recording of level {level} has no messages: {named}."
@@ -100,7 +108,7 @@ def _verdict(judgement: Judgement) -> Iterator[str]:
         case "safe":
             yield "verdict    safe"
         case "not checked":
-            yield f"verdict    not checked: {judgement.why_unchecked}"
+            yield from _labelled("verdict", f"not checked: {judgement.why_unchecked}")
         case "violated":
             yield from _violated(judgement)
 
@@ -125,15 +133,28 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         yield from _wrapped(f"{counted(count, 'more violation')} later: {named}{more}.")
 
 
+def _labelled(label: str, text: str) -> list[str]:
+    """Return a row of the report, wrapped under its label. Paths stay whole."""
+    return textwrap.wrap(
+        visible(text, full=True),
+        WIDTH,
+        initial_indent=label.ljust(len(INDENT)),
+        subsequent_indent=INDENT,
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+
+
 def _wrapped(text: str, indent: str = "") -> list[str]:
     return textwrap.wrap(text, WIDTH, initial_indent=indent, subsequent_indent=indent + "  ")
 
 
-def as_data(path: Path, judgement: Judgement) -> dict[str, Any]:
+def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
     """Return the result as JSON-serialisable data."""
     first = judgement.violations[0] if judgement.violations else None
     return {
-        "trace": str(path),
+        "trace": str(paths[0]),
+        "files": list(map(str, paths)),
         "command": judgement.header.command,
         "verdict": judgement.verdict,
         "events": judgement.entries,
@@ -144,10 +165,16 @@ def as_data(path: Path, judgement: Judgement) -> dict[str, Any]:
         "checks_left_out": [rule.name for rule in ALL_RULES if rule not in judgement.rules],
         "why_not_checked": judgement.why_unchecked,
         "other_machine": judgement.other_machine,
-        "damage": asdict(judgement.damage) if judgement.damage else None,
+        "damage": judgement.damage and _with_file(judgement.damage),
+        "slip": judgement.slip,
         "hole_before_the_violation": judgement.hole,
         "violations": len(judgement.violations) + judgement.omitted_violations,
         "violation": first and {"rule": first.rule, "text": first.text, "evidence": first.evidence},
         "reported_by_the_trace_only": judgement.reported,
-        "proof": [asdict(proof) for proof in judgement.proof],
+        "proof": [_with_file(proof) for proof in judgement.proof],
     }
+
+
+def _with_file(place: Damage | Proof) -> dict[str, Any]:
+    """Return the fields of `place`, with `file` only if the trace has several."""
+    return {key: value for key, value in asdict(place).items() if key != "file" or value}

@@ -6,7 +6,7 @@ import contextlib
 import json
 import re
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -17,7 +17,7 @@ from paxos_engine import (
     Entry,
     Evidence,
     Explanation,
-    SafetyChecker,
+    Recording,
     explain_cell,
     explain_command,
     explain_event,
@@ -25,18 +25,19 @@ from paxos_engine import (
     explain_node,
     instance_of,
 )
+from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.sentences import unseen
-from paxos_tui.commands.shared.progress import read_with_progress
+from paxos_tui.commands.shared import traces
 from paxos_tui.text import visible
 
 EVIDENCE_ENTRIES: Final = 50_000
 """Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
 
 _COMMAND: Final = re.compile(
-    r"(?P<client>C\d+(?:-\w+)?)[#. ]+(?P<sequence>\d{1,20})", re.IGNORECASE
+    r"(?:(?P<ours>C\d+(?:-\w+)?)[#. ]+|(?P<other>.*\S) *# *)(?P<sequence>\d{1,20})", re.IGNORECASE
 )
 
 _WRONG_RULES: Final = re.compile(rb'"wrong_rules":\s*\[\s*"')
@@ -65,15 +66,23 @@ class Question(NamedTuple):
         event = entry.event
         client = getattr(event, "client", "")
         sequence = getattr(event, "sequence", 0)
-        return self.command in ((client, sequence), (node_of(client), sequence))
+        name, wanted = self.command
+        return sequence == wanted and name.casefold() in (
+            client.casefold(),
+            node_of(client).casefold(),
+        )
 
 
 class Answer(NamedTuple):
-    """An explanation, with sentences about what the recording lacks."""
+    """An explanation, with sentences about what the recording lacks.
+
+    `place` is the file and line of the event in question, if the trace has several files.
+    """
 
     explanation: Explanation
     notes: list[str]
     is_incomplete: bool
+    place: str = ""
 
 
 def question_of(
@@ -82,9 +91,15 @@ def question_of(
     """Build a `Question`; raise ClickException unless exactly one subject is given."""
     if sum(subject is not None for subject in (instance or node or None, asked, event)) != 1:
         raise click.ClickException("ask about one thing: --instance, --node, --command or --event")
-    return Question(
-        instance, _normalise_name(node), parse_command(asked) if asked else None, event, at
-    )
+    return Question(instance, node.strip(), parse_command(asked) if asked else None, event, at)
+
+
+def _spelled(name: str, known: Collection[str]) -> str:
+    """Return a name in the letter case that the trace uses, or else in that of our own names."""
+    if name in known:
+        return name
+    matches = (other for other in known if other.casefold() == name.casefold())
+    return next(matches, _normalise_name(name))
 
 
 def _normalise_name(name: str) -> str:
@@ -100,14 +115,14 @@ def parse_command(text: str) -> tuple[str, int]:
         raise click.ClickException(
             f"{text!r} is not a command: write its client and number, such as C1#5"
         )
-    return _normalise_name(found["client"]), int(found["sequence"])
+    return found["other"] or _normalise_name(found["ours"]), int(found["sequence"])
 
 
-def answer_from(file: Path, question: Question) -> Answer:
+def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     """Read a recording and explain the subject of `question`.
 
     Args:
-        file: the recording.
+        paths: the recording, or one file for each process.
         question: the subject to explain.
 
     Raises:
@@ -116,14 +131,19 @@ def answer_from(file: Path, question: Question) -> Answer:
         OSError: the file cannot be read.
     """
     view = ClusterView()
-    is_wrong = _names_a_wrong_rule(file)
-    with read_with_progress(file) as recording:
-        checker = SafetyChecker.of(recording.header)
+    files = traces.pin(paths)
+    is_wrong = _names_a_wrong_rule(files)
+    with traces.read_with_progress(files) as recording:
+        checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
-        if is_wrong is None:  # only a violation can tell
-            read = _checked(read, checker)
+        if is_wrong is None:  # only a violation can tell, and another program may have slips
+            read = _checked(read, checker, recording)
         entries, reached = _read_window(view, read, question)
-    notes = [f"{file} {omission}." for omission in recording.omissions]
+        checker.locate_slip()
+    name = traces.trace_name(paths)
+    notes = [f"{name} {omission}." for omission in recording.omissions]
+    if checker.slip and checker.slip != recording.slip:
+        notes.append(f"{name} departs from the format at {checker.slip}.")
     if question.event is not None and (not entries or entries[-1].seq != question.event):
         causes = "".join(f"; the file {omission}" for omission in recording.omissions)
         raise click.ClickException(f"there is no event {question.event}{causes}")
@@ -136,11 +156,15 @@ def answer_from(file: Path, question: Question) -> Answer:
     is_unseen = found.title.kind in unseen.SENTENCES or (
         view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
     )
-    return Answer(found, notes, is_unseen or recording.damage is not None)
+    is_unsure = bool(recording.damage or recording.slip or checker.slip or checker.unordered)
+    place = recording.place if question.event is not None and recording.file else ""
+    return Answer(found, notes, is_unseen or is_unsure, place)
 
 
 def _explain(evidence: Evidence, question: Question) -> Explanation:
     view = evidence.view
+    if question.node:
+        question = question._replace(node=_spelled(question.node, {*view.nodes, *evidence.names}))
     if question.node and not (question.node in view.nodes or is_client(evidence, question.node)):
         raise click.ClickException(
             f"there is no node {question.node}: choose from {', '.join(view.nodes)}"
@@ -152,14 +176,16 @@ def _explain(evidence: Evidence, question: Question) -> Explanation:
             return explain_cell(evidence, question.node, question.instance)
         return explain_instance(evidence, question.instance)
     if question.command is not None:
-        return explain_command(evidence, *question.command)
+        client, sequence = question.command
+        return explain_command(evidence, _spelled(client, evidence.names), sequence)
     return explain_node(evidence, question.node)
 
 
-def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) -> None:
+def show(answer: Answer, *, as_json: bool) -> None:
     """Print each sentence of an explanation with its supporting events."""
+    explanation, notes, _, place = answer
     if as_json:
-        extra = {"not_seen": notes} if notes else {}
+        extra = {key: told for key, told in (("not_seen", notes), ("place", place)) if told}
         click.echo(json.dumps({**explanation.to_plain(), **extra}))
         return
     for note in notes:
@@ -170,14 +196,16 @@ def show(explanation: Explanation, notes: Sequence[str] = (), *, as_json: bool) 
         noun = "event" if len(reason.events) == 1 else "events"
         shown = f"  [{noun} {events}{more}]" if events else ""
         click.echo(f"{'  ' if at else ''}{visible(reason.text, full=True)}{shown}")
+    if place:
+        click.echo(f"  This event is in {visible(place, full=True)}.")
 
 
-def _names_a_wrong_rule(file: Path) -> bool | None:
+def _names_a_wrong_rule(files: traces.Files) -> bool | None:
     """Return whether the recording names a wrong rule; None if it does not name its rules.
 
     They are in the first `turns` event, which may be the last line, far beyond the question.
     """
-    if file.is_file():  # a pipe cannot be read twice
+    for file in files.values():
         with contextlib.suppress(DamagedFile):
             for line in file_lines(file):
                 if b'"wrong_rules":' in line:
@@ -185,10 +213,15 @@ def _names_a_wrong_rule(file: Path) -> bool | None:
     return None
 
 
-def _checked(entries: Iterable[Entry], checker: SafetyChecker) -> Iterator[Entry]:
+def _checked(
+    entries: Iterable[Entry], checker: RecordingChecker, recording: Recording
+) -> Iterator[Entry]:
     for entry in entries:
+        if recording.slip:
+            checker.note(recording.slip)
         checker.observe(entry)
         yield entry
+    checker.finish(recording)
 
 
 def _read_window(

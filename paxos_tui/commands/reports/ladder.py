@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -14,7 +14,7 @@ import click
 from paxos_engine import Header, Recording
 from paxos_engine.ladder.rows import Row
 from paxos_tui.commands.shared.files import INCOMPLETE
-from paxos_tui.commands.shared.progress import read_with_progress
+from paxos_tui.commands.shared.traces import read_with_progress, trace_name
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
@@ -29,7 +29,7 @@ WIDTH: Final = 120
 
 
 def show(
-    file: Path,
+    files: Sequence[Path],
     *,
     mermaid: bool,
     width: int | None,
@@ -40,7 +40,7 @@ def show(
     """Print the ladder rows of a recording. Exit with `INCOMPLETE` if some may be missing.
 
     Args:
-        file: the recording.
+        files: the recording, or one file for each process.
         mermaid: as a sequence diagram in place of text.
         width: cells of a line; None for those of the terminal.
         plain: whether to draw only ASCII glyphs.
@@ -52,6 +52,7 @@ def show(
         OSError: it cannot be read.
         click.UsageError: no row is selected.
     """
+    name = trace_name(files)
     has_hole = False
 
     def note_hole(row: Row) -> Row:
@@ -60,8 +61,8 @@ def show(
         return row
 
     with ExitStack() as progress:
-        recording = progress.enter_context(read_with_progress(file))
-        rows = map(note_hole, _selected_rows(file, recording, instances, events))
+        recording = progress.enter_context(read_with_progress(files))
+        rows = map(note_hole, _selected_rows(name, recording, instances, events))
         if mermaid:
             text = "\n".join(diagram(recording.header, list(rows))) + "\n"
             progress.close()
@@ -77,13 +78,13 @@ def show(
                     progress.close()  # the rows or a pager need the terminal now
                 click.echo(line)
     for omission in recording.omissions:
-        click.echo(f"paxos-tui: {file} {omission}", err=True)
+        click.echo(f"paxos-tui: {name} {omission}", err=True)
     if recording.damage or has_hole:
         sys.exit(INCOMPLETE)
 
 
 def _selected_rows(
-    file: Path, recording: Recording, instances: Span | None, events: Span | None
+    name: str, recording: Recording, instances: Span | None, events: Span | None
 ) -> Iterable[Row]:
     rows = rows_of(recording)
     if not (instances or events):
@@ -93,8 +94,8 @@ def _selected_rows(
     if not selected:
         spans = {"--instance": instances, "--events": events}
         wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
-        damage = "".join(f"; the file {omission}" for omission in recording.omissions)
-        raise click.UsageError(f"{file}: no rows found for {wanted}{damage}")
+        damage = "".join(f"; it {omission}" for omission in recording.omissions)
+        raise click.UsageError(f"{name}: no rows found for {wanted}{damage}")
     return selected
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
@@ -18,13 +19,29 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def trace_argument(*, required: bool = True) -> Callable[[F], F]:
-    """Return the argument for the recording that a command reads."""
+    """Return the argument for a recording, or for the files of its processes."""
     return click.argument(
-        "file",
+        "files",
+        nargs=-1,
+        metavar="FILE..." if required else "[FILE]...",
         type=click.Path(dir_okay=False, allow_dash=True),
-        callback=lambda context, parameter, file: None if file is None else source(file),
+        callback=lambda context, parameter, names: _sources(names),
         required=required,
     )
+
+
+def _sources(names: Sequence[str]) -> tuple[Path, ...]:
+    paths: dict[str, Path] = {}
+    for path in map(source, names):
+        if paths.setdefault(os.path.realpath(path), path) is not path:
+            raise click.UsageError(f"{path} is given twice")
+    return tuple(paths.values())
+
+
+def unreadable(error: OSError, files: Sequence[Path]) -> str:
+    """Return the message for an error in reading a trace."""
+    name = error.filename or " or ".join(map(str, files))
+    return f"cannot read {name}: {error.strerror or error}"
 
 
 def source(name: str) -> Path:

@@ -5,11 +5,7 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Final
-
-from paxos_engine import Recording
-from paxos_engine.trace.recording.files import file_lines
 
 UPDATE_EVERY: Final = 1_000
 """Events between two updates."""
@@ -29,17 +25,3 @@ def event_progress() -> Iterator[Callable[[int], None]]:
     with Progress(*columns, console=console, transient=True, redirect_stdout=False) as progress:
         task = progress.add_task("reading", total=None)
         yield lambda events: progress.update(task, completed=events)
-
-
-@contextlib.contextmanager
-def read_with_progress(path: Path) -> Iterator[Recording]:
-    """Open a recording like `read_trace`, and show progress until the context exits."""
-    with event_progress() as report:
-
-        def lines() -> Iterator[bytes]:
-            for count, line in enumerate(file_lines(path), 1):
-                if count % UPDATE_EVERY == 0:
-                    report(count)
-                yield line
-
-        yield Recording(lines(), str(path))

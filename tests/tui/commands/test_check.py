@@ -269,7 +269,7 @@ def test_a_recording_of_the_demo_is_safe(tmp_path: Path) -> None:
 
 def test_no_line_for_a_person_is_wider_than_a_hundred_columns(tmp_path: Path) -> None:
     path = write(tmp_path / "t.jsonl", unsafe_history())
-    report = list(lines(Path("t.jsonl"), judge_trace(path)))
+    report = list(lines([Path("t.jsonl")], judge_trace(path)))
     assert all(len(line) <= 100 for line in report)
     assert len(report) < 16
 

@@ -82,7 +82,8 @@ def test_a_late_command_is_explained_with_its_events(monkeypatch: pytest.MonkeyP
 
 
 def test_commas_only_separate_events(capsys: pytest.CaptureFixture[str]) -> None:
-    explain.show(Explanation(Reason("until", {}, (28, 3774))), as_json=False)
+    explanation = Explanation(Reason("until", {}, (28, 3774)))
+    explain.show(explain.Answer(explanation, [], is_incomplete=False), as_json=False)
     assert capsys.readouterr().out.endswith("[events 28, 3774]\n")
 
 

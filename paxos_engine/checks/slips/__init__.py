@@ -1,0 +1,1 @@
+"""Tells slips in the log of another program from violations of Paxos."""

@@ -1,0 +1,65 @@
+"""A violation that may be only a slip of the log, and the means to look through its trace."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from typing import Final, TypeVar
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Message
+
+E = TypeVar("E", bound=ev.Event)
+M = TypeVar("M", bound=Message)
+
+LOOKAHEAD: Final = 100_000
+"""Entries after a violation that are searched; a console waits for this."""
+
+
+@dataclass(frozen=True, slots=True)
+class Suspect:
+    """The first violation of a trace.
+
+    Attributes:
+        entry: the one that showed it.
+        involved: the entries of its evidence, as far as they are recent, and `entry`.
+        reread: returns the trace from its start. Each question reads only up to its answer.
+        is_merged: whether only messages order the lines of different files.
+    """
+
+    violation: ev.Violation
+    entry: ev.Entry
+    involved: Sequence[ev.Entry]
+    header: ev.Header
+    reread: Callable[[], Iterable[ev.Entry]]
+    is_merged: bool
+
+    def entries(self) -> Iterator[ev.Entry]:
+        """Yield the entries of the trace, up to `LOOKAHEAD` beyond the violation."""
+        end = self.entry.seq + LOOKAHEAD
+        return takewhile(lambda entry: entry.seq <= end, self.reread())
+
+    def events(self, kind: type[E], node: str = "") -> Iterator[tuple[ev.Entry, E]]:
+        """Yield (entry, event) for each event of a kind, at `node` or anywhere."""
+        for entry in self.entries():
+            if type(entry.event) is kind and node in ("", entry.node):
+                yield entry, entry.event
+
+    def messages(self, kind: type[M]) -> Iterator[tuple[ev.Entry, ev.Sent, M]]:
+        """Yield (entry, event, message) for each message of a kind that is sent."""
+        for entry, sent in self.events(ev.Sent):
+            if isinstance(sent.body, kind):
+                yield entry, sent, sent.body
+
+    def has(self, kind: type[ev.Event], node: str = "") -> bool:
+        """Return whether the trace has an event of a kind, at `node` or anywhere."""
+        return any(self.events(kind, node))
+
+    def has_message(self, *kinds: type[Message]) -> bool:
+        """Return whether any message of these kinds is sent."""
+        return any(type(sent.body) in kinds for _, sent in self.events(ev.Sent))
+
+    def has_node(self, node: str) -> bool:
+        """Return whether any line is written by `node`."""
+        return any(entry.node == node for entry in self.entries())
