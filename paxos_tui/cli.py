@@ -1,4 +1,4 @@
-"""The command line: `paxos-tui` alone opens the console, and the commands are in `commands/`.
+"""The command line: `paxos-tui` alone opens the console, and commands load on demand.
 
 Textual is imported only when the console opens, so that `run` and `--help` start quickly.
 """

@@ -53,6 +53,12 @@ FOLDER_ORDER = {
 }
 """A folder may import only those before it; "" stands for the package's own modules."""
 
+TUI_ORDER = (
+    "", "activity", "folding", "picture", "timeline", "course", "console", "web", "site", "marking",
+    "commands", "cli", "__main__",
+)  # fmt: skip
+"""The same for `paxos_tui`. Its two entry points come last, unlike its other modules."""
+
 
 @cache
 def tree(source: str) -> ast.Module:

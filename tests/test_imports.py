@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, SHARED, TUI, tree
+from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, SHARED, TUI, TUI_ORDER, tree
 
 PUBLIC_PACKAGES = {
     "paxos_engine",
@@ -177,6 +177,46 @@ def test_a_subfolder_imports_only_those_before_it(package: str) -> None:
                 assert order.index(folder) <= order.index(own), f"{path.name} imports {module}"
 
 
+def tui_layer(module: str) -> int:
+    """Return the position in `TUI_ORDER` of a module of `paxos_tui`."""
+    name = "".join(module.split(".")[1:2])
+    return TUI_ORDER.index(name if name in TUI_ORDER else "")
+
+
+def imports_from_above(source: str, module: str) -> set[str]:
+    """Return what a module of `paxos_tui` imports from later layers, also lazily or for types."""
+    found = imports(source) | {
+        f"paxos_tui.{alias.name}"
+        for node in statements(source)
+        if isinstance(node, ast.ImportFrom) and node.module == "paxos_tui"
+        for alias in node.names
+    }
+    own = {name for name in found if name.split(".")[0] == "paxos_tui"}
+    relative = {name for name in found if name.startswith(".")}
+    return relative | {name for name in own if tui_layer(name) > tui_layer(module)}
+
+
+def test_a_part_of_the_console_imports_only_those_before_it() -> None:
+    assert {path.parent.name for path in TUI.glob("*/__init__.py")} < {*TUI_ORDER}
+    for path in TUI.rglob("*.py"):
+        module = ".".join(path.relative_to(ROOT).with_suffix("").parts)
+        assert not imports_from_above(path.read_text(encoding="utf-8"), module), module
+
+
+@pytest.mark.parametrize(
+    ("module", "source"),
+    [
+        ("paxos_tui.folding.log", "from paxos_tui.timeline.cursor import Cursor"),
+        ("paxos_tui.text", "from paxos_tui import picture"),
+        ("paxos_tui.site.tab", "if TYPE_CHECKING:\n    import paxos_tui.commands.grade"),
+        ("paxos_tui.commands.run", "def f():\n    from paxos_tui import cli"),
+        ("paxos_tui.picture.rows", "from ..timeline import log"),
+    ],
+)
+def test_an_import_from_a_later_part_of_the_console_is_reported(module: str, source: str) -> None:
+    assert len(imports_from_above(source, module)) == 1
+
+
 def test_no_modules_import_each_other_in_a_circle_even_for_types() -> None:
     graph: dict[str, set[str]] = {}
     for path in [*ENGINE.rglob("*.py"), *TUI.rglob("*.py")]:
@@ -220,12 +260,6 @@ def test_no_file_imports_from_a_test_file() -> None:
     for path in (ROOT / "tests").rglob("*.py"):
         found = importing.search(path.read_text(encoding="utf-8"))
         assert not found, f"{path.name}: move what it needs into a helper module"
-
-
-def test_no_command_imports_the_cli_module() -> None:
-    for path in (TUI / "commands").rglob("*.py"):
-        # `from paxos_tui import cli` counts as the package.
-        assert not imports(path.read_text(encoding="utf-8")) & {"paxos_tui", "paxos_tui.cli"}, path
 
 
 @pytest.mark.parametrize("name", sorted(PUBLIC_PACKAGES))

@@ -9,8 +9,8 @@ import pytest
 from paxos_engine.lessons.catalog import BUILT_IN, _lesson_files
 from paxos_engine.scenarios import shipped
 from paxos_engine.system_files import is_system_file
-from paxos_tui.commands.help import _pages_in
 from paxos_tui.console import themes
+from paxos_tui.manual_pages import _pages_in
 from paxos_tui.marking.files import Folder, visible_entries
 from paxos_tui.site.build import _copy_folder
 from paxos_tui.site.wheel import _is_shipped

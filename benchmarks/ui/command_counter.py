@@ -7,7 +7,7 @@ from typing import Final
 
 from benchmarks.ui.screen_text import ScreenText
 from benchmarks.ui.terminal import Terminal
-from paxos_tui.timeline.notable_commands import LOAD_PREFIX
+from paxos_tui.folding.notable_commands import LOAD_PREFIX
 
 _COMMAND: Final = re.compile(rf"{LOAD_PREFIX}(\d+)")
 

@@ -155,7 +155,7 @@ def _grade_file(
 ) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
-    from paxos_tui.commands.reports.grade import EXIT_CODES, grade_with_progress
+    from paxos_tui.grade_report import EXIT_CODES, grade_with_progress
     from paxos_tui.text import visible
 
     try:

@@ -10,7 +10,7 @@ from paxos_engine.roles.messages import Replies, Reply, Request, Requests
 from paxos_engine.roles.values import Command, Value
 from paxos_engine.trace.holes import Spans
 from paxos_engine.trace.value_text import text_of, words
-from paxos_tui.timeline.notable_commands import NotableCommands, NotableProposal
+from paxos_tui.folding.notable_commands import NotableCommands, NotableProposal
 
 
 def narrow(row: Row, commands: NotableCommands) -> Row | None:

@@ -21,9 +21,9 @@ from paxos_tui.folding.importance import (
 )
 from paxos_tui.folding.lines import SEQ, Line, row_at
 from paxos_tui.folding.narrowing import narrow
+from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.folding.notices import KINDS_WITHOUT_ROWS, notice_row
 from paxos_tui.folding.thinning import thin
-from paxos_tui.timeline.notable_commands import NotableCommands
 
 MAX_LINES: Final = 2_000
 """The lines that an outline keeps. With more, it folds the least important quarter for good."""

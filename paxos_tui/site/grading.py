@@ -10,7 +10,7 @@ from typing import Any, Final
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.responder import Responder
 from paxos_engine.grader.steps import EXIT_CODE, IN_USER_CODE, LINE, CodeError, GraderError
-from paxos_tui.commands.reports.grade import (
+from paxos_tui.grade_report import (
     MAX_WIDTH,
     MIN_WIDTH,
     GradeReport,

@@ -13,7 +13,7 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 from paxos_engine.system_files import is_system_file
-from paxos_tui.commands.help import sections, title_of
+from paxos_tui.manual_pages import sections, title_of
 from paxos_tui.site.wheel import data_folder
 
 MANUAL_FOLDER: Final = "paxos-manual"

@@ -7,7 +7,7 @@ from typing import Final
 
 from paxos_engine import Entry, is_turn
 from paxos_engine.roles import events as ev
-from paxos_tui.timeline.notable_commands import NotableCommands
+from paxos_tui.folding.notable_commands import NotableCommands
 
 _FREQUENT_UNDER_LOAD: Final = (ev.Prepared, ev.GapFound, ev.GapFilled)
 

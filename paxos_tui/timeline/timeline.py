@@ -25,12 +25,12 @@ from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, R
 from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
 from paxos_tui.activity.series import ActivitySeries
+from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.cursor import Cursor
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
-from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.player import Narration, TimelinePlayer
 from paxos_tui.timeline.rereading import Steps, gather_evidence, needs_reading, read_instance
 from paxos_tui.timeline.sources import Source

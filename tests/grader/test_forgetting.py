@@ -6,7 +6,7 @@ import pytest
 
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import Grade
-from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.grade_report import GradeReport
 from tests.grader.files import line_with, loaded
 from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
 

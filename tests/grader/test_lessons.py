@@ -14,8 +14,8 @@ from paxos_engine.grader.lessons import LESSONS
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import Grade
-from paxos_tui.commands.reports.grade import GradeReport, grade_with_progress
 from paxos_tui.course.pages import pseudocode
+from paxos_tui.grade_report import GradeReport, grade_with_progress
 from tests.grader.files import TRIES_ONCE, loaded
 from tests.grader.lazy_files import SHORTCUTS
 from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play

@@ -19,7 +19,7 @@ from paxos_engine.grader.log.runs import LogBounds
 from paxos_engine.grader.messages import CRASH
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.story import ALL_FAULTS, FaultModel, confirm, replay
-from paxos_tui.commands.reports.grade import grade_with_progress
+from paxos_tui.grade_report import grade_with_progress
 from tests.grader.log_bugs import BUGS_IN_STYLES
 
 pytestmark = pytest.mark.usefixtures("forked_children")

@@ -30,7 +30,7 @@ from paxos_engine.grader.source import skeleton
 from paxos_engine.grader.stages import LOG_STAGES, Stage, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_engine.grader.story import Move, Run, Story, confirm
-from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.grade_report import GradeReport
 from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
 from tests.grader.log_bugs import BUGS_IN_STYLES

@@ -13,7 +13,7 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shortest
 from paxos_engine.grader.stages import Grade
 from paxos_engine.grader.story import Move, Run
-from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.grade_report import GradeReport
 from tests.grader.log_claims import false_claims
 
 pytestmark = pytest.mark.usefixtures("forked_children")

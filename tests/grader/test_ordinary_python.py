@@ -17,7 +17,7 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
 from paxos_engine.grader.steps import ACCEPTOR, CodeError, GraderError
-from paxos_tui.commands.reports.grade import GradeReport
+from paxos_tui.grade_report import GradeReport
 from tests.grader.files import FIRST_LINE, TIMEOUT_BODY, loaded, write
 from tests.tui.command import call
 

@@ -15,7 +15,7 @@ from paxos_engine.grader.lab import play_story, rules_of
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.lab import Lab
-from paxos_tui.commands.reports.grade import grade_with_progress
+from paxos_tui.grade_report import grade_with_progress
 from paxos_tui.marking.level_search import marks
 from tests.grader.lazy_files import INVENTIONS, ONLY_STUCK, OWN, SHORTCUTS
 from tests.grader.scripts import L2_ASKS, L2_WINS, play

@@ -6,7 +6,7 @@ import ast
 from pathlib import Path
 
 from docs.tools.markdown import table
-from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, ROOT, TUI
+from tests.layers import ENGINE, FOLDER_ORDER, MAY_IMPORT, TUI, TUI_ORDER
 
 
 def engine() -> str:
@@ -23,21 +23,21 @@ def folders() -> str:
     return "\n\n".join(
         table(
             (f"in `{package}/`", "what it is"),
-            (
-                (f"`{name}`", _summary(ENGINE / package / name))
-                if name
-                else ("its own modules", "What the following folders share.")
-                for name in order
-            ),
+            (_layer(ENGINE / package, name) for name in order),
         )
         for package, order in FOLDER_ORDER.items()
     )
 
 
 def console() -> str:
-    """Return the packages of the console and the command line."""
-    packages = sorted(file.parent for file in TUI.glob("*/__init__.py"))
-    return "\n".join(f"- `{path.relative_to(ROOT)}/`: {_summary(path)}" for path in packages)
+    """Return the layers of the console and the command line, lowest first."""
+    return table(("in `paxos_tui/`", "what it is"), (_layer(TUI, name) for name in TUI_ORDER))
+
+
+def _layer(package: Path, name: str) -> tuple[str, str]:
+    if not name:
+        return "its own modules", "What the following folders share."
+    return f"`{name}`", _summary(package / name)
 
 
 def _summary(path: Path) -> str:

@@ -15,7 +15,7 @@ from rich.cells import cell_len
 
 from paxos_engine.grader.levels import Level
 from paxos_engine.trace.wording import counted, listed
-from paxos_tui.commands.reports.grade import (
+from paxos_tui.grade_report import (
     HEADLINES,
     effort_hint,
     effort_option,

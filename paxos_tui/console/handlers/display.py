@@ -21,13 +21,13 @@ from paxos_tui.console.screens.lists import ListsScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.picture.coverage import coverage
 from paxos_tui.picture.folds import fold_text
 from paxos_tui.picture.notes import OPENING, Notes, attach_notes
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.plain import lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
+from paxos_tui.timeline.coverage import coverage
 from paxos_tui.timeline.scenario import ScenarioTimeline
 
 if TYPE_CHECKING:

@@ -14,10 +14,10 @@ from paxos_engine.roles.clients.typed import is_store_command, parse_value, stor
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_tui.console.handlers.base import ClusterHandler, Ui
 from paxos_tui.console.load_pacer import Bottleneck, LoadPacer, Reading
+from paxos_tui.folding.notable_commands import BURST_PREFIX, LOAD_PREFIX
 from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.status import load_note
 from paxos_tui.text import answer_text, visible
-from paxos_tui.timeline.notable_commands import BURST_PREFIX, LOAD_PREFIX
 
 BURST_CHUNK = 400
 """Maximum values of a burst submitted per frame, so that keys stay responsive."""

@@ -13,6 +13,7 @@ from paxos_engine.trace.view.coverage import NO_OP
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.instance_rows import InstanceRow, InstanceRows
 from paxos_tui.console.widgets.line_table import STOPPED, LineTable, column
+from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.picture.columns import Columns, lay_out
 from paxos_tui.picture.headings import heading_room, pane_heading
 from paxos_tui.picture.instances import (
@@ -29,7 +30,6 @@ from paxos_tui.picture.stretch_layout import divide, subdivide
 from paxos_tui.picture.stretch_remarks import outage_remark
 from paxos_tui.picture.stretches import stretch_row
 from paxos_tui.text import fit, visible
-from paxos_tui.timeline.notable_commands import NotableCommands
 from paxos_tui.timeline.timeline import Timeline
 
 TITLE: Final = "instance table"

@@ -16,10 +16,10 @@ from paxos_tui.console.widgets.ladder_lines import LadderLine, RowRenderer
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.coverage import coverage
 from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import visible
+from paxos_tui.timeline.coverage import coverage
 from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.timeline import Timeline
 

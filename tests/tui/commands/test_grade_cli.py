@@ -17,8 +17,8 @@ from paxos_engine.grader.lab import rules_of
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
-from paxos_tui.commands.reports.grade import GradeReport
 from paxos_tui.console.app import PaxosApp
+from paxos_tui.grade_report import GradeReport
 from paxos_tui.timeline.graded import story_timeline
 from paxos_tui.timeline.lab import LabTimeline
 from tests.grader.files import (
@@ -177,7 +177,7 @@ def test_without_a_fault_it_says_what_was_searched(
         STAGES[0]._replace(budget=budgets[0]),
         Stage(3, runs=2, budget=budgets[1], progress=True),
     )
-    monkeypatch.setattr("paxos_tui.commands.reports.grade.grade", partial(grade, stages=stages))
+    monkeypatch.setattr("paxos_tui.grade_report.grade", partial(grade, stages=stages))
     done = call("grade", str(write(tmp_path, {})))
     text = " ".join(done.stdout.split())
     assert done.returncode == code

@@ -6,7 +6,7 @@ import pytest
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command
-from paxos_tui.timeline.notable_commands import NotableCommands
+from paxos_tui.folding.notable_commands import NotableCommands
 from tests.tui.folding.runs import fail_primary, indexed, loaded_run
 
 START = ["tries to lead", "leads"]

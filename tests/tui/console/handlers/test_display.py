@@ -252,7 +252,7 @@ async def test_ctrl_q_and_ctrl_c_leave_whatever_is_open(opening: str, key: str) 
 @pytest.mark.slow
 async def test_the_mouse_picks_a_node_a_row_and_a_list_and_opens_an_instance(monkeypatch) -> None:
     # Without a load, each instance has a row and the table scrolls.
-    monkeypatch.setattr("paxos_tui.timeline.notable_commands.BY_HAND_SECONDS", 0)
+    monkeypatch.setattr("paxos_tui.folding.notable_commands.BY_HAND_SECONDS", 0)
     async with open_trace(size=(160, 48)) as console:
         main = console.app.main
         instances = console.pane("instances")

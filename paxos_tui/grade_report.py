@@ -99,7 +99,12 @@ def _progress_bar() -> Iterator[OnProgress | None]:
     if sys.stderr is None or not sys.stderr.isatty():
         yield None
         return
-    from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
+    from rich.progress import (  # noqa: PLC0415 - slow, and only a terminal needs it
+        BarColumn,
+        Progress,
+        TextColumn,
+        TimeElapsedColumn,
+    )
 
     columns = (BarColumn(12), TimeElapsedColumn(), TextColumn("{task.description}"))
     console = Console(stderr=True)
