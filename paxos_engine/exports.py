@@ -58,6 +58,11 @@ def keep_old_paths(package: str, folders: Mapping[str, str]) -> Callable[[str], 
     return load
 
 
+def keep_old_name(package: str, old_name: str, new_name: str) -> None:
+    """Let a module of `package` that was renamed be imported by its old name too."""
+    sys.meta_path.append(_MovedModules({f"{package}.{old_name}": f"{package}.{new_name}"}))
+
+
 class _MovedModules:
     """The finder and loader for old module paths, given the new path of each."""
 

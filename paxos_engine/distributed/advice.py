@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.extent import Extent, dropped_up_to, witnesses_needed
-from paxos_engine.distributed.reachability import heard_by_others
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.unreachable_nodes import heard_by_others
 from paxos_engine.roles.quorum import majority
 
 Nodes: TypeAlias = Sequence[NodeStatus]
@@ -97,7 +97,7 @@ def advise(spec: ClusterSpec, nodes: Nodes, remains: Mapping[str, bool] | None =
 
 
 def _rescue(spec: ClusterSpec, nodes: Nodes) -> Rescue | None:
-    """Return the best backup that can be taken now, as `backup/read_index.py` will find."""
+    """Return the best backup that can be taken now, as `backup/target_instance.py` will find."""
     leaders = [node for node in nodes if node.name in spec.leaders and node.is_running]
     if not any(node.applied or node.status == "unresponsive" for node in leaders):
         return None

@@ -11,14 +11,14 @@ from paxos_engine.distributed.advice import Nodes, compaction_point
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_use import room_to_go_on
 from paxos_engine.distributed.disk_worker import hanging_text
-from paxos_engine.distributed.reachability import (
+from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
+from paxos_engine.distributed.unreachable_nodes import (
     control_ports_text,
     heard_by_others,
     unreachable_names,
 )
-from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
-from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
 from paxos_engine.roles.quorum import majority
 
 Kind: TypeAlias = Literal[

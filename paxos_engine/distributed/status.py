@@ -23,13 +23,6 @@ from paxos_engine.distributed.dead_ends import stuck_phase_one
 from paxos_engine.distributed.disk_worker import HANG_SECONDS
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.local_disks import LocalDisks
-from paxos_engine.distributed.reachability import (
-    control_ports_text,
-    find_unreachable_primary,
-    has_heard,
-    heard_by_others,
-    unreachable_names,
-)
 from paxos_engine.distributed.redundancy import are_connected, takes_commands
 from paxos_engine.distributed.risks import (
     Risk,
@@ -40,6 +33,13 @@ from paxos_engine.distributed.risks import (
 )
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.unreachable_nodes import (
+    control_ports_text,
+    find_unreachable_primary,
+    has_heard,
+    heard_by_others,
+    unreachable_names,
+)
 from paxos_engine.distributed.versions import is_starved, version_conflict
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, disk_of
 from paxos_engine.roles.quorum import majority

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.lab import Lab
-from paxos_engine.lessons.reachability import Proposal, Reachability, Undecided
+from paxos_engine.lessons.possible_outcomes import PossibleOutcomes, Proposal, Undecided
 from paxos_engine.roles import events as ev
 from paxos_engine.scenarios.model import Expectations
 from paxos_engine.scenarios.patterns import EventPattern
@@ -31,7 +31,7 @@ def _is_contradicted(goal: Expectations, lab: Lab) -> bool:
 def _is_unreachable(goal: Expectations, lab: Lab) -> bool:
     """Return whether the goal needs a value that can no longer be proposed, chosen or learned."""
     try:
-        future = Reachability(lab)
+        future = PossibleOutcomes(lab)
     except Undecided:
         return False
     if goal.violates == ONE_VALUE and len(future.choosable) < 2:

@@ -30,7 +30,7 @@ MAX_STEPS: Final = 20_000
 
 
 class Undecided(Exception):
-    """The lab is beyond what `Reachability` can bound."""
+    """The lab is beyond what `PossibleOutcomes` can bound."""
 
 
 class Proposal(NamedTuple):
@@ -75,7 +75,7 @@ class Traffic:
         self.in_flight = [message for ident, message in sent.items() if copies[ident] > 0]
 
 
-class Reachability:
+class PossibleOutcomes:
     """What may yet happen in `lab`.
 
     Attributes:
@@ -273,3 +273,6 @@ def _has_disk_fault(entries: Iterable[ev.Entry]) -> bool:
             case ev.Synced():
                 synced[entry.node] = event.mark
     return any(mark > synced.get(node, 0) for node, mark in written.items())
+
+
+Reachability = PossibleOutcomes  # its released name

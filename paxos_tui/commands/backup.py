@@ -92,7 +92,7 @@ def _take(
     from paxos_engine.distributed.backup.download import download
     from paxos_engine.distributed.backup.output_file import output_file
     from paxos_engine.distributed.backup.output_stream import OutputStream
-    from paxos_engine.distributed.backup.read_index import NoQuorum, Unavailable
+    from paxos_engine.distributed.backup.target_instance import NoQuorum, Unavailable
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import printable
     from paxos_engine.distributed.spec import CLUSTER_FILE, load_spec

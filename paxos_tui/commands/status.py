@@ -95,7 +95,7 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
 
 def _reach_note(spec: ClusterSpec, cluster: ClusterStatus) -> str:
     """Warn that the verdict and the advice take unreachable nodes for stopped, if they do."""
-    from paxos_engine.distributed.reachability import control_ports_text, unreachable_names
+    from paxos_engine.distributed.unreachable_nodes import control_ports_text, unreachable_names
 
     silent = unreachable_names(cluster.nodes)
     if cluster.can_choose or cluster.is_unknown or not silent:

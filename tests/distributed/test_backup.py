@@ -23,7 +23,7 @@ import pytest
 from click import ClickException
 
 from paxos_engine import ClusterFailed, ConfigError, NotSent, OutcomeUnknown, StateReached, connect
-from paxos_engine.distributed.backup import best_leader, read_index
+from paxos_engine.distributed.backup import best_leader, target_instance
 from paxos_engine.distributed.backup.download import download
 from paxos_engine.distributed.backup.file_format import read_backup
 from paxos_engine.distributed.client import remote_subscription
@@ -155,7 +155,7 @@ def test_closed_control_ports_are_no_emergency(cluster: LocalCluster) -> None:
     nodes = [NodeStatus(name, "unreachable") for name in cluster.spec.nodes]
 
     def error() -> str:
-        return str(read_index.explain_timeout(cluster.spec, cluster.key, nodes, 30))
+        return str(target_instance.explain_timeout(cluster.spec, cluster.key, nodes, 30))
 
     wait_for(lambda: error().startswith("this machine cannot reach L1 L2 A1 at 127.0.0.1"))
 
@@ -163,11 +163,11 @@ def test_closed_control_ports_are_no_emergency(cluster: LocalCluster) -> None:
 def test_version_0_3_0_is_asked_through_the_log_if_its_machine_is_known(
     cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    before = read_index.find_read_index(cluster.spec, cluster.key, TIMEOUT)
+    before = target_instance.find_read_index(cluster.spec, cluster.key, TIMEOUT)
     monkeypatch.setattr(ReadIndex, "too_old", lambda index, nodes: ["L1"])
-    assert read_index.find_read_index(cluster.spec, cluster.key, TIMEOUT) > before
+    assert target_instance.find_read_index(cluster.spec, cluster.key, TIMEOUT) > before
     with pytest.raises(ConfigError, match="runs on L1, and cannot say where"):
-        read_index.find_read_index(replace(cluster.spec, machine="a:B"), cluster.key, TIMEOUT)
+        target_instance.find_read_index(replace(cluster.spec, machine="a:B"), cluster.key, TIMEOUT)
 
 
 def test_without_a_quorum_or_a_leader_that_sends_there_is_no_file(

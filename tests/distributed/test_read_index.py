@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine.distributed.backup.read_index import NoQuorum, explain_timeout
+from paxos_engine.distributed.backup.target_instance import NoQuorum, explain_timeout
 from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
 from paxos_engine.distributed.init.create import plan_cluster

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import itertools
 import json
 import os
@@ -323,3 +324,16 @@ def test_what_breaks_a_caller_is_told_apart_from_what_does_not() -> None:
         "/f/b is gone",
         "/f/c is new, and required",
     ]
+
+
+@pytest.mark.parametrize(
+    ("old_path", "name"),
+    [
+        ("lessons.reachability", "Reachability"),
+        ("distributed.reachability", "heard_by_others"),
+        ("distributed.backup.read_index", "find_read_index"),
+    ],
+)
+def test_a_renamed_module_is_imported_by_its_old_name_too(old_path: str, name: str) -> None:
+    module = importlib.import_module(f"paxos_engine.{old_path}")
+    assert module is importlib.import_module(getattr(module, name).__module__)

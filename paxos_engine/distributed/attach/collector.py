@@ -25,10 +25,10 @@ from paxos_engine.distributed.control import (
 from paxos_engine.distributed.events.eventlog import EventChunk, EventParser
 from paxos_engine.distributed.events.merge import CausalMerge
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.reachability import control_ports_text
 from paxos_engine.distributed.rpc import RpcClient, RpcError
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import READABLE
+from paxos_engine.distributed.unreachable_nodes import control_ports_text
 from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles.events import FaultsChanged, Skipped, WrittenOff
 from paxos_engine.runtime.config import ConfigError

@@ -12,7 +12,7 @@ from typing import Final
 
 import zmq
 
-from paxos_engine.distributed.backup.read_index import Unavailable
+from paxos_engine.distributed.backup.target_instance import Unavailable
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text

@@ -9,7 +9,7 @@ from typing import IO, Final, NamedTuple, TypeAlias
 
 from paxos_engine.distributed.backup.best_leader import ask_leaders
 from paxos_engine.distributed.backup.file_format import BackupWriter
-from paxos_engine.distributed.backup.read_index import Unavailable, find_read_index
+from paxos_engine.distributed.backup.target_instance import Unavailable, find_read_index
 from paxos_engine.distributed.client.background_loop import BackgroundLoop
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.client.remote_subscription import FetchProgress, RemoteSubscription

@@ -11,14 +11,14 @@ from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.services import Outcomes, Submit
-from paxos_engine.distributed.reachability import (
+from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.status import RETRY_SECONDS, ROUND_SECONDS, StatusPoller, assess
+from paxos_engine.distributed.unreachable_nodes import (
     control_ports_text,
     heard_by_others,
     unreachable_names,
 )
-from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
-from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import RETRY_SECONDS, ROUND_SECONDS, StatusPoller, assess
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.failures import OutcomeUnknown
 

@@ -16,12 +16,12 @@ from paxos_engine.distributed.advice_text import Step, restart_command, undo_ste
 from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.disk_worker import hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.reachability import find_unreachable_primary, has_heard
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.rpc import RpcClient, RpcError, Unreachable
 from paxos_engine.distributed.spec import ClusterSpec, describe_difference
 from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
 from paxos_engine.distributed.status import StatusPoller, assess
+from paxos_engine.distributed.unreachable_nodes import find_unreachable_primary, has_heard
 from paxos_engine.distributed.versions import has_answered
 from paxos_engine.runtime.config import ConfigError
 

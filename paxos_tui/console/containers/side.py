@@ -18,8 +18,8 @@ from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import NodeTable
 from paxos_tui.console.widgets.lab_panes import BranchPane
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.console.widgets.message_log import MessageLogPane
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
+from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.timeline.lab import LabTimeline
@@ -39,7 +39,7 @@ class SidePanes(Vertical):
         self.tabs = PaneTabs({name: TITLES[name] for name in SIDE}, SHORT, id="tabs")
         self.code = CodePane("code")
         self.branches = BranchPane("branches")
-        self.messages = MessageLogPane("log")
+        self.messages = SingleMessagesPane("log")
         self.node_table = NodeTable("node").add_class("-front")
         self.node_table.glyphs = glyphs
         self.tables: dict[str, LineTable] = {

@@ -29,7 +29,7 @@ from paxos_tui.console.widgets.gap_pane import GapPane
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
-from paxos_tui.console.widgets.message_log import MessageLogPane
+from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
@@ -66,7 +66,7 @@ class ExplainHandler(Handler):
             self._seek.read(self._instance(table.instance_at_cursor, in_focus if of_node else ""))
         elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
             self._seek.read(self._instance(table.gap_at_cursor.first))
-        elif isinstance(table, MessageLogPane) and table.message_at_cursor is not None:
+        elif isinstance(table, SingleMessagesPane) and table.message_at_cursor is not None:
             self._seek.read(self._event(table.message_at_cursor.seq))
         elif isinstance(table, ClientPane) and self.timeline.view.pending:
             self.wait()

@@ -1,4 +1,4 @@
-"""The message log pane: the sender, receiver and fate of each message."""
+"""The pane of single messages: the sender, receiver and fate of each message."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def fate_glyph(line: LogLine) -> tuple[str, str]:
     return (DELIVERED, "plain") if line.outcome == "delivered" else (IN_FLIGHT, "dim")
 
 
-class MessageLogPane(LineTable):
+class SingleMessagesPane(LineTable):
     """The last messages; `filter` keeps those that contain all its words."""
 
     CHRONOLOGICAL = True

@@ -8,7 +8,7 @@ import random
 import pytest
 
 from paxos_engine.lab import Lab, LabError
-from paxos_engine.lessons.reachability import MODELLED_RULES, Reachability, Undecided
+from paxos_engine.lessons.possible_outcomes import MODELLED_RULES, PossibleOutcomes, Undecided
 from paxos_engine.roles import events as ev
 from paxos_tui.course.advice import MAX_MOVES_WITHOUT_PROGRESS, RESTART
 from tests.tui.lessons import COURSE, at_task, attempt
@@ -145,7 +145,7 @@ def test_a_restart_is_offered_after_many_moves_without_progress():
 )
 def test_nothing_is_claimed_where_votes_or_promises_may_vanish(moves):
     with pytest.raises(Undecided):
-        Reachability(attempt("replace", moves))
+        PossibleOutcomes(attempt("replace", moves))
 
 
 @seeds(1, many=20)
@@ -156,7 +156,7 @@ def test_nothing_happens_that_was_ruled_out(seeds):
             lab = Lab.single(rule, acceptors=rng.choice([3, 3, 5]))
             bounds = []
             for _ in range(8):
-                bounds.append((len(lab.entries), Reachability(lab)))
+                bounds.append((len(lab.entries), PossibleOutcomes(lab)))
                 for _ in range(5):
                     make_random_move(lab, rng)
             for start, future in bounds:

@@ -11,7 +11,7 @@ from paxos_engine.scenarios import Scenario
 from paxos_engine.scenarios.origins import recorded_past
 from paxos_tui.console.handlers.lab.base import JobHandler
 from paxos_tui.console.screens.work import Job
-from paxos_tui.console.widgets.message_log import MessageLogPane
+from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.timeline.lab import LabTimeline, as_lab, index_snapshot
 
 TYPE_AHEAD_SECONDS = 2.0
@@ -87,7 +87,7 @@ class EntryHandler(JobHandler):
         row = self._row()
         table = self.main.table()
         source = lab.lab.fork() if (lab := as_lab(timeline)) else timeline.origin
-        if isinstance(table, MessageLogPane) and (line := table.message_at_cursor) is not None:
+        if isinstance(table, SingleMessagesPane) and (line := table.message_at_cursor) is not None:
             ids = [line.message]
             at = line.seq
         elif lab and lab.follows and lab.choices.message:

@@ -9,7 +9,7 @@ from itertools import combinations
 import pytest
 from rich.cells import cell_len
 
-from paxos_tui.console.widgets.message_log import DELAYED, DELIVERED, IN_FLIGHT, LOST
+from paxos_tui.console.widgets.single_messages import DELAYED, DELIVERED, IN_FLIGHT, LOST
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, Part
 from tests.tui.command import PROGRAM

@@ -16,8 +16,8 @@ from paxos_engine.roles.messages import Accept, Rejoin
 from paxos_engine.trace.view.messagelog import MessageLog
 from paxos_tui.console.themes import DEFAULT_VARIABLES, stylesheet
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.console.widgets.message_log import MessageLogPane, fate_text
 from paxos_tui.console.widgets.paint import PaintingApp
+from paxos_tui.console.widgets.single_messages import SingleMessagesPane, fate_text
 from paxos_tui.picture.parts import Part
 from tests.tui.driving import lines_of
 
@@ -174,7 +174,7 @@ def test_filtering_looks_at_the_beginning_of_large_values_and_once_only(
         command = Command("C1", seq, f"value-{seq} " + "x" * 60_000)
         sent = Sent(f"L2.{seq}", "A1", Accept(number, 1, command, 0), 0)
         view.apply(Entry(seq, 0.0, "L2", sent))
-    log = MessageLogPane("log")
+    log = SingleMessagesPane("log")
     log.filter = "value-7"
     log.view = view
     log._painted = None
@@ -215,7 +215,7 @@ def test_a_fate_has_short_words_where_there_is_little_room(events, width, shown)
 
 @pytest.mark.parametrize("width", [70, 90, 120])
 def test_the_log_gives_a_fate_the_room_it_needs(width: int) -> None:
-    heading = MessageLogPane("log").heading(width)
+    heading = SingleMessagesPane("log").heading(width)
     assert not any("…" in part.text for part in heading)
     widths = [len(part.text) for part in heading[:-1]]
     assert width - sum(widths) >= 17
