@@ -152,6 +152,27 @@ def test_a_followers_absence_does_not_slow_the_next_failover(strict, absence) ->
     assert (run.failover("L3") < USUAL_FAILOVER * (1 + RANK_STEP)) is strict
 
 
+@both_revisions
+def test_heartbeats_in_an_acceptors_queue_do_not_delay_a_failover(strict) -> None:
+    run = Run(strict)
+    run.do("pause", "A1")
+    run.wait(2)
+    run.do("fail", "A2")
+    run.do("fail", "L2")
+    run.wait(1)
+    run.do("recover", "A1")
+    assert (run.seconds_until(BecamePrimary) < 0.1) is strict
+
+
+def test_an_acceptor_that_resumes_vouches_for_a_primary_that_has_worked_all_along() -> None:
+    run = Run(True)
+    run.do("pause", "A1")
+    run.wait(2)
+    run.do("recover", "A1")
+    reply = run.world.node("A1").role.last_heartbeat.reply(run.world.now)
+    assert reply.ago <= 201
+
+
 # --- flexible quorums ------------------------------------------------------------------------
 
 

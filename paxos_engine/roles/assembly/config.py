@@ -20,6 +20,7 @@ from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.leading.election import Election, PortElection
+from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.new_disks.recovery import RecoveryCheck
 from paxos_engine.roles.phase_one import PhaseOne
 
@@ -83,13 +84,16 @@ class ProtocolConfig(Parameters):
         """
         rules = self.classes
         if name in self.acceptor_names:
-            return rules.acceptor(
+            acceptor = rules.acceptor(
                 name,
                 self.leader_names,
                 protocol=rules.acceptor_protocol,
                 distinguished=self.distinguished,
                 page_bytes=self.page_bytes,
             )
+            if self.strict_elections:
+                acceptor.last_heartbeat = LastHeartbeat(self.timing)
+            return acceptor
         rng = random.Random(f"{self.seed}/{name}/{incarnation}")
         if name in self.client_names:
             client = f"{name}-{self.run}" if self.run else name
