@@ -20,8 +20,11 @@ KEY_FILE: Final = "cluster.key"
 
 ROOT: Final = 0
 
-MOUNT_REMEDY: Final = "mount it with mode 440, owned by root and a group of this user"
+MOUNT_REMEDY: Final = "mount it as a secret with mode 440, owned by root and a group of this user"
 COPY_REMEDY: Final = "use a copy of your own with mode 600"
+
+FS_GROUP_MODE: Final = 0o660
+"""What Kubernetes' `fsGroup` adds to the mode of each file, whenever it mounts a volume."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,9 +75,27 @@ def _check_access(path: Path) -> None:
         forbidden &= ~stat.S_IRGRP
     if not mode & forbidden:
         return
-    remedy = MOUNT_REMEDY
-    if os.geteuid() not in (ROOT, found.st_uid):
-        remedy += f", or {COPY_REMEDY}"
-    elif not os.statvfs(path).f_flag & os.ST_RDONLY:
-        remedy = f"run chmod 600 {shlex.quote(str(path))}"
-    raise ConfigError(f"other users have access to {path} (mode {mode:o}): {remedy}")
+    raise ConfigError(f"other users have access to {path} (mode {mode:o}): {_remedy(path, found)}")
+
+
+def _remedy(path: Path, found: os.stat_result) -> str:
+    """Say what keeps other users from the key, also after the next mount."""
+    may_change_mode = os.geteuid() in (ROOT, found.st_uid)
+    if may_change_mode and os.statvfs(path).f_flag & os.ST_RDONLY:
+        return MOUNT_REMEDY
+    if _may_have_fs_group(path, found):
+        change = "chmod 600" if may_change_mode else "a copy of your own with mode 600"
+        return (
+            f"{MOUNT_REMEDY}; {change} helps only where no mount sets the mode again, as"
+            " Kubernetes' fsGroup does"
+        )
+    if may_change_mode:
+        return f"run chmod 600 {shlex.quote(str(path))}"
+    return f"{MOUNT_REMEDY}, or {COPY_REMEDY}"
+
+
+def _may_have_fs_group(path: Path, found: os.stat_result) -> bool:
+    """Return whether a mount may have set the mode. `fsGroup` also makes each folder setgid."""
+    mode = stat.S_IMODE(found.st_mode)
+    is_in_setgid_folder = bool(path.resolve().parent.stat().st_mode & stat.S_ISGID)
+    return mode == FS_GROUP_MODE or (is_in_setgid_folder and mode & FS_GROUP_MODE == FS_GROUP_MODE)

@@ -45,13 +45,28 @@ def test_any_further_access_is_refused(load, mode):
 )
 def test_chmod_is_not_advised_where_it_cannot_work(load, monkeypatch, call, result):
     monkeypatch.setattr(os, call, lambda *_: result)
-    with pytest.raises(ConfigError, match="mount it with mode 440") as error:
+    with pytest.raises(ConfigError, match="mount it as a secret with mode 440") as error:
         load("root", 0o444)
     assert "run chmod" not in str(error.value)
+
+
+@pytest.mark.parametrize("owner", ["root", "user"])
+@pytest.mark.parametrize(("mode", "folder_mode"), [(0o660, 0o700), (0o664, 0o2770)])
+def test_a_mode_that_a_mount_may_set_again_needs_a_secret(load, tmp_path, owner, mode, folder_mode):
+    tmp_path.chmod(folder_mode)
+    with pytest.raises(ConfigError, match=r"\): mount it as a secret .* fsGroup") as error:
+        load(owner, mode)
+    assert "run chmod" not in str(error.value)
+    assert load("root", 0o440)
+
+
+def test_a_plain_copy_needs_only_chmod(load):
+    with pytest.raises(ConfigError, match=r"\): run chmod 600"):
+        load("user", 0o664)
 
 
 def test_a_key_with_the_wrong_group_gets_advice(load, monkeypatch):
     denied = PermissionError(errno.EACCES, "Permission denied")
     monkeypatch.setattr(spec, "read_text_file", Mock(side_effect=denied))
-    with pytest.raises(ConfigError, match="Permission denied: mount it with mode 440"):
+    with pytest.raises(ConfigError, match="Permission denied: mount it as a secret with mode 440"):
         load("root", 0o440)
