@@ -6,19 +6,18 @@ import contextlib
 import errno
 import functools
 import hmac
-import math
 import os
-import threading
 import time
 from collections.abc import Iterator, Mapping
-from socket import AF_INET6, create_server
+from socket import AF_INET6, create_connection, create_server
 from typing import Final, TypeAlias
 
 import zmq
 
-from paxos_engine.distributed.address import Address, is_ip_address
+from paxos_engine.distributed.address import Address
 from paxos_engine.distributed.client_limits import FileReserve
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.resolver import RESOLVE_INTERVAL, poll_address
 from paxos_engine.wire.pump import PortInUse
 
 Socket: TypeAlias = zmq.Socket[bytes]
@@ -39,11 +38,12 @@ MAX_CALLER_SOCKETS: Final = 16_384
 """ZeroMQ's default of 1,023 would run out before the leaders refuse a subscription."""
 
 REDIAL_SECONDS: Final = 10.0
-"""How long a connection may be down before its host name is resolved again."""
-
-RESOLVE_RETRY_SECONDS: Final = 1.0
+"""How long a connection may be down before it is dialled anew at the same IP address."""
 
 LOCAL_RETRY_SECONDS: Final = 0.1
+
+_GREETING_START: Final = b"\xff"
+"""What a ZeroMQ listener sends first, without being asked."""
 
 _OPTIONS: Final = {
     zmq.LINGER: 0,
@@ -137,7 +137,8 @@ class Dialer:
     """An outgoing connection, which queues nothing while it is down.
 
     ZeroMQ reconnects by itself. But it would resolve names on its only I/O thread, where a slow
-    name server stalls all connections, so `check` does that in the background.
+    name server stalls all connections, so `check` does that in the background. It follows a name
+    to its new address while the connection is down.
 
     It prefers the address `local`, if something on this machine listens there.
     """
@@ -158,30 +159,28 @@ class Dialer:
         self.socket.curve_serverkey = key.public
         self.socket.immediate = True
         self._endpoint = ""
-        self._resolved: Address | None = None
+        self._down_since: float | None = None
         self._redial_at = 0.0
+        self._may_move_at = 0.0
+        self._move_delay = RESOLVE_INTERVAL
         self.check()
 
     def check(self) -> bool:
         """Return whether a message can be sent now. Call this regularly while none can."""
         now = time.monotonic()
         if _events(self.socket) & _WRITABLE:
+            self._down_since = None
             self._redial_at = now + REDIAL_SECONDS
             return True
+        if self._down_since is None:
+            self._down_since = now
+            self._may_move_at = now
+            self._move_delay = RESOLVE_INTERVAL
         self._choose_address(now)
-        if now >= self._redial_at:
-            self._redial_at = math.inf
-            if is_ip_address(self.address.host):
-                self._resolve()
-            else:
-                threading.Thread(target=self._resolve, name="paxos-resolve", daemon=True).start()
-        if (resolved := self._resolved) is not None:
-            self._resolved = None
-            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
-                self.socket.disconnect(self._endpoint)
-            self._endpoint = f"tcp://{resolved}"
-            self.socket.ipv6 = ":" in resolved.host
-            self.socket.connect(self._endpoint)
+        if resolved := poll_address(self.address, self._down_since):
+            has_moved = f"tcp://{resolved}" != self._endpoint
+            if now >= self._redial_at or (has_moved and now >= self._may_move_at):
+                self._dial(resolved, now)
         return False
 
     def send(self, data: bytes) -> bool:
@@ -193,25 +192,35 @@ class Dialer:
         return True
 
     def _choose_address(self, now: float) -> None:
-        due_at = self._redial_at if self.address == self._local else self._try_local_at
-        if self._local is None or now < due_at:
+        if self._local is None or now < self._try_local_at:
             return
         self._try_local_at = now + LOCAL_RETRY_SECONDS
-        if self._local.is_open_here():
-            self.address = self._local
+        address = self._local if self._local.is_open_here() else self._public
+        if address != self.address:
+            self.address = address
             self._redial_at = now
-        else:
-            self.address = self._public
 
-    def _resolve(self) -> None:
-        delay = RESOLVE_RETRY_SECONDS
-        address = self.address
-        with contextlib.suppress(OSError):  # the owner reports the peer as unreachable
-            resolved = address.resolve()
-            if address == self.address:  # the local one may have opened meanwhile
-                self._resolved = resolved
-            delay = REDIAL_SECONDS
-        self._redial_at = time.monotonic() + delay
+    def _dial(self, resolved: Address, now: float) -> None:
+        endpoint = f"tcp://{resolved}"
+        if endpoint != self._endpoint:
+            # A name with changing answers must not cut every handshake on a slow link short.
+            self._may_move_at = now + self._move_delay
+            self._move_delay = min(2 * self._move_delay, REDIAL_SECONDS)
+        self._redial_at = now + REDIAL_SECONDS
+        with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
+            self.socket.disconnect(self._endpoint)
+        self._endpoint = endpoint
+        self.socket.ipv6 = ":" in resolved.host
+        self.socket.connect(endpoint)
+
+
+def sends_greeting(address: Address, timeout: float) -> bool:
+    """Return whether ZeroMQ listens on `address`. A proxy accepts even if nothing is behind it."""
+    try:
+        with create_connection(address.resolve(), timeout) as connection:
+            return connection.recv(1) == _GREETING_START
+    except OSError:
+        return False
 
 
 def caller_context() -> zmq.Context[Socket]:
