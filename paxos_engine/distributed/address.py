@@ -7,7 +7,7 @@ import re
 import socket
 import threading
 import time
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -118,24 +118,42 @@ def is_local(host: str) -> bool:
         return False
 
 
-def unresolved_names(hosts: Iterable[str], timeout: float = RESOLVE_SECONDS) -> dict[str, str]:
-    """Return a message for each of `hosts` whose lookup fails within `timeout` seconds."""
-    names = [host for host in dict.fromkeys(hosts) if not is_ip_address(host)]
-    problems: dict[str, str] = {}
+def resolve_all(
+    hosts: Iterable[str], timeout: float | None = RESOLVE_SECONDS
+) -> dict[str, str | OSError]:
+    """Return the IP address or the error of each host whose lookup ends within `timeout`."""
+    distinct = list(dict.fromkeys(hosts))
+    found: dict[str, str | OSError] = {host: host for host in distinct if is_ip_address(host)}
 
     def look_up(name: str) -> None:
         try:
-            Address(name, 0).resolve()
+            found[name] = Address(name, 0).resolve().host
         except OSError as error:
-            problems[name] = unresolved_text(name, error)
+            found[name] = error
 
-    deadline = time.monotonic() + timeout
-    threads = [threading.Thread(target=look_up, args=[name], daemon=True) for name in names]
+    run_in_threads(look_up, [host for host in distinct if host not in found], timeout)
+    return {host: found[host] for host in distinct if host in found}
+
+
+def run_in_threads(
+    task: Callable[[str], None], names: Iterable[str], timeout: float | None
+) -> None:
+    """Run `task` for all `names` at once. Those that outlast `timeout` go on in the background."""
+    threads = [threading.Thread(target=task, args=[name], daemon=True) for name in names]
+    started = time.monotonic()
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join(max(0.0, deadline - time.monotonic()))
-    return {name: problems[name] for name in names if name in problems}
+        thread.join(None if timeout is None else max(0.0, started + timeout - time.monotonic()))
+
+
+def unresolved_names(hosts: Iterable[str], timeout: float = RESOLVE_SECONDS) -> dict[str, str]:
+    """Return a message for each of `hosts` whose lookup fails within `timeout` seconds."""
+    return {
+        name: unresolved_text(name, result)
+        for name, result in resolve_all(hosts, timeout).items()
+        if isinstance(result, OSError)
+    }
 
 
 def unresolved_text(name: str, error: OSError) -> str:
@@ -173,7 +191,7 @@ def parse_listen_host(text: str) -> str:
     if not is_ip_address(host) or not re.fullmatch(r"[\w:.%-]+", host, re.ASCII):
         raise ConfigError(
             f"--listen is {text[:80]!r}: give an IP address of this machine without a port, or"
-            " 0.0.0.0 for all"
+            " 0.0.0.0 for all its IPv4 addresses, or :: for all its IPv6 addresses"
         )
     return str(ipaddress.ip_address(host))
 

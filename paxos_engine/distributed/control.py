@@ -92,6 +92,7 @@ class NodeStatus(Struct, frozen=True):
             Versions up to 0.7.0 do not say.
         disk_error: whether it is broken because a call to its file system has failed.
         listen: the `--listen` of its supervisor, if any.
+        supervisor_id: tells two supervisors apart. Versions up to 0.8.0 do not say.
     """
 
     name: str
@@ -138,6 +139,7 @@ class NodeStatus(Struct, frozen=True):
     beacon_at: dict[str, float] = {}
     disk_error: bool = False
     listen: str = ""
+    supervisor_id: str = ""
 
     @property
     def takes_part(self) -> bool:

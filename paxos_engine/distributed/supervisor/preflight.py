@@ -53,7 +53,7 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
             command = shlex.join(["paxos-tui", "replace", str(spec.directory), *error.names])
             command += listen_suffix(spec.listen.get(error.names[0], ""))
             raise StorageError(f"{error}: run {command}") from error  # a client needs no admission
-        asked = [name for name in spec.nodes if name not in lost or _may_run(spec, name)]
+        asked = [name for name in spec.nodes if name not in lost or not can_listen(spec, name)]
         with StatusPoller(spec, key, asked) as poller:
             answers = poller.poll_thoroughly(PEER_TIMEOUT)
         # One of them may still run without its disk. With a disk, it runs from another directory.
@@ -66,13 +66,13 @@ def advising(spec: ClusterSpec, key: ClusterKey) -> Iterator[None]:
         raise StorageError(message) from error
 
 
-def _may_run(spec: ClusterSpec, name: str) -> bool:
-    """Return False if a node's port here is free, so that waiting for its answer is in vain."""
+def can_listen(spec: ClusterSpec, name: str) -> bool:
+    """Return whether a node's control port is free on this machine."""
     try:
         spec.listen_address(name, "control").try_bind()
     except OSError:
-        return True
-    return False
+        return False
+    return True
 
 
 def retirement(spec: ClusterSpec) -> str:

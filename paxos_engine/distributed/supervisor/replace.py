@@ -29,6 +29,7 @@ from paxos_engine.distributed.rpc import RpcClient, files_differ
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.supervisor.twins import check_same_supervisor
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import Device
@@ -93,6 +94,7 @@ def replace_disks(
         if hanging := reported or find_hanging(spec, names):
             raise StorageError(hanging_refusal(hanging))
         supervised = [name for name in names if _is_supervised(spec, nodes.get(name))]
+        check_same_supervisor(spec, key, names, nodes)
         unsupervised = [name for name in names if name not in supervised]
         for name in unsupervised:
             locks.enter_context(stores[name])

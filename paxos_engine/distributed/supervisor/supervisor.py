@@ -5,12 +5,14 @@ from __future__ import annotations
 import contextlib
 import logging
 import math
+import secrets
 import shlex
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
+import msgspec
 import zmq
 
 from paxos_engine.distributed.address import unresolved_names
@@ -39,6 +41,7 @@ from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
 from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
+from paxos_engine.distributed.supervisor.twins import check_no_twins
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.runtime.openfiles import allow_open_files
 from paxos_engine.storage.disk import InUse, StorageError
@@ -83,6 +86,7 @@ class Supervisor:
         self._spec = spec.with_listen(self.names, listen)
         self._listen = listen
         self._key = key
+        self._id = secrets.token_hex(8)
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
         self._stop = StopRequest()
@@ -120,6 +124,9 @@ class Supervisor:
         spec = self._spec
         key = self._key
         allow_open_files(FILES_PER_NODE * len(spec.nodes))
+        # A port that is taken here gets a refusal of its own, which says more.
+        startable = [name for name in self.names if preflight.can_listen(spec, name)]
+        check_no_twins(spec, key, startable, new=new)
         with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             self._replies = resources.enter_context(contextlib.closing(DeferredReplies()))
@@ -250,7 +257,8 @@ class Supervisor:
                 if request.lease is not None:
                     child.lease.request(request.lease)
                 child.read_reports()  # earlier requests may have taken long
-                return (yield from child.status_with_disks())
+                status = yield from child.status_with_disks()
+                return msgspec.structs.replace(status, supervisor_id=self._id)
             case Restart() | Control("recover") if self._stop.is_set:
                 raise RpcError(f"the paxos-tui up of {child.name} is stopping")
             case Restart():
