@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import ipaddress
 import random
+import secrets
 import socket
 from contextlib import closing
 
@@ -18,11 +19,13 @@ from paxos_engine.distributed.advice import advise
 from paxos_engine.distributed.advice_text import advice_line
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.init.create import free_ports, plan_cluster, write_cluster
-from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.keys import ClusterKey, load_key
 from paxos_engine.distributed.listen_files import read_listen_hosts, write_listen_host
 from paxos_engine.distributed.spec import load_spec
 from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.distributed.supervisor import preflight
+from paxos_engine.distributed.supervisor.ip_versions import VersionMismatchWarner
+from paxos_engine.distributed.supervisor.supervisor import Supervisor
 from paxos_engine.distributed.transport import Listeners
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
@@ -170,3 +173,50 @@ def test_a_name_that_is_loopback_is_refused_only_if_peers_are_elsewhere(tmp_path
     with pytest.raises(ConfigError, match=r"it is 127\.0\.0\.1 here: give --listen"):
         preflight.check_addresses(spec, ["L1"])
     preflight.check_addresses(spec.with_listen(["L1"], "127.0.0.1"), ["L1"])
+
+
+@pytest.mark.parametrize(
+    ("other", "wildcard"),
+    [("192.0.2.2", "0.0.0.0 for all its IPv4"), ("2001:db8::2", ":: for all its IPv6")],
+)
+def test_errors_recommend_the_wildcard_that_fits(tmp_path, names, other, wildcard):
+    spec = plan_cluster(tmp_path, hosts=["one", "two"], base_port=free_ports(21))
+    names.update(one=["127.0.0.1"], two=[other])
+    with pytest.raises(ConfigError, match=f"address, or {wildcard} addresses$"):
+        preflight.check_addresses(spec, ["L1"])
+    with pytest.raises(ConfigError, match=f"machine, or {wildcard} addresses$"):
+        preflight.check_addresses(spec.with_listen(["L2"], "192.0.2.9"), ["L2"])
+
+
+@pytest.mark.parametrize(
+    ("addresses", "listen", "advised"),
+    [
+        ("192.0.2.1", "::", "0.0.0.0"),
+        ("2001:db8::1", "0.0.0.0", "::"),
+        ("2001:db8::1", "10.0.0.5", "::"),
+        ("2001:db8::1 192.0.2.1", "::", "0.0.0.0"),
+        ("2001:db8::1 192.0.2.1", "0.0.0.0", None),
+        ("2001:db8::1", "::", None),
+        ("127.0.1.1", "::", None),
+    ],
+)
+def test_another_ip_version_gets_one_warning_once_the_name_resolves(
+    tmp_path, names, caplog, addresses, listen, advised
+):
+    host = f"host{secrets.token_hex(4)}"  # a process remembers the answers for a moment
+    warner = VersionMismatchWarner(plan_cluster(tmp_path, hosts=[host]), ["L1", "A1"], listen)
+    warner.check()
+    names[host] = addresses.split()
+    wait_for(lambda: warner.check() or not warner._unchecked)
+    warner.check()
+    advice = [message.partition("restart with --listen ")[2] for message in caplog.messages]
+    assert advice == ([advised] if advised else [])
+
+
+@pytest.mark.skipif(not is_local("::1"), reason="needs IPv6")
+def test_up_warns_of_another_ip_version_and_starts(tmp_path, caplog):
+    write_cluster(spec := plan_cluster(tmp_path, **SMALL))
+    supervisor = Supervisor(spec, load_key(tmp_path), ["A1"], "::1")
+    supervisor.run(supervisor.stop, new=True)
+    assert (tmp_path / "data/A1").exists()
+    assert "--listen ::1 takes only IPv6, but the others dial 127.0.0.1 over IPv4" in caplog.text

@@ -31,6 +31,7 @@ from paxos_engine.distributed.local_disks import find_advice
 from paxos_engine.distributed.node_store import LostDisk, NodeStore
 from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, read_small_file
 from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.distributed.supervisor.ip_versions import wildcard_advice
 from paxos_engine.distributed.transport import bind_error
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
@@ -139,7 +140,7 @@ def check_belongs_here(spec: ClusterSpec, name: str) -> None:
     if host := spec.listen.get(name):
         raise ConfigError(
             f"{name} cannot listen on {host}: give --listen with an address of this machine, or"
-            " 0.0.0.0 for all"
+            f" {wildcard_advice(spec, spec.nodes[name].host)}"
         )
     raise bind_error(name, spec.nodes[name], OSError(errno.EADDRNOTAVAIL, ""))
 
@@ -174,7 +175,8 @@ def _check_not_loopback(spec: ClusterSpec, host: str) -> None:
     if is_ip_address(host) or host == "localhost":  # that was meant, perhaps for a tunnel
         _log.warning("%s", problem)
         return
-    raise ConfigError(f"{problem}: give --listen with this machine's address, or 0.0.0.0 for all")
+    wildcard = wildcard_advice(spec, host)
+    raise ConfigError(f"{problem}: give --listen with this machine's address, or {wildcard}")
 
 
 def check_not_held(spec: ClusterSpec, key: ClusterKey, names: Sequence[str]) -> None:

@@ -39,6 +39,7 @@ from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
+from paxos_engine.distributed.supervisor.ip_versions import VersionMismatchWarner
 from paxos_engine.distributed.supervisor.launcher import Launcher
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.twins import check_no_twins
@@ -87,6 +88,7 @@ class Supervisor:
         self._listen = listen
         self._key = key
         self._id = secrets.token_hex(8)
+        self._ip_versions = VersionMismatchWarner(spec, self.names, listen)
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
         self._stop = StopRequest()
@@ -231,6 +233,7 @@ class Supervisor:
         """Handle reports and requests for at most one tick; return the status of each node."""
         assert self._listeners is not None
         self._listeners.reserve.tick()
+        self._ip_versions.check()
         poller = zmq.Poller()
         for child, server in self._children.items():
             poller.register(server.socket, READABLE)
