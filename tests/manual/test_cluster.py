@@ -198,7 +198,8 @@ class MachinesBehindNat(Machines):
 
     def follow(self, commands: list[Command]) -> None:
         """Replace the first machine, and then lose the second, so that the new one must count."""
-        init, copy, job, up, replace, up_again, status = (command.line for command in commands)
+        lines = [command.line for command in commands]
+        init, copy, job, up, replace, up_again, status, may_go_on = lines
         shell = self.shell
         first, second, _ = self.hosts
         increment = f"paxos-tui submit cloud 'incr visits' --timeout {TIMEOUT}"
@@ -217,11 +218,12 @@ class MachinesBehindNat(Machines):
         Path(first.address, "cloud").rename("lost")
         shutil.copytree("cloud", Path(first.address, "cloud"))
         self._wait_for(second, "paxos-tui status cloud")
+        self._run(second, may_go_on, code=1)
         assert self._run(second, increment) == "2\n"
         assert "--listen 0.0.0.0" in self._run(first, f"{up} --new", code=2)
         assert up_again in self._run(first, replace)
         self._start(shell, first, up_again)
-        self._wait_for(first, status)
+        self._wait_for(first, may_go_on)
 
         shell.jobs.pop(2).kill()
         self._wait_for(first, "paxos-tui status cloud")
