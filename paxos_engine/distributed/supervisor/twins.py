@@ -14,9 +14,9 @@ from paxos_engine.distributed import status
 from paxos_engine.distributed.address import Address, resolve_all, run_in_threads
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.keys import ClusterKey
-from paxos_engine.distributed.reachability import unreachable_names
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import sends_greeting
+from paxos_engine.distributed.unreachable_nodes import unreachable_names
 from paxos_engine.storage.disk import InUse
 
 RESTART_PROBE_SECONDS: Final = 1.5
