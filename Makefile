@@ -26,7 +26,7 @@ export NODE_EXTRA_CA_CERTS := $(CA_FILE)
 endif
 
 .PHONY: run quick test test-slow test-all pytest lint lint-python lint-js format soak mutants
-.PHONY: setup bench site model picture reference clean
+.PHONY: setup bench site model picture reference snapshots clean
 .DEFAULT_GOAL := run
 
 setup:
@@ -96,6 +96,14 @@ model:
 
 picture: setup-test
 	$(BIN)/python -m docs.tools.pictures
+
+# Every test_NAME.py that has a folder __snapshots__/test_NAME.
+SNAPSHOT_TESTS = $(addsuffix .py,$(subst __snapshots__/,,$(shell find tests -type d -path '*/__snapshots__/*')))
+
+snapshots: setup-test
+	$(PYTEST) -m 'not soak' --snapshot-update $(SNAPSHOT_TESTS)
+	$(BIN)/python -m tests.why.write_golden
+	@$(MAKE) --no-print-directory reference picture
 
 reference: setup-test
 	$(BIN)/python -m docs.tools.reference
