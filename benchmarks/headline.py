@@ -67,6 +67,12 @@ def cluster_metric(case: Case, row: str = "ours") -> Metric:
     return Metric(f"{case} ({settings})", benchmark, str(case), row, unit)
 
 
+def latency_metrics(case: Case, row: str = "ours") -> list[Metric]:
+    """Return the median and the p99 of a single command, which tell different stories."""
+    median = cluster_metric(case, row)
+    return [median, replace(median, unit="p99 us")]
+
+
 def key_metric(key: str, unit: str) -> Metric:
     """Return a figure of one of the measured keys, or of all, under load."""
     label = f"key to paint at up to {console.LOAD:,} events/s, {key}"
@@ -95,14 +101,15 @@ IN_PROCESS: Final = [
 
 COMPARISONS: Final = [
     *(
-        (cluster_metric(case, row), reference)
+        (metric, reference)
         for case, reference in (
             (latency.FIVE_VOTERS, syncobj.PLAIN),
             (latency.THREE_VOTERS, syncobj.PROCESSES),
         )
         for row in ("ours", "ours, bare")
+        for metric in latency_metrics(case, row)
     ),
-    (cluster_metric(latency.DURABLE), etcd.NAME),
+    *((metric, etcd.NAME) for metric in latency_metrics(latency.DURABLE)),
     *IN_PROCESS,
     *(
         (cluster_metric(throughput.SMALL, compared.CHECKED_BATCHING), reference)
@@ -120,9 +127,10 @@ COMPARISONS: Final = [
 def as_markdown(results: Results, scale: Scale) -> str:
     """Return the table, or an empty string if no headline figure was measured."""
     rows = list(_rows(results, "" if scale.name == "usual" else f" --{scale.name}"))
-    return (
-        markdown(("measurement", "figure", "reference", "ratio", "command"), rows) if rows else ""
-    )
+    if not rows:
+        return ""
+    table = markdown(("measurement", "figure", "reference", "ratio", "command"), rows)
+    return f"{table}\n{latency.TAIL_NOTE}\n" if "latency" in results else table
 
 
 def _rows(results: Results, flag: str) -> Iterator[tuple[str, ...]]:

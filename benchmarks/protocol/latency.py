@@ -22,6 +22,11 @@ HEADLINE: Final = {
 }
 """The rows of each case that are measured without `--long`."""
 
+TAIL_NOTE: Final = (
+    "p99: the safety checker works in batches, and a command that meets one waits for it."
+    " `--trace counters` avoids that by checking nothing, as in the bare rows."
+)
+
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     """Yield a table for each case."""
@@ -29,9 +34,11 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     for case, rows in HEADLINE.items():
         samplers = compared.samplers(case, scale, None if scale.is_long else rows)
         results = interleave(samplers, scale.capped_rounds(2 if case.durable else 3), progress)
-        yield compared.table(
+        table = compared.table(
             case, {name: list(map(_latency_first, samples)) for name, samples in results.items()}
         )
+        table.notes.append(TAIL_NOTE)
+        yield table
 
 
 def _latency_first(sample: Sample) -> Sample:

@@ -115,7 +115,7 @@ def test_only_the_aims_that_were_measured_are_printed(monkeypatch):
 
 def test_the_headline_has_figure_reference_ratio_and_command(monkeypatch):
     results = cluster_results(monkeypatch, USUAL)
-    lines = headline.as_markdown(results, USUAL).strip().splitlines()[2:]
+    _, _, *lines, _, note = headline.as_markdown(results, USUAL).strip().splitlines()
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines]
     assert [row[3] for row in rows] == [
         "1" for metric, _ in headline.COMPARISONS if metric.benchmark in results
@@ -127,6 +127,11 @@ def test_the_headline_has_figure_reference_ratio_and_command(monkeypatch):
         "1",
         "`paxos-tui bench --only latency`",
     ] in rows
+    median = [row[2] for row in rows].index("PySyncObj: 1 us (p50)")
+    assert rows[median + 1][:3] == [rows[median][0], "1 us (p99)", "PySyncObj: 1 us (p99)"]
+    assert "batches" in note
+    assert "--trace counters" in note
+    assert note in results["latency"][0].notes
 
 
 def test_missing_references_are_reported(monkeypatch):
