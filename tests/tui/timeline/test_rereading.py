@@ -6,7 +6,16 @@ import re
 
 import pytest
 
-from paxos_engine import ClusterConfig, ClusterView, Evidence, explain_instance, instance_of
+from paxos_engine import (
+    CellState,
+    ClusterConfig,
+    ClusterView,
+    Entry,
+    Evidence,
+    explain_instance,
+    instance_of,
+)
+from paxos_engine.roles.events import Proposed
 from paxos_engine.trace.store.quota import Quota
 from paxos_tui.console.handlers import seek
 from paxos_tui.console.widgets.instance_text import facts_of
@@ -68,6 +77,22 @@ def test_an_old_instance_shows_what_nodes_have_gained_or_lost_since(virtual_time
     assert timeline.view.known_by(5) == whole.known_by(5) == 2
     for node in cluster.nodes:
         assert timeline.view.cell(node, 5).state == whole.cell(node, 5).state
+
+
+def test_votes_that_came_after_the_eviction_are_unseen_and_not_absent() -> None:
+    _, entries = run_with_faults(2)
+    late = [it for it in entries if instance_of(it) == 3 and not isinstance(it.event, Proposed)]
+    reordered = [*(it for it in entries if it not in late), *late]
+    timeline = timeline_of([Entry(at, it.t, it.node, it.event) for at, it in enumerate(reordered)])
+    timeline.go_to_now()
+    timeline.finish_seek()
+    view = timeline.view
+    finished(rereading.read_instance(timeline.cursor, 3))
+    assert view.is_incomplete(3)
+    assert {view.cell(node.name, 3).state for node in view.acceptors} == {CellState.UNSEEN}
+    finished(rereading.read_instance(timeline.cursor, 4))
+    assert view.is_kept(4)
+    assert not view.is_incomplete(4)
 
 
 def test_an_instance_beyond_the_limit_is_called_unavailable_and_tried_once(monkeypatch) -> None:
