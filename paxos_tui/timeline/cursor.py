@@ -124,6 +124,7 @@ class Cursor:
         self._shares_ladder: bool  # with a checkpoint, so it is copied before it changes
         self._near_line: int  # of the last checkpoint that was restored or saved
         self._restore(next(iter(index.checkpoints))[1])
+        assert self._place.line == source.start.line, "the first checkpoint is at the header"
         self._cache = EntryCache(source)
         self._near: Checkpoints[ViewCheckpoint] = Checkpoints()
         self._recent: Checkpoints[ViewCheckpoint] = Checkpoints()  # see `stop_following`
@@ -356,6 +357,7 @@ class Cursor:
         following = self._cache.after(self._place)
         if following is None or following.line > line:
             return False
+        assert following.line <= self.index.place.line, "the cursor never passes the index"
         entries = self.index.entries_at(following)
         for entry in entries:
             self._view.apply(entry)
@@ -400,6 +402,7 @@ class Cursor:
         self._place = checkpoint.place
         self._view = view.copy() if is_shared else view
         self._ladder_place = checkpoint.ladder_place
+        assert self._ladder_place.line >= self._place.line, "the ladder is never behind the view"
         self._shares_ladder = is_shared
         self._near_line = self._place.line
 

@@ -180,6 +180,7 @@ class TraceIndex:
 
     def apply(self, position: Place) -> None:
         """Apply the next entry to the view and the ladder, and index it."""
+        assert position.line >= self.place.line, "the index never goes back"
         self.place = position
         line, entry = position
         if entry.t > self._t:

@@ -77,6 +77,7 @@ def read_instance(cursor: Cursor, instance: int) -> Steps[None]:
     if block is None:
         index.evicted.gone_before = instance + 1
     else:
+        assert instance in block.instances, "or it would be read again in every frame"
         index.evicted.blocks.append(block)
 
 
