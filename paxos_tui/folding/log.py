@@ -18,6 +18,7 @@ from paxos_tui.folding.layout import MIN_EARLIER_LINES, Layout
 from paxos_tui.folding.lines import SEQ, Line, merge, row_at, shown
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.folding.outline import Outline, RunOutline
+from paxos_tui.folding.sentences import SentenceLayout
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows are never folded. They get about a quarter of the pane, up to this many."""
@@ -62,6 +63,7 @@ class FoldedLog:
         self._page: tuple[object, list[RowOrFold]] = (None, [])
         self._lines: tuple[object, list[RowOrFold]] = (None, [])
         self._older: tuple[object, list[RowOrFold]] = (None, [])
+        self._sentences: tuple[object, list[IncidentFold]] = (None, [])
         self._contents: dict[tuple[int, ...], list[RowOrFold]] = {}  # of opened incidents, by key
 
     def move_anchor(self, seq: int, near: Ladder, incidents: IncidentRecord) -> None:
@@ -149,6 +151,24 @@ class FoldedLog:
             self.opened[:] = [fold for fold in self.opened if fold.key not in unused]
             self._lines = key, sorted(lines, key=SEQ)
         return self._lines[1]
+
+    def sentences(self) -> list[IncidentFold]:
+        """Return a line for every incident of the run, also for those that have none on a page.
+
+        The result is the same object for as long as the record does not change.
+        """
+        record = self._outline.incidents
+        if record.version != self._sentences[0]:
+            layout = SentenceLayout(self._outline.whole(), self._latest_headlines.read(record))
+            self._sentences = record.version, layout.sentences(self._latest.end_marker())
+        return self._sentences[1]
+
+    def sentences_until(
+        self, seq: int, near: Ladder, incidents: IncidentRecord
+    ) -> list[IncidentFold]:
+        """Return a line for every incident, from the rows around entry `seq` and its record."""
+        layout = SentenceLayout(self._outline.until(seq), HeadlineCache().read(incidents))
+        return layout.sentences(_row_after(near, seq))
 
     def page_top(self, lines: Sequence[RowOrFold]) -> int:
         """Return where in `lines` the page begins that ends at the anchor when no fold is open."""

@@ -32,9 +32,7 @@ class _Fact(NamedTuple):
 
 def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
     """Render a fold: a break in each node's line and what it hides, or a sentence across them."""
-    t = fold.t
     if isinstance(fold, IncidentFold):
-        t = fold.incidents[0].start if fold.incidents else t  # it may hold the calm start too
         label_x = columns.ends[0] + 2
         canvas = Canvas(label_x)
         canvas.put(columns.ends[0], glyphs.focus, "plain")
@@ -42,13 +40,31 @@ def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Par
         label_x = columns.label_x
         canvas = Canvas(label_x)
         draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
-    draw_time(canvas, t, columns)
+    draw_time(canvas, _start_of(fold), columns)
     return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN)]
 
 
 def fold_text(fold: Fold) -> str:
     """Return all that a fold says, as plain text."""
     return text_of(_label(fold, sys.maxsize))
+
+
+def dated_fold_text(fold: Fold) -> str:
+    """Return all that a fold says, after the time at which its line begins."""
+    return f"{_start_of(fold):.3f} s  {fold_text(fold)}"
+
+
+def _start_of(fold: Fold) -> float:
+    """Return the time of a fold's line. That of an incident may hold the calm start too."""
+    if isinstance(fold, IncidentFold) and fold.incidents:
+        return fold.incidents[0].start
+    return fold.t
+
+
+def fold_wordings(fold: Fold) -> list[str]:
+    """Return enough forms of a fold's label to have every word that it shows at any width."""
+    summary = None if isinstance(fold, IncidentFold) else fold.summary()
+    return [text_of(label) for label in _labels(summary)] if summary else [fold_text(fold)]
 
 
 def _label(fold: Fold, width: int) -> list[Part]:

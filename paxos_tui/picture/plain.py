@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final
 
@@ -84,6 +84,12 @@ def lines(
         for parts in drawn:
             yield "".join(convert(part.text) for part in parts).rstrip()
         yield from _quoted(notes.get(row.seq, ()), width)
+
+
+def incident_list(sentences: Sequence[str], glyphs: Glyphs = GLYPHS) -> list[str]:
+    """Return the lines that go above an export: one for each incident, never wrapped."""
+    convert = to_ascii if glyphs is ASCII else str
+    return ["Incidents:", *(f"  {convert(text)}" for text in sentences), ""] if sentences else []
 
 
 def _quoted(notes: Iterable[str], width: int) -> Iterator[str]:

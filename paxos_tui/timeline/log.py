@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, insort_left, insort_right
 from collections.abc import Sequence
 from itertools import islice
 from typing import Final
@@ -10,10 +10,11 @@ from typing import Final
 from paxos_engine import Ladder
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
-from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.folding.lines import row_at
+from paxos_tui.folding.fold import Fold, IncidentFold, RowOrFold
+from paxos_tui.folding.lines import SEQ, row_at
 from paxos_tui.folding.log import FoldedLog
-from paxos_tui.picture.row_search import RowSearch
+from paxos_tui.folding.notices import NOTICE
+from paxos_tui.picture.row_search import RowSearch, fold_matches
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
 from paxos_tui.timeline.selection import Selection, moment_of, stops
 
@@ -36,7 +37,9 @@ class TimelineLog:
         index = cursor.index
         self._folded = FoldedLog(index.outline, index.ladder)
         self._height = self._folded.height
-        self._search = RowSearch()
+        self._search = RowSearch(len(cursor.source.header.acceptors))
+        self._found_sentences: tuple[str, object, list[IncidentFold]] = ("", None, [])
+        self._found_folds: dict[int, Fold] = {}  # by `id`: those among the lines of a filter
         self._selection: Selection | None = None
         self._top_seq = 0  # of the first line on the page
         self._top_layout: object = None  # the layout that `_top_seq` is for
@@ -71,8 +74,8 @@ class TimelineLog:
         return next(filter(self.shows, earlier), None)
 
     def selected_fold(self) -> Fold | None:
-        """Return the line that the user has selected, if it is a fold."""
-        line = self.selected_line() if self.selection else None
+        """Return the line that the user has selected, if it is a fold. A filter opens none."""
+        line = self.selected_line() if self.selection and not self.filter_text else None
         return line if isinstance(line, Fold) else None
 
     def replace_cursor(self, cursor: Cursor, move_ends: Sequence[int]) -> None:
@@ -86,6 +89,10 @@ class TimelineLog:
         return self._cursor.place.entry.seq
 
     @property
+    def _is_scripted(self) -> bool:
+        return bool(self._move_ends) or self._cursor.source.header.is_scripted
+
+    @property
     def _is_seeking(self) -> bool:
         return self._cursor.target is not None
 
@@ -94,8 +101,7 @@ class TimelineLog:
     @property
     def is_folded(self) -> bool:
         """Whether a load is folded. In a lab and a scenario, it never is."""
-        is_scripted = bool(self._move_ends) or self._cursor.source.header.is_scripted
-        return self._cursor.index.milestones.commands.has_load and not is_scripted
+        return self._cursor.index.milestones.commands.has_load and not self._is_scripted
 
     @property
     def opened(self) -> Sequence[Fold]:
@@ -120,16 +126,18 @@ class TimelineLog:
         if line.seq <= self.cleared_seq or line.seq <= self.startup_seq:
             return False
         if isinstance(line, Fold):
-            return not self.filter_text
+            return not self.filter_text or id(line) in self._found_folds
         if line.event is BecamePrimary and not self.shows_elections:
             return False
         return not self.filter_text or self._search.matches(line, self.filter_text)
 
     def lines(self) -> Sequence[RowOrFold]:
         """Return the lines from which `shows` chooses. A filter also looks into the folds."""
-        if self.filter_text or not self.is_folded:
+        if not self.is_folded:
             return self.unfolded()
         self._update_layout()
+        if self.filter_text:
+            return self._searched_lines()
         selection = self.selection
         near = self.ladder()
         if selection and selection.folded_row:
@@ -154,6 +162,18 @@ class TimelineLog:
         if self.filter_text:
             return self._folded.unfolded(self.ladder(), self.shows)
         return self._folded.unfolded(self.ladder())
+
+    def incident_lines(self) -> list[IncidentFold]:
+        """Return a line for each incident up to the cursor that is not filtered out or cleared."""
+        cursor = self._cursor
+        if self._is_scripted:
+            return []
+        lines = self._folded.sentences_until(self._cursor_seq, self.ladder(), cursor.view.incidents)
+        return [
+            line
+            for line in lines
+            if line.moment > self.cleared_seq and fold_matches(line, self.filter_text)
+        ]
 
     def last_page(self) -> list[RowOrFold]:
         """Return the lines of a folded log that fill the pane while the cursor moves by itself."""
@@ -197,6 +217,31 @@ class TimelineLog:
     def toggle_messages(self, seq: int) -> None:
         """Expand the row `seq` into its messages, or collapse it."""
         self.expanded_rows ^= {seq}
+
+    def _searched_lines(self) -> list[RowOrFold]:
+        """Return all rows, and among them the folds whose words match the filter."""
+        lines = list(self.unfolded())
+        self._found_folds = {id(fold): fold for fold in self._matching_folds()}
+        for fold in self._found_folds.values():
+            row = lines[max(0, row_at(lines, fold.seq))]
+            if row.seq != fold.seq or not self.shows(row):
+                # Of two lines that begin with the same entry, only the later can be selected.
+                insort_right(lines, fold, key=SEQ)
+            elif not (isinstance(row, Row) and row.kind == NOTICE):  # which has the same words
+                insort_left(lines, fold, key=SEQ)
+        return lines
+
+    def _matching_folds(self) -> list[Fold]:
+        """Return the folds that match: those of the unfiltered log, and of all other incidents."""
+        query = self.filter_text
+        sentences = self._folded.sentences()
+        if self._found_sentences[0] != query or self._found_sentences[1] is not sentences:
+            found = [fold for fold in sentences if fold_matches(fold, query)]
+            self._found_sentences = query, sentences, found
+        folds = [line for line in self._folded.lines(self.ladder()) if isinstance(line, Fold)]
+        shown = [fold for fold in folds if fold_matches(fold, query)]
+        told = {fold.moment for fold in shown if isinstance(fold, IncidentFold) and fold.incidents}
+        return [*shown, *(fold for fold in self._found_sentences[2] if fold.moment not in told)]
 
     def _update_layout(self) -> None:
         """Let the folds follow the cursor and the pane's height, unless a line is selected."""

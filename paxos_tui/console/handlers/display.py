@@ -21,10 +21,10 @@ from paxos_tui.console.screens.lists import ListsScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.picture.folds import fold_text
+from paxos_tui.picture.folds import dated_fold_text, fold_text
 from paxos_tui.picture.notes import OPENING, Notes, attach_notes
 from paxos_tui.picture.parts import text_of
-from paxos_tui.picture.plain import lines
+from paxos_tui.picture.plain import incident_list, lines
 from paxos_tui.picture.selection import parse_span, select_events, select_instances
 from paxos_tui.text import sentence
 from paxos_tui.timeline.coverage import coverage
@@ -171,10 +171,11 @@ class DisplayHandler(Handler):
         timeline = self.timeline
         shown = filter(self.timeline.log.shows, _rows_of(self.timeline.log.unfolded()))
         rows = [row for row in shown if row.seq <= timeline.log.seq]
-        if not rows:
+        incidents = list(map(dated_fold_text, timeline.log.incident_lines()))
+        if not (rows or incidents):
             self.dialogs.warn("There are no rows to save.")
             return
-        self._save_rows(rows, str(timeline.seq))
+        self._save_rows(rows, str(timeline.seq), incidents)
 
     def save_range(self) -> None:
         """Ask for instances or events, and save their rows."""
@@ -210,15 +211,16 @@ class DisplayHandler(Handler):
                 notes.append((line.seq, f"Folded from {line.t:.3f} s: {fold_text(line)}."))
         return attach_notes(_rows_of(unfolded), notes)
 
-    def _save_rows(self, rows: list[Row], name: str) -> None:
+    def _save_rows(self, rows: list[Row], name: str, incidents: Sequence[str] = ()) -> None:
         from paxos_tui.picture.mermaid import diagram
 
         header = self.timeline.header
-        notes = self._export_notes(rows[-1].seq)
+        notes = self._export_notes(rows[-1].seq if rows else 0)
         width = max(EXPORT_WIDTH, self.main.app.size.width)
         glyphs = self.main.glyphs
         opened = self.timeline.log.expanded_rows
-        text = "\n".join(lines(header, rows, width, glyphs, opened, notes)) + "\n"
+        listed = incident_list(incidents, glyphs)
+        text = "\n".join([*listed, *lines(header, rows, width, glyphs, opened, notes)]) + "\n"
         drawn = "\n".join(diagram(header, rows, notes)) + "\n"
         self._write_rows(f"paxos-tui-ladder-{name}", text, drawn)
 

@@ -31,6 +31,7 @@ from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
+from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.timeline.lab import as_lab
@@ -109,6 +110,8 @@ class ExplainHandler(Handler):
             self._seek.read(self._instance(instance))
         elif row is None and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
+        elif isinstance(row, IncidentFold) and row.incidents:  # one that a filter has found
+            self._seek.read(self._event(row.moment))
         elif not isinstance(row, Row):
             self.dialogs.warn("There is no row to explain.")
         elif row.kind == NOTICE:
