@@ -60,6 +60,7 @@ class Judgement:
         omitted_violations: how many further violations were found; `violations` has the first.
         slip: the first line that departs from the format, and what it should be; or empty.
         unordered: why the order between the files of several processes is unknown; or empty.
+        leads: for a variant, its first departure from each rule that is no outcome.
     """
 
     header: Header
@@ -77,6 +78,7 @@ class Judgement:
     omitted_violations: int = 0
     slip: str = ""
     unordered: str = ""
+    leads: list[Violation] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         # The first release had no `other_machine`, so its positional calls arrive one field early.
@@ -141,6 +143,7 @@ def judge_recording(
     judgement.slip = str(checker.slip or "")
     judgement.why_unchecked = _why_unchecked(checker, recording)
     judgement.violations = checker.violations
+    judgement.leads = checker.leads
     judgement.omitted_violations = checker.omitted_violations
     if checker.unordered:
         judgement.rules = tuple(rule for rule in checker.rules if rule in ORDER_FREE_RULES)

@@ -61,6 +61,8 @@ class RecordingChecker(SafetyChecker):
         self._are_votes_sound = True
         self._lines = LineSlips(header)
         self._votes = UncountedVotes(header, self.agreement)
+        if header.variant_file:
+            self.judge_variant(quorums.phase2)
 
     @property
     def checked(self) -> bool:

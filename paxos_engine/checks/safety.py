@@ -12,6 +12,7 @@ from paxos_engine.checks.invariants import INVARIANTS, all_checks, checks_at
 from paxos_engine.checks.outcomes import OutcomeCheck
 from paxos_engine.checks.quorums import ConfiguredQuorums
 from paxos_engine.checks.recent import KINDS_KEPT, RecentEntries
+from paxos_engine.checks.variant import VariantCheck
 from paxos_engine.roles.assembly.clone import clone
 from paxos_engine.roles.events import ALL_EVENTS, Entry, Header, Sent, Skipped, Violation
 from paxos_engine.roles.messages import KINDS
@@ -52,6 +53,7 @@ class SafetyChecker:
         self.rules = tuple(rule for rule in INVARIANTS if rule in watched)
         if not self.checks:
             self.agreement.unchecked = "counters only"
+        self._variant: VariantCheck | None = None
         self._active = self.checks
         self._observers = self._dispatch_table()
 
@@ -68,7 +70,15 @@ class SafetyChecker:
         Quorums that share no acceptor are not an error here, but the first violation.
         """
         quorums = ConfiguredQuorums(header.acceptors, *header.quorum)
-        return cls(quorums, TraceLevel(header.level))
+        checker = cls(quorums, TraceLevel(header.level))
+        if header.variant_file:
+            checker.judge_variant(quorums.phase2)
+        return checker
+
+    @property
+    def leads(self) -> list[Violation]:
+        """For a variant: the first departure from each rule that is no outcome."""
+        return list(self._variant.leads.values()) if self._variant else []
 
     @property
     def violation(self) -> Violation | None:
@@ -119,6 +129,13 @@ class SafetyChecker:
         self._check_only(OutcomeCheck(self.agreement, quorum, wanted))
         self.checks = self._active
         self.rules = OutcomeCheck.rules
+
+    def judge_variant(self, quorum: int) -> None:
+        """From now on, report only harms; `quorum` votes choose a value."""
+        if self._variant is None and self.checked:
+            self._variant = VariantCheck(self.checks, quorum, self.recent)
+            self._check_only(self._variant)
+            self.rules = VariantCheck.rules
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
         """Store a violation, and build the explanation if it is the first."""

@@ -21,7 +21,8 @@ from paxos_engine.journal.replay import Hole, InputPosition
 from paxos_engine.journal.run_config import RunConfig, wrong_rules
 from paxos_engine.node.inputs import MISSED
 from paxos_engine.roles.assembly.config import RIGHT, Rules
-from paxos_engine.roles.events import Entry, Skipped, TurnsTaken
+from paxos_engine.roles.assembly.variant import Variant
+from paxos_engine.roles.events import Entry, Header, Skipped, TurnsTaken
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import Recording
@@ -116,8 +117,7 @@ def load_past(
         if past is None:
             if entry.event.setting is None:
                 break
-            played = entry.event.setting.get("wrong_rules")
-            rules = next((r for r in known if list(wrong_rules(r)) == played), known[0])
+            rules = _rules_played(recording.header, entry.event.setting.get("wrong_rules"), known)
             setting = RunConfig.from_plain(entry.event.setting, rules)
             past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
         past.append_turns(entry.event, entries)
@@ -168,6 +168,18 @@ def recording_of(past: Past, last: int, positions: Sequence[InputPosition]) -> I
                 kept.append((index, item))
         turns = TurnsTaken(compress_block(encode(kept)), None if number else setting)
         yield Entry(last + 1 + number, now, "cluster", turns)
+
+
+def _rules_played(header: Header, classes: object, known: Sequence[Rules]) -> Rules:
+    """Return those of `known` whose classes have the recorded names, or else the first."""
+    fitting = [rules for rules in known if list(wrong_rules(rules)) == classes]
+    if header.variant_file and len(known) > 1:  # a built-in class may have the name of the user's
+        fitting = [rules for rules in fitting if isinstance(rules, Variant)]
+        if not fitting:
+            raise JournalError(
+                f"it was played under the variant {header.variant_file}: give that file with --rule"
+            )
+    return next(iter(fitting), known[0])
 
 
 def _has_skips(entries: Iterable[Entry]) -> bool:

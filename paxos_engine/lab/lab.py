@@ -19,7 +19,8 @@ from paxos_engine.lab.moves import actions_of, parse_line, submit_move
 from paxos_engine.lab.playthrough import Playthrough
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
 from paxos_engine.roles.assembly.config import ProtocolConfig
-from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.events import Entry, Proposed, Sent, ValueChosen, Violation
 from paxos_engine.roles.leader import PaxosLeader
@@ -27,16 +28,18 @@ from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.actions import SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.lab_world import NEEDS_CODE
+from paxos_engine.scenarios.lab_world import missing_rules
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
 from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, parse_scenario, read_scenario
 from paxos_engine.scenarios.runner import MAX_ENTRIES, scenario_origin, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
+from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import Progress
+from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.trace.value_text import value_text
 
 if TYPE_CHECKING:
@@ -50,7 +53,8 @@ class Lab:
     `LabError` and changes nothing. Only one thread may use a lab at a time.
 
     Args:
-        wrong_rule: the name of a wrong rule to play under. The grader passes the user's code.
+        wrong_rule: the name of a wrong rule to play under, or the Python file of a variant, which
+            is run. The grader passes the user's code.
         acceptors: the number of acceptors.
         leaders: the number of leaders.
     """
@@ -85,6 +89,8 @@ class Lab:
         at: int | None = None,
         progress: Progress | None = None,
         wrong_rule: str = "",
+        *,
+        variant: RuleSet | None = None,
     ) -> Lab:
         """Continue a run from its journal.
 
@@ -94,10 +100,11 @@ class Lab:
                 in flight at the end.
             progress: called with the events done and their total. It may raise to cancel.
             wrong_rule: the name of a wrong rule to switch to.
+            variant: a variant that later moves may switch to, as in `rule_sets` of another lab.
         """
         if past is None:
             raise LabError("this cluster keeps no past: it needs past_bytes and the built-in store")
-        return cls._at(past_origin(past, at, progress), wrong_rule)
+        return cls._at(past_origin(past, at, progress, variant), wrong_rule)
 
     @classmethod
     def from_recording(
@@ -107,8 +114,9 @@ class Lab:
         progress: Progress | None = None,
         wrong_rule: str = "",
     ) -> Lab:
-        """Continue a recorded run; see `from_past`."""
-        return cls._at(recording_origin(Path(path), at, progress), wrong_rule)
+        """Continue a recorded run; see `from_past`. That of a variant needs its file."""
+        variant = _load(wrong_rule) if is_variant_name(wrong_rule) else None
+        return cls._at(recording_origin(Path(path), at, progress, variant), variant or wrong_rule)
 
     @classmethod
     def from_scenario(
@@ -168,6 +176,8 @@ class Lab:
         return lab
 
     def _begin(self, origin: Origin, wrong_rule: str | RuleSet) -> None:
+        if isinstance(wrong_rule, str) and is_variant_name(wrong_rule):
+            wrong_rule = _load(wrong_rule)
         if isinstance(wrong_rule, RuleSet):
             origin = replace(origin, code=wrong_rule)
             wrong_rule = wrong_rule.name
@@ -212,7 +222,7 @@ class Lab:
     @property
     def header(self) -> Entry:
         """The first entry of the trace."""
-        return self._origin.header()
+        return self._origin.header(rules=self.rules)
 
     @property
     def has_past(self) -> bool:
@@ -284,6 +294,12 @@ class Lab:
     def rule_sets(self) -> dict[str, RuleSet]:
         """The rules that this lab can switch to, by name."""
         return rule_sets(self._origin.code)
+
+    @property
+    def variant_needed(self) -> str:
+        """The name of the variant without which a saved branch cannot be played, or empty."""
+        is_used = self.rules.is_variant or isinstance(self._origin.cut.config.rules, Variant)
+        return self._origin.code.name if is_used and self._origin.code else ""
 
     @property
     def now(self) -> float:
@@ -494,7 +510,7 @@ class Lab:
         )
         moves = ["\n".join(lines) for lines in kept if lines]
         if (rules := self.rule_sets.get(switch.name)) is None:
-            raise LabError(NEEDS_CODE)
+            raise LabError(missing_rules(switch.name))
         is_original = self._play.world.classes_of(rules) == self._origin.cut.config.rules
         self._branches.start_under("" if is_original else switch.name or "right")
         return [moves[position] for position in self.replay(moves)]
@@ -526,6 +542,13 @@ class Lab:
         rule = self._play.first_rule
         moves = (f"rules {rule}", *self.moves) if rule else self.moves
         return SavedBranch(moves, self.entries, self.chosen(), self._play.main_violation())
+
+
+def _load(file: str) -> RuleSet:
+    try:
+        return load_variant(file)
+    except VariantError as error:
+        raise LabError(str(error)) from error
 
 
 def _built_in(source: str, acceptors: int, leaders: int) -> Origin:

@@ -111,7 +111,7 @@ def break_it(
     if wrong_rule is not None and wrong_rule != lab.wrong_rule:
         start.do(f"rules {wrong_rule or 'right'}")
     rule = start.wrong_rule
-    if start.rules.is_wrong and WRONG_RULES[rule].breaks != "safety":
+    if rule in WRONG_RULES and rule not in SAFETY_RULES:
         raise LabError(f"{rule} only stops progress, and the search looks for broken safety")
     if violation_of(lab, ONE_VALUE):
         raise LabError("two values are chosen already: go back to an earlier moment")
@@ -168,4 +168,4 @@ def _try_branch(
 
 
 def _needs_new_disks(rules: RuleSet) -> bool:
-    return rules.is_wrong and WRONG_RULES[rules.name].needs_new_disks
+    return rules.name in WRONG_RULES and WRONG_RULES[rules.name].needs_new_disks

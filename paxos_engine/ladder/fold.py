@@ -137,7 +137,7 @@ class Ladder:
         on_up = (votes.count_votes, faults.on_node_up)
         on_skipped = (votes.on_skipped, leaders.on_skipped, faults.on_skipped)
         return {
-            ev.Header: (*on_header, leaders.on_header),
+            ev.Header: (*on_header, leaders.on_header, self._reasons.on_header),
             ev.Sent: (messages.on_sent,),
             **dict.fromkeys((ev.Delivered, ev.Lost, ev.Refused), (messages.on_message_end,)),
             **dict.fromkeys((ev.Duplicated, ev.Delayed), (messages.on_delay_or_duplicate,)),

@@ -30,12 +30,18 @@ class ProposalReasons:
         )
         self._reasons: BoundedDict[tuple[ProposalNumber, int], LabelPart] = BoundedDict(max_rows)
         self._swept_up_to = 0
+        self._is_variant = False
 
     def copy_from(self, source: ProposalReasons) -> None:
         """Take over the state of `source`."""
         self._reported = source._reported.copy()
         self._reasons = source._reasons.copy()
         self._swept_up_to = source._swept_up_to
+        self._is_variant = source._is_variant
+
+    def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
+        """Note whether the run is a variant, which may have good reasons to ignore a report."""
+        self._is_variant = bool(event.variant_file)
 
     def get(self, number: ProposalNumber, instance: int) -> LabelPart:
         """Return the reason for a proposal, which may be empty; its tone says if it is wrong."""
@@ -76,4 +82,6 @@ class ProposalReasons:
             value = text_of(words(report.value))
             text = f"WRONG: {acceptor} had reported {value}"
             why = LabelPart(text, "wrong", f"WRONG: must be {value}")
+            if self._is_variant:
+                why = LabelPart(f"although {acceptor} had reported {value}", "why", f"not {value}")
         self._reasons.put((event.number, event.instance), why)

@@ -33,7 +33,8 @@ class Header(Event, frozen=True):
     `ports` maps node names to UDP ports. `retain` is how many instances a leader keeps at most
     while snapshots are missing. `level` is how much is recorded. The run `is_scripted` if it is a
     scenario or a lab, whose ladder merges no rows. It `has_wrong_rule` if it is a scenario played
-    under its wrong rule; other runs name their rules in `turns`.
+    under its wrong rule; other runs name their rules in `turns`. `variant_file` names the user's
+    variant that it ran, and is left out if empty. Only the outcomes of such a run are judged.
     """
 
     name: ClassVar[str] = "header"
@@ -51,6 +52,7 @@ class Header(Event, frozen=True):
     level: str = "everything"  # `everything` or `protocol`
     is_scripted: bool = False
     has_wrong_rule: bool = False
+    variant_file: str = ""
 
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------

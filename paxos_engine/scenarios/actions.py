@@ -10,7 +10,7 @@ from typing import Final
 
 from paxos_engine.faults.bandwidth import DEFAULT_MAX_QUEUED, Bandwidth, parse_rate
 from paxos_engine.faults.profiles import PROFILES
-from paxos_engine.roles.assembly.rule_set import USER_CODE
+from paxos_engine.roles.assembly.rule_set import USER_CODE, is_variant_name
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.clients.typed import parse_value
 from paxos_engine.scenarios.durations import split_duration
@@ -329,6 +329,8 @@ def _pass_time(delivers: bool, rest: str) -> Action | None:
 
 
 def _rules(rest: str) -> Action | None:
+    if is_variant_name(rest):  # only a name: the file is never opened from here
+        return SwitchRules(rest)
     name = rest.lower()
     if name not in ("right", USER_CODE, *WRONG_RULES):
         raise PatternError(f"there is no wrong rule {rest!r:.80}{suggestion(name, WRONG_RULES)}")

@@ -6,8 +6,10 @@ world behaves exactly like the original.
 
 from __future__ import annotations
 
+import shlex
 from collections import deque
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Final
 
 from paxos_engine.checks.safety import SafetyChecker
@@ -15,7 +17,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.assembly.config import Rules
-from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet, is_variant_name
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import RoleFailure
 from paxos_engine.roles.leader import PaxosLeader
@@ -41,7 +43,10 @@ from paxos_engine.scenarios.single import (
 )
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import RunCut
+from paxos_engine.simulation.nodes import describe_defect
 from paxos_engine.simulation.plan import SimulationPlan
+from paxos_engine.simulation.variant_errors import VariantError
+from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.simulation.world import Sink
 
 HOUSEKEEPING: Final = frozenset({
@@ -68,13 +73,20 @@ _NEWS: Final = frozenset({ev.Prepared, ev.Yielded, ev.FellSilent, ev.Learned, ev
 """The events that end a `wait`, besides a message that is not housekeeping."""
 
 
+def missing_rules(name: str) -> str:
+    """Say how to supply the user's code or variant, which a move can only name."""
+    if is_variant_name(name):
+        return f"these moves need the variant {name}: play them with --rule {shlex.quote(name)}"
+    return NEEDS_CODE
+
+
 class LabWorld(ScriptedWorld):
     """The cluster and network of the lab.
 
     Args:
         cut: the state to begin with. It is copied.
         sinks: callbacks for each new trace entry.
-        code: the user's own Paxos, if moves may switch to it.
+        code: the user's own Paxos or variant, if moves may switch to it.
         checked: whether to check safety. A short look ahead saves the copy of the checker.
     """
 
@@ -125,7 +137,8 @@ class LabWorld(ScriptedWorld):
         """The rules in force."""
         known = rule_sets(self._code).values()
         classes = self.cluster.shape.rules
-        return next(rule_set for rule_set in known if self.classes_of(rule_set) == classes)
+        found = (rule_set for rule_set in known if self.classes_of(rule_set) == classes)
+        return next(found, SOME_WRONG_RULE._replace(classes=classes))
 
     @property
     def leaders(self) -> list[PaxosLeader]:
@@ -188,7 +201,7 @@ class LabWorld(ScriptedWorld):
 
     def _switch_rules(self, name: str) -> str:
         if (rules := rule_sets(self._code).get(name)) is None:
-            return NEEDS_CODE
+            return missing_rules(name)
         if self.rules.is_user_code or (rules.is_user_code and self._sent):
             return "your code and the built-in rules cannot take over from each other"
         if rules.is_user_code:
@@ -197,6 +210,12 @@ class LabWorld(ScriptedWorld):
             shape = self.cluster.shape
             wanted = {name: wanted_value(rank) for rank, name in enumerate(shape.leader_names, 1)}
             self.checker.check_outcomes_only(shape.quorums.phase2, wanted)
+        if rules.is_variant:
+            try:
+                _, votes_needed = quorum_sizes(replace(self.cluster.shape, rules=rules.classes))
+            except VariantError as error:
+                return str(error)
+            self.checker.judge_variant(votes_needed)
         self.cluster.resume(self.cluster.states(), self.classes_of(rules))
         return ""
 
@@ -230,10 +249,11 @@ class LabWorld(ScriptedWorld):
             return f"{name} cannot come back: {node.disk.refusal}"
         try:
             return super()._run_node_action(action, name)
-        except AssertionError as error:  # a restart from records that a wrong rule wrote
-            node.break_down(f"AssertionError: {error}")
-        except RoleFailure as error:
-            node.break_down(str(error))
+        except Exception as error:
+            is_known = isinstance(error, AssertionError | RoleFailure)  # a wrong rule's records
+            if not (is_known or self.rules.is_variant):
+                raise
+            node.break_down(describe_defect(error, self.cluster.shape.rules))
         return ""
 
     # --- time ----------------------------------------------------------------------------

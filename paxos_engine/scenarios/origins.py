@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -17,7 +18,8 @@ from paxos_engine.journal.past import Past
 from paxos_engine.journal.recorded import load_past
 from paxos_engine.journal.replay import InputPosition
 from paxos_engine.roles.assembly.config import RIGHT
-from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, RuleSet
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Answered, Entry, Header, Sent, Submitted, Violation
 from paxos_engine.roles.messages import Accept
 from paxos_engine.scenarios.actions import parse_action
@@ -28,11 +30,13 @@ from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_i
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.past_cut import Progress, cut_past, network_at
+from paxos_engine.simulation.variant_errors import VariantError
+from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
-_last_recording: Final[dict[tuple[Path, str, int, int, int], Past]] = {}
+_last_recording: Final[dict[tuple[object, ...], Past]] = {}
 """The recording that was last cut. Its checkpoints make the next cut of it quick."""
 
 
@@ -48,7 +52,7 @@ class Origin:
         positions: how far the inputs of each node in `past` lie before the cut.
         note: one line for the user, if the cut is not where they may expect it.
         clients_from: the first entry that counts for linearizability.
-        code: the user's own Paxos, if moves may switch to it.
+        code: the user's own Paxos or variant, if moves may switch to it.
     """
 
     cut: RunCut
@@ -60,10 +64,20 @@ class Origin:
     clients_from: int = 0
     code: RuleSet | None = None
 
-    def header(self, command: str = LAB_COMMAND, *, has_wrong_rule: bool = False) -> Entry:
-        """Return the run's header, as that of the lab or scenario that continues it."""
+    def header(
+        self,
+        command: str = LAB_COMMAND,
+        *,
+        has_wrong_rule: bool = False,
+        rules: RuleSet = RIGHT_RULES,
+    ) -> Entry:
+        """Return the run's header, as that of the lab or scenario that goes on under `rules`."""
         first = self.entries[0]
         fields = {"command": command, "is_scripted": True, "has_wrong_rule": has_wrong_rule}
+        if rules.is_variant:
+            with contextlib.suppress(VariantError):  # the switch to such a variant says why
+                quorum = quorum_sizes(replace(self.cut.config, rules=rules.classes))
+                fields |= {"variant_file": rules.name, "quorum": quorum}
         return structs.replace(first, event=structs.replace(first.event, **fields))
 
     def history(self, first: int) -> Iterator[Entry]:
@@ -121,7 +135,9 @@ def _sends_accept(entry: Entry) -> bool:
     return isinstance(entry.event, Sent) and isinstance(entry.event.body, Accept)
 
 
-def past_origin(past: Past, at: int | None, progress: Progress | None = None) -> Origin:
+def past_origin(
+    past: Past, at: int | None, progress: Progress | None = None, code: RuleSet | None = None
+) -> Origin:
     """Return the state at entry `at`; by default at the end or, if idle, at the last accept.
 
     Raises:
@@ -145,24 +161,32 @@ def past_origin(past: Past, at: int | None, progress: Progress | None = None) ->
         FaultPlan.from_dict(cut.faults)
     except ValueError as error:
         raise LabError(f"this moment cannot be continued: {error}") from error
-    return Origin(cut, Setup(at=cut.seq), [past.header], past, positions, note, cut.seq + 1)
+    if code is None and isinstance(played := cut.config.rules, Variant):
+        code = RuleSet(played.name, "the variant of this run", played)
+    return Origin(cut, Setup(at=cut.seq), [past.header], past, positions, note, cut.seq + 1, code)
 
 
-def recording_origin(path: Path, at: int | None, progress: Progress | None = None) -> Origin:
-    """Like `past_origin`, for a recording, which may have been made under a wrong rule."""
-    return past_origin(recorded_past(path, at, progress), at, progress)
+def recording_origin(
+    path: Path, at: int | None, progress: Progress | None = None, code: RuleSet | None = None
+) -> Origin:
+    """Like `past_origin`, for a recording made under any built-in rules, or the variant `code`."""
+    return past_origin(recorded_past(path, at, progress, code=code), at, progress, code)
 
 
 def recorded_past(
-    path: Path, at: int | None, progress: Progress | None = None, name: str = ""
+    path: Path,
+    at: int | None,
+    progress: Progress | None = None,
+    name: str = "",
+    code: RuleSet | None = None,
 ) -> Past:
     """Load a recording's journal, reporting progress towards `at`. A LabError calls it `name`."""
-    rules = [rule_set.classes for rule_set in rule_sets().values()]
+    rules = [rule_set.classes for rule_set in rule_sets(code).values()]
     report = progress or (lambda done, total: None)
     name = name or str(path)
     try:
         stat = path.stat()
-        version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns)
+        version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns, code)
         past = _last_recording.get(version) or load_past(
             path, rules, lambda seq: report(min(seq, at or seq), at or 0), name
         )

@@ -22,7 +22,7 @@ from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
-from paxos_engine.scenarios.lab_world import NEEDS_CODE, LabWorld
+from paxos_engine.scenarios.lab_world import NEEDS_CODE, LabWorld, missing_rules
 from paxos_engine.scenarios.model import (
     BUILT_IN_STARTS,
     Aside,
@@ -137,6 +137,8 @@ class Performance:
             safe = f"safe: {rules} invariants and linearizability over {len(self.entries):,} events"
             if self.rules.is_user_code:
                 safe = "safe: at most one value is chosen, and no other is learned"
+            elif self.rules.is_variant:
+                safe = f"no harm in {len(self.entries):,} events"
             stuck = f"stuck ({self.stuck}), but " if self.stuck else ""
             return f"as expected, {stuck}{safe}"
         return f'as expected, broken: "{found.rule}": {found.text}'
@@ -215,7 +217,7 @@ def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
             raise LabError("after and wrong need a scenario, and this is none")
         if os.path.exists(path) and not os.path.isfile(path):
             raise LabError(f"{path} is not a regular file")
-        return recording_origin(path, start.at)
+        return recording_origin(path, start.at, code=scenario.code)
     except (LabError, ScenarioError) as error:
         problem = f"cannot start from {start.source!r}: {error}"
         failure = ScenarioError(str(error) if depth else f"{scenario.file}: {problem}")
@@ -242,6 +244,9 @@ class _ScenarioRunner:
     ) -> None:
         if scenario.code is None and scenario.code_line is not None:
             raise ScenarioError(f"{scenario.file}:{scenario.code_line}: {NEEDS_CODE}")
+        for variant, line in scenario.variant_lines.items():
+            if variant not in rule_sets(scenario.code):
+                raise ScenarioError(f"{scenario.file}:{line}: {missing_rules(variant)}")
         self._scenario = scenario
         self._wrong = wrong
         self._under = "wrong" if wrong else "right"
@@ -273,10 +278,15 @@ class _ScenarioRunner:
         world = LabWorld(origin.cut, sinks, self._scenario.code)
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
-        for entry in (origin.header(command, has_wrong_rule=self._wrong), *origin.history(1)):
+        code = self._scenario.code
+        rules = code if code and self._scenario.variant_lines else world.rules
+        header = origin.header(command, has_wrong_rule=self._wrong, rules=rules)
+        for entry in (header, *origin.history(1)):
             for sink in sinks:
                 sink(entry)
         self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long
+        if world.rules.is_variant:
+            self._rules = world.rules
         if self._wrong:
             world.execute(SwitchRules(self._scenario.wrong_rule))
         for pattern in self._scenario.start.hold:

@@ -11,10 +11,11 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.values import ZERO, Command
-from paxos_engine.simulation.exhaustive.steps import VALUES
 
 INSTANCE: Final = 1
 CLIENT: Final = "C1"
+VALUES: Final = "XYZUVWRST"
+"""The value that each leader wants, by rank."""
 
 
 def wanted_value(rank: int) -> Command:

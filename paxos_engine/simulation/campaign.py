@@ -22,11 +22,14 @@ from concurrent.futures import (
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from paxos_engine.checks.linearizability import OtherMachine
 from paxos_engine.roles.assembly.config import RIGHT, Rules
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation.coverage import Coverage
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import RunResult, run_plan
+from paxos_engine.simulation.variant_errors import describe_error
 
 SEEDS_PER_TASK: Final = 8
 """Maximum seeds per executor task: under a second of work, so a campaign can stop promptly."""
@@ -45,6 +48,11 @@ LIVENESS: Final = "every command ends chosen, applied and answered"
 
 BREAKS_OFF: Final = "no run breaks off"
 """The failure name for an unexpected exception, in a role or in the simulator."""
+
+OWN_MACHINE: Final = (
+    "runs with a state machine of your own cannot be judged, because the simulated clients expect"
+    " the answers of the key-value store"
+)
 
 stopping = threading.Event()
 """Set in a worker process to keep it from starting another run."""
@@ -85,6 +93,7 @@ class Tally:
         milliseconds: their total virtual time; an integer, as float sums depend on order.
         coverage: their combined coverage.
         failures: the failed runs, by the name of the violated property.
+        leads: the runs in which a variant departs from a built-in rule, by the name of that rule.
     """
 
     runs: int = 0
@@ -92,6 +101,7 @@ class Tally:
     milliseconds: int = 0
     coverage: Coverage = field(default_factory=Coverage)
     failures: dict[str, Failures] = field(default_factory=dict)
+    leads: dict[str, Failures] = field(default_factory=dict)
 
     @property
     def failed(self) -> int:
@@ -105,16 +115,19 @@ class Tally:
         self.milliseconds += round(outcome.seconds * 1000)
         self.coverage.add(outcome.coverage)
         steps = len(outcome.steps)
+        for lead in outcome.leads:
+            self.leads.setdefault(lead.rule, Failures()).add(Failures(1, [outcome.seed], lead.text))
         if outcome.violation is not None:
             self._add_failure(outcome.violation.rule, outcome.seed, outcome.violation.text, steps)
         elif outcome.stuck:
             broken = BREAKS_OFF if outcome.broke else LIVENESS
             self._add_failure(broken, outcome.seed, outcome.stuck, steps)
 
-    def broke(self, seed: int, error: Exception) -> None:
+    def broke(self, seed: int, error: Exception, rules: Rules = RIGHT) -> None:
         """Add a run that was aborted by an exception."""
         self.runs += 1
-        self._add_failure(BREAKS_OFF, seed, format_error(error), 0)
+        text = describe_error(rules, error) if isinstance(rules, Variant) else format_error(error)
+        self._add_failure(BREAKS_OFF, seed, text, 0)
 
     def add(self, other: Tally) -> None:
         """Add the results of other runs."""
@@ -124,6 +137,8 @@ class Tally:
         self.coverage.add(other.coverage)
         for broken, failures in other.failures.items():
             self.failures.setdefault(broken, Failures()).add(failures)
+        for rule, runs in other.leads.items():
+            self.leads.setdefault(rule, Failures()).add(runs)
 
     def sorted_failures(self) -> list[tuple[str, Failures]]:
         """Return the failures, the most frequent first."""
@@ -178,6 +193,9 @@ def play_seeds(
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether promises are split into small pages.
         liveness: whether only a core heals, or a burst meets narrow links.
+
+    Raises:
+        ValueError: `rules` has a state machine that answers unlike the key-value store.
     """
     tally = Tally()
     for seed in seeds:
@@ -188,7 +206,9 @@ def play_seeds(
                 generate_plan(seed, rules, quorums, new_disks, small_pages, liveness)
             )
         except Exception as error:  # a bug in the simulator is a finding too
-            tally.broke(seed, error)
+            if isinstance(error, OtherMachine) and rules.machine is not RIGHT.machine:
+                raise ValueError(f"{OWN_MACHINE}: {error}") from None
+            tally.broke(seed, error, rules)
         else:
             tally.take(outcome)
         gc.collect(0)  # a run is cyclic garbage, which is cheapest to free while it is in the cache

@@ -15,6 +15,7 @@ from paxos_engine.node.inputs import FILL_GAPS, SUSPECT, Call, Input
 from paxos_engine.node.node import Action, Node
 from paxos_engine.roles.assembly.clone import clone, clone_replacing
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.effects import DisksRecord, Role, RoleFailure, SnapshotRecord
 from paxos_engine.roles.events import Entry, Header, WrittenOff
@@ -22,8 +23,11 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.roles.quorum import covered_by_majority
+from paxos_engine.roles.values import ZERO
 from paxos_engine.simulation.disk import SimulatedDisk
 from paxos_engine.simulation.plan import PlannedFault
+from paxos_engine.simulation.variant_errors import describe_error
+from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.decisions import DecisionDetector
 from paxos_engine.wire.sim_transport import DeliverDatagram, SimTransport
 
@@ -102,7 +106,8 @@ class SimulatedNodes:
         self.nodes: dict[str, Node] = {}
         self._transports = {name: SimTransport(name, publish, carry) for name in self.disks}
         self._remembered: dict[str, tuple[int, Role]] = {}  # see `remembered_role`
-        votes = DecisionDetector(config.quorums.phase2, publish)
+        _, votes_needed = quorum_sizes(config)
+        votes = DecisionDetector(votes_needed, publish)
         for name in self.disks:
             publisher = votes.publish if name in config.acceptor_names else publish
             self.nodes[name] = self._new_node(name, self._factory(name), publisher)
@@ -128,7 +133,10 @@ class SimulatedNodes:
         swaps = _replacements(old, self.shape) if rules != old.rules else None
         self._remembered.clear()
         for name, (node, disk, next_id, clock) in states.items():
-            role = clone_replacing(node.role, swaps) if swaps else clone(node.role)
+            if swaps:
+                role = clone_replacing(node.role, swaps, _fresh_parts(self.shape, name))
+            else:
+                role = clone(node.role)
             roles = itertools.chain([role], iter(self._factory(name, node.incarnation + 1), None))
             self.disks[name] = disk.copy(rules.recall())
             self.clocks[name] = replace(clock)
@@ -155,13 +163,14 @@ class SimulatedNodes:
         header = Header(
             acceptors=config.acceptor_names,
             leaders=config.leader_names,
-            quorum=(config.quorums.phase1, config.quorums.phase2),
+            quorum=quorum_sizes(config),
             mode=config.mode,
             seed=seed,
             faults=faults,
             command=command,
             ports=dict.fromkeys(self.nodes, 0),
             retain=config.retain,
+            variant_file=config.rules.name if isinstance(config.rules, Variant) else "",
             **fields,
         )
         return Entry(0, 0.0, "cluster", header)
@@ -187,8 +196,7 @@ class SimulatedNodes:
         try:
             return self.nodes[name].turn(envelopes, actions, local)
         except Exception as error:
-            kind = "" if isinstance(error, RoleFailure) else f"{type(error).__name__}: "
-            self.defects[name] = f"{kind}{error}"
+            self.defects[name] = describe_defect(error, self.shape.rules)
             self.nodes[name].break_down(self.defects[name])
             return None
 
@@ -363,6 +371,25 @@ class SimulatedNodes:
         records = self.disks[leader].durable
         held = (r.snapshot.applied for r in records if isinstance(r, SnapshotRecord))
         return max(held, default=0)
+
+
+def describe_defect(error: Exception, rules: Rules) -> str:
+    """Describe the exception of a role; under a variant, with its place."""
+    if isinstance(rules, Variant):
+        return describe_error(rules, error)
+    return str(error) if isinstance(error, RoleFailure) else f"{type(error).__name__}: {error}"
+
+
+def _fresh_parts(config: ProtocolConfig, name: str) -> list[object]:
+    """Return a new object of each class of a variant that a node uses; a variant may add state."""
+    if not isinstance(config.rules, Variant):
+        return []
+    role = config.make(name, 1)
+    if not isinstance(role, PaxosLeader):
+        return [role]
+    proposal = config.rules.leader_protocol(1, ZERO, role.quorums)
+    phase_one = config.rules.phase_one(ZERO, 1, role.quorums, "")
+    return [role, role.election, role.log, proposal, phase_one]
 
 
 def _replacements(old: ProtocolConfig, new: ProtocolConfig) -> dict[Any, Any]:

@@ -62,7 +62,7 @@ def record_run(
         except OSError:
             raise
         except Exception as error:
-            tally.broke(seed, error)
+            tally.broke(seed, error, rules)
             writer.end(Violation(BREAKS_OFF, writer.last, format_error(error)))
         else:
             tally.take(outcome)

@@ -14,6 +14,7 @@ from typing import Final
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.node.inputs import Input
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.events import (
     Answered,
@@ -45,7 +46,7 @@ class RunResult:
     """The result of one simulated run.
 
     `stuck` describes the work left unfinished at the end, and is empty if the run completed.
-    `broke` means that an exception in a role was the cause.
+    `broke` means that an exception in a role was the cause. `leads` are a variant's departures.
     """
 
     seed: int
@@ -56,6 +57,7 @@ class RunResult:
     coverage: Coverage
     steps: list[ScheduleStep] = field(default_factory=list)
     broke: bool = False
+    leads: list[Violation] = field(default_factory=list)
 
     @property
     def good(self) -> bool:
@@ -110,6 +112,7 @@ def run_plan(
         collector.coverage,
         world.steps,
         broke=bool(describe_defects(world)),
+        leads=checker.leads,
     )
 
 
@@ -130,6 +133,11 @@ class RunChecker:
         self._checker: SafetyChecker | None = None
         self._clients = ClientHistory()
         self.violation: Violation | None = None
+
+    @property
+    def leads(self) -> list[Violation]:
+        """A variant's departures from the built-in rules."""
+        return self._checker.leads if self._checker else []
 
     def observe(self, entry: Entry) -> None:
         """Check one trace entry, unless a violation was already found."""
@@ -155,6 +163,8 @@ def backward_jump_seconds(plan: SimulationPlan) -> float:
 
 def describe_defects(world: World) -> str:
     """Describe the nodes whose roles raised an exception; return "" if there are none."""
+    if isinstance(world.plan.shape.rules, Variant):  # the place in its file matters, not the node
+        return next(iter(world.cluster.defects.values()), "")
     return "; ".join(f"{name} broke: {why}" for name, why in world.cluster.defects.items())
 
 

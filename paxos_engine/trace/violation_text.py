@@ -127,6 +127,8 @@ SENTENCES: Final = {
     "learned another": (
         "{node} learned {value}< for #{instance}>, but another[ value] is chosen< there>"
     ),
+    "learned two": "{node} learned {value}< for #{instance}>, but {other} was learned< there>",
+    "chosen after learned": _WHERE + "{other} was learned, but {value} is chosen[ under {number}]",
     "applied unchosen": (
         "{node} <applied|learned> {value}< in #{instance}>, which is not chosen< there>"
     ),

@@ -146,7 +146,9 @@ class Evidence:
     def wording(self) -> Wording:
         """What explanations of this run have to allow for."""
         is_unsure = bool(self.rules.name) or self._shows_a_wrong_rule
-        return Wording(self._is_textbook, is_unsure, self.rules.is_user_code)
+        header = self.view.header
+        has_variant = self.rules.is_variant or bool(header and header.variant_file)
+        return Wording(self._is_textbook, is_unsure, self.rules.is_user_code, has_variant)
 
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 from typing import Any
 
 import click
 
+from paxos_engine.roles.assembly.rule_set import is_variant_name
+from paxos_engine.roles.quorum import Quorums
 from paxos_tui.commands.shared.cluster import command_line, make_config
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import (
@@ -15,6 +18,7 @@ from paxos_tui.commands.shared.options import (
     campaign_options,
     exhaustive_options,
 )
+from paxos_tui.commands.shared.user_code import load_rule
 
 
 @click.command()
@@ -31,15 +35,23 @@ def explore(
     With --exhaustive, visit every state of a small cluster instead, and print a shortest path to a
     violation. --leaders, --rounds, --mode, --crashes and --max-states apply only to this search.
 
+    With --rule FILE.py, judge your own variant by its outcomes, in both ways: it is unsafe, it is
+    stuck, or no harm is found. "paxos-tui help variants" shows how to write one.
+
     The exit code is 0 if every run was safe and completed, 1 if one failed, 2 if the runs could
     not be played, and 130 after Ctrl-C. It is 3 if an exhaustive search is incomplete, also after
     Ctrl-C.
     """
     search_options = {name: options.pop(name) for name in EXHAUSTIVE_OPTIONS}
-    _refuse_inapplicable(exhaustive)
+    is_variant = is_variant_name(options["rule"])
+    if exhaustive or not is_variant:
+        _refuse_inapplicable(exhaustive)
     if (phase1 or phase2) and not (acceptors or exhaustive):
         fail(f"{'--phase1' if phase1 else '--phase2'} needs --acceptors, which otherwise varies")
     quorums = make_config(acceptors=acceptors or 3, phase1=phase1, phase2=phase2).shape.quorums
+    if is_variant:
+        fixed = quorums if acceptors or exhaustive else None
+        sys.exit(_judge_variant(exhaustive, fixed, quorums, search_options, **options))
     if exhaustive:
         from paxos_tui.commands.reports.exhaustive import exhaustive_command
 
@@ -52,14 +64,60 @@ def explore(
     sys.exit(explore_command(**options, quorums=quorums if acceptors else None))
 
 
+def _judge_variant(
+    exhaustive: bool,
+    fixed: Quorums | None,
+    quorums: Quorums,
+    search: dict[str, Any],
+    *,
+    rule: str,
+    runs: int,
+    seed: int,
+    new_disks: bool,
+    small_pages: bool,
+    liveness: bool,
+    jobs: int | None,
+    save: Path,
+    **options: Any,
+) -> int:
+    """Judge a variant. Options of the search replace the default searches with that one."""
+    from paxos_engine.simulation import processors
+    from paxos_tui.commands.reports.explore_report import CampaignRequest
+    from paxos_tui.commands.reports.variant import chosen_search, default_searches, variant_command
+
+    if options["shrunk"] and runs != 1:
+        fail("--shrunk is about a single run: add --runs 1")
+    variant = load_rule(rule).classes
+    max_states = search.pop("max_states")
+    if exhaustive or any(map(_is_given, search)):
+        searches = [chosen_search(variant, quorums, **search)]
+    else:
+        searches = default_searches(variant, fixed) if runs > 1 else []
+    runs = 0 if exhaustive else runs
+    request = CampaignRequest(runs, seed, rule, fixed, new_disks, small_pages, liveness, variant)
+    return variant_command(
+        request,
+        searches,
+        max_states=max_states,
+        jobs=jobs or processors(),
+        save=None if exhaustive else save,
+        command=command_line(),
+        **options,
+    )
+
+
+def _is_given(name: str) -> bool:
+    source = click.get_current_context().get_parameter_source(name)
+    return source is click.core.ParameterSource.COMMANDLINE
+
+
 def _refuse_inapplicable(exhaustive: bool) -> None:
     """Exit with an error if an option does not apply to the selected kind of search."""
     context = click.get_current_context()
     for parameter in context.command.params:
         name = parameter.name or ""
-        given = context.get_parameter_source(name) is click.core.ParameterSource.COMMANDLINE
         if (
-            given
+            _is_given(name)
             and name not in (*SHARED_OPTIONS, "exhaustive", "acceptors", "phase1", "phase2")
             and (name in EXHAUSTIVE_OPTIONS) != exhaustive
         ):

@@ -18,7 +18,7 @@ from paxos_tui.commands.shared.user_code import code_option, load_code
 @click.option("--single", is_flag=True, help="The textbook case: one instance, two proposers.")
 @option_with_default("--acceptors", default=3, help="Number of acceptors.")
 @option_with_default("--leaders", default=2, help="Number of leaders.")
-@rule_option("Start under this wrong rule, such as own-value.")
+@rule_option("Start under this wrong rule, such as own-value, or under your own variant.")
 @code_option
 @console_options
 def lab(

@@ -11,11 +11,12 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from paxos_engine import RecorderError
+from paxos_engine.roles.assembly.rule_set import is_variant_name
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
-from paxos_tui.commands.shared.options import console_options
-from paxos_tui.commands.shared.user_code import code_option, load_code
+from paxos_tui.commands.shared.options import console_options, rule_option
+from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule
 
 if TYPE_CHECKING:
     from paxos_engine.scenarios import Scenario
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
 @click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
 @record_option("Record it to this file.")
 @code_option
+@rule_option("The file of the variant that a saved branch names.")
 @console_options
 def play(
     name: str,
@@ -40,6 +42,7 @@ def play(
     mermaid: bool,
     record: Path | None,
     code: Path | None,
+    rule: str,
     **console: Any,
 ) -> None:
     """Play a built-in scenario, such as S04, or your own file.
@@ -59,14 +62,14 @@ def play(
         fail("--all plays without a console: add --headless")
     if every and (name or wrong or record):
         fail("--all plays every scenario under both rules: leave out ID, --wrong and --record")
-    if every and code:
-        fail("--all plays the built-in scenarios: leave out --code")
+    if every and (code or rule):
+        fail(f"--all plays the built-in scenarios: leave out {'--code' if code else '--rule'}")
     if not (every or name):
         fail("which scenario? give an id, a file, or --all; paxos-tui scenarios lists them")
     try:
         if every:
             sys.exit(0 if play_all() else 1)
-        scenario = _find(name, code)
+        scenario = _find(name, code, rule)
         if wrong and not scenario.wrong_rule:
             fail(f"{scenario.id} has no wrong rule: leave out --wrong")
         if headless:
@@ -87,10 +90,15 @@ def play(
     sys.exit(open_console(prepare_console(**console), timeline=timeline))
 
 
-def _find(name: str, code: Path | None) -> Scenario:
+def _find(name: str, code: Path | None, rule: str) -> Scenario:
     """Return the scenario, after loading the user's code if its moves need it."""
     from paxos_tui.commands.reports.scenarios import find_scenario
 
+    if rule:
+        scenario = find_scenario(name)
+        if code or not is_variant_name(rule) or not scenario.start.source:
+            fail("--rule is only for a branch that was saved under a variant: give that file")
+        return replace(scenario, code=load_rule(rule))
     rules = load_code(code) if code else None
     scenario = replace(find_scenario(name), code=rules)
     if code and scenario.code_line is None:

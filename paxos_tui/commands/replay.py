@@ -14,7 +14,8 @@ from paxos_engine import TraceFile, TraceFormatError
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import trace_argument, unreadable
-from paxos_tui.commands.shared.options import console_options
+from paxos_tui.commands.shared.options import console_options, rule_option
+from paxos_tui.commands.shared.user_code import load_rule
 from paxos_tui.picture.selection import Span, parse_span
 
 if TYPE_CHECKING:
@@ -49,6 +50,7 @@ def _span(context: click.Context, parameter: click.Parameter, text: str | None) 
 @click.option(
     "--events", metavar="N-M", callback=_span, help="Print only the rows of this range of events."
 )
+@rule_option("The file of a variant for the lab, such as the one that was recorded.")
 @console_options
 def replay(
     files: tuple[Path, ...],
@@ -59,6 +61,7 @@ def replay(
     width: int | None,
     instances: Span | None,
     events: Span | None,
+    rule: str,
     **console: Any,
 ) -> None:
     """Open a recording in the console, or print it.
@@ -87,6 +90,7 @@ def replay(
         fail(f"{'--instance' if instances else '--events'} needs --ladder or --mermaid")
     if not (ladder or mermaid or chart):
         require_terminal(f"paxos-tui replay {shlex.join(map(str, files))} --ladder")
+    variant = load_rule(rule) if rule else None
     plain = bool(console["plain"])
     try:
         if chart:
@@ -106,6 +110,7 @@ def replay(
         fail(str(error))
     except OSError as error:
         fail(unreadable(error, files))
+    timeline.variant = variant
     sys.exit(open_console(prepare_console(**console), timeline=timeline))
 
 

@@ -89,6 +89,9 @@ class LabTimeline(Timeline):
         """Catch up with the lab, and move the cursor to its present."""
         lab = self.lab
         self.rules = self.lab.rules
+        if lab.header.event != self._source.header:  # a variant counts votes in its own way
+            self._source = LabSource(lab, TRACKED_EVENTS)
+            self._index = LabIndex(self._source, None, lab.begins)
         shared = self._source.replace_branch(lab.entries)
         if shared < self._index.place.entry.seq:
             self._index = LabIndex(self._source, IndexSnapshot.of(self._index), shared)
@@ -324,9 +327,8 @@ class LabTimeline(Timeline):
             if self._index.violation_lines[violation.rule] <= self.cursor.place.line:
                 return SafetyVerdict(violation=violation)
         index = self._index
-        return SafetyVerdict(
-            index.unchecked, rules=index.rules, by_outcomes=self.rules.is_user_code
-        )
+        by_outcomes = self.rules.is_user_code or bool(self.header.variant_file)
+        return SafetyVerdict(index.unchecked, rules=index.rules, by_outcomes=by_outcomes)
 
     # --- moving --------------------------------------------------------------------------
 

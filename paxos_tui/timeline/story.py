@@ -117,6 +117,8 @@ class NarratedScenario:
         """A full description of the rules in effect."""
         if (rules := self.performance.rules).is_user_code:
             return f"Played with {rules.description}."
+        if rules.is_variant:
+            return f"Played under the {rules.label}: {rules.description}."
         name = rules.name or self.scenario.wrong_rule
         if not name:
             return "Played under the right rules. This scenario has no wrong rule."
@@ -134,6 +136,8 @@ class NarratedScenario:
         if not performance.wrong_rule and performance.violation is None:
             return "No invariant was violated, and everything happened as expected."
         subject = "Your code" if performance.rules.is_user_code else "The wrong rule"
+        if performance.rules.is_variant:
+            subject = "The variant"
         if performance.violation is None:
             harm = f", but {performance.stuck}" if performance.stuck else ""
             return f"{subject} breaks nothing here{harm}."

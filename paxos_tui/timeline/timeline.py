@@ -69,6 +69,7 @@ class Timeline:
     rules: RuleSet = RIGHT_RULES  # as the user has chosen them; see also `rules_played`
     story: NarratedScenario | None = None
     origin: Past | Path | Scenario | None = None  # the run that a lab continues
+    variant: RuleSet | None = None  # the user's file, which such a lab may run
 
     def __init__(
         self,
@@ -235,7 +236,8 @@ class Timeline:
         index = self.cursor.index
         if any(line <= self.cursor.place.line for line in index.violation_lines.values()):
             return SafetyVerdict(violation=index.violation)
-        return SafetyVerdict(self._unchecked(), rules=index.rules)
+        by_outcomes = bool(self.header.variant_file)
+        return SafetyVerdict(self._unchecked(), rules=index.rules, by_outcomes=by_outcomes)
 
     def _unchecked(self) -> str:
         """Return why the events up to the cursor are not all checked; "" if they are."""

@@ -19,6 +19,7 @@ from tests.virtual_time import current_runner
 
 PAGE = (DOCS / "guide/debug.md").read_text(encoding="utf-8")
 SEARCH = "Search when you have no recording"
+VARIANT = "Test your own variant"
 KEY_NAMES = {"↑": "up", "→": "right", "Escape": "escape", "Backspace": "backspace"}
 
 
@@ -54,15 +55,23 @@ def in_the_console(shell, line):
         loop.run_until_complete(follow_the_steps())
 
 
+def with_the_variant(shell, line):
+    _, _, section = PAGE.partition(VARIANT)
+    code = re.findall(r"```python\n([^`]*)```", section)[0]
+    Path("one_number.py").write_text(code, encoding="utf-8")
+    return shell.run(line, 1)
+
+
 SPECIAL = {
     "paxos-tui check bug.jsonl": exits(1),
     "paxos-tui replay bug.jsonl": in_the_console,
     "paxos-tui explore --rule last-reply --runs 10": exits(1),
     "paxos-tui explore --exhaustive --rounds 1 --rule last-reply": exits(1),
+    "paxos-tui explore --rule one_number.py": with_the_variant,
 }
 
 
-@each_part("guide/debug.md", cut_at=[SEARCH], soak=[SEARCH], special=SPECIAL)
+@each_part("guide/debug.md", cut_at=[SEARCH, VARIANT], soak=[SEARCH, VARIANT], special=SPECIAL)
 def test_the_commands(part, tmp_path):
     part.run(tmp_path)
 

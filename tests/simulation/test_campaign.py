@@ -6,12 +6,13 @@ import os
 import random
 from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, Future
+from dataclasses import replace
 from functools import partial
 from typing import ParamSpec, TypeVar
 
 import pytest
 
-from paxos_engine.roles.assembly.config import Rules
+from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation import campaign as campaigns
 from paxos_engine.simulation.campaign import (
@@ -191,3 +192,12 @@ def test_a_worker_process_that_dies_ends_the_campaign_with_an_error() -> None:
         pytest.raises(CampaignBroken, match="died"),
     ):
         play_campaign(range(3), pool.executor, pool.workers)
+
+
+def test_a_state_machine_of_ones_own_is_refused_and_fails_no_run() -> None:
+    class Echo(RIGHT.machine):
+        def apply(self, value):
+            return f"echo {value}"
+
+    with pytest.raises(ValueError, match="a state machine of your own cannot be judged"):
+        play_seeds(range(10), replace(RIGHT, machine=Echo))

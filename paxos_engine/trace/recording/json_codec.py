@@ -125,6 +125,8 @@ def to_json(entry: Entry) -> dict[str, Any]:
     }
     for field in _fields(type(event)):
         out[field.key] = field.write(getattr(event, field.name))
+    if event.name == "header" and not out["variant_file"]:  # existing seeds keep their recordings
+        del out["variant_file"]
     if isinstance(event, Sent):
         out["kind"] = KINDS[type(event.body)]
         for field in _fields(type(event.body)):

@@ -65,6 +65,8 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
         yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
     if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
         yield from _labelled("format", judgement.slip)
+    for lead in judgement.leads:
+        yield from _labelled("lead", f'it departs from "{lead.rule}": {lead.text}')
     yield from _verdict(judgement)
 
 
@@ -77,6 +79,8 @@ def _skipped_checks(judgement: Judgement) -> Iterator[str]:
     """Yield a line for each kind of check that this trace does not support, with the reason."""
     if judgement.unordered:
         yield "the others depend on the order between the files, which is not known throughout."
+    elif variant := visible(judgement.header.variant_file):
+        yield f"only outcomes count, because this is a run of the variant {variant}."
     elif unchecked := _unchecked_invariants(judgement):
         level = judgement.header.level
         named = "; ".join(unchecked)
@@ -170,6 +174,7 @@ def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
         "hole_before_the_violation": judgement.hole,
         "violations": len(judgement.violations) + judgement.omitted_violations,
         "violation": first and {"rule": first.rule, "text": first.text, "evidence": first.evidence},
+        "leads": [{"rule": lead.rule, "text": lead.text} for lead in judgement.leads],
         "reported_by_the_trace_only": judgement.reported,
         "proof": [_with_file(proof) for proof in judgement.proof],
     }

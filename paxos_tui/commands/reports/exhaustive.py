@@ -56,11 +56,7 @@ def exhaustive_command(
     Raises:
         click.ClickException: the search cannot find this rule, or the trace cannot be written.
     """
-    if len(quorums.acceptors) > MAX_ACCEPTORS:
-        raise click.BadParameter(
-            f"{len(quorums.acceptors)} is not from 1 to {MAX_ACCEPTORS}, the limit of --exhaustive",
-            param_hint="'--acceptors'",
-        )
+    require_small(quorums)
     if rule in BEYOND:
         raise click.UsageError(
             f"{rule} cannot show within one instance: {BEYOND[rule]};"
@@ -78,7 +74,7 @@ def exhaustive_command(
         quorums.phase1,
         quorums.phase2,
     )
-    with _progress() as on_progress:
+    with search_progress() as on_progress:
         result = Search(bounds, max_states=max_states).run(on_progress)
     data = as_data(rule, result)
     if result.path is not None:
@@ -95,6 +91,15 @@ def exhaustive_command(
     for line in [json.dumps(data)] if as_json else lines(data):
         click.echo(line)
     return EXIT_CODES[result.verdict]
+
+
+def require_small(quorums: Quorums) -> None:
+    """Raise `click.BadParameter` if there are too many acceptors for a search."""
+    if len(quorums.acceptors) > MAX_ACCEPTORS:
+        raise click.BadParameter(
+            f"{len(quorums.acceptors)} is not from 1 to {MAX_ACCEPTORS}, the limit of --exhaustive",
+            param_hint="'--acceptors'",
+        )
 
 
 def as_data(rule: str, result: Searched) -> dict[str, Any]:
@@ -162,7 +167,7 @@ def _violated(data: dict[str, Any]) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _progress() -> Iterator[Callable[[int, int], None]]:
+def search_progress() -> Iterator[Callable[[int, int], None]]:
     """Show a spinner on a terminal; yield a callback that takes the state count and depth."""
     if not sys.stderr.isatty():
         yield lambda states, depth: None

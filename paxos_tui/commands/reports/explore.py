@@ -19,7 +19,9 @@ from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
 from paxos_engine import RecorderError, Rules, relax_collector
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -79,19 +81,35 @@ def explore(request: CampaignRequest, jobs: int, scheduler: str, save: Path) -> 
         SchedulerError: the scheduler cannot be used.
     """
     report = CampaignReport(request, Tally())
-    if request.runs == 1 and not scheduler:
-        with player_here() as workers:  # in this process, so Ctrl-C interrupts it directly
-            _run_campaign(report, workers, save, StopSignal())
-        return report
-    pool = (
-        dask_players(scheduler)
-        if scheduler
-        else local_players(min(jobs, request.runs), relax_collector)
-    )
-    with pool as workers, _stopping() as stop:
+    with open_workers(request, jobs, scheduler) as (workers, stop):
         _run_campaign(report, workers, save, stop)
         report.signal = stop.number
     return report
+
+
+@contextlib.contextmanager
+def open_workers(
+    request: CampaignRequest, jobs: int, scheduler: str
+) -> Iterator[tuple[Players, StopSignal]]:
+    """Provide the workers for a campaign, and the signal that stops it; see `explore`."""
+    if request.runs == 1 and not scheduler:
+        with player_here() as workers:  # in this process, so Ctrl-C interrupts it directly
+            yield workers, StopSignal()
+        return
+    variant_file = request.variant.path if isinstance(request.variant, Variant) else ""
+    pool = (
+        dask_players(scheduler)
+        if scheduler
+        else local_players(min(jobs, request.runs), partial(_prepare_worker, variant_file))
+    )
+    with pool as workers, _stopping() as stop:
+        yield workers, stop
+
+
+def _prepare_worker(variant_file: str) -> None:
+    relax_collector()
+    if variant_file:
+        load_variant(variant_file)  # tasks refer to its classes by name
 
 
 def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: StopSignal) -> None:
@@ -100,7 +118,7 @@ def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: St
     report.workers = workers.words
     began = time.monotonic()
     try:
-        with _progress(request.runs) as show:
+        with run_progress(request.runs) as show:
             report.tally = play_campaign(
                 request.seeds,
                 workers.executor,
@@ -188,7 +206,7 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
         raise NothingToShrink(
             f"the run of seed {request.seed} {'cannot be played' if broken else 'does not fail'}"
         )
-    saved = _save(
+    saved = save_failure(
         request, request.seed, broken, file or save / file_name(request, request.seed), shrunk_run
     )
     return CampaignReport(request, tally, time.monotonic() - began, saved=[saved])
@@ -199,7 +217,7 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
 
 def file_name(request: CampaignRequest, seed: int) -> str:
     """Return the name for the trace of a failing run."""
-    rule = f"-{request.rule}" if request.rule else ""
+    rule = f"-{Path(request.rule).stem}" if request.rule else ""
     disks = "-new-disks" if request.new_disks else ""
     pages = "-small-pages" if request.small_pages else ""
     liveness = "-liveness" if request.liveness else ""
@@ -213,22 +231,20 @@ def _save_failures(
     request = report.request
     for broken, failures in report.tally.sorted_failures()[:MAX_SAVED]:
         seeds = [seed for _, seed in failures.shortest]
-        shrinking = workers.executor.submit(
-            shrink_failure,
-            broken,
-            seeds,
-            request.rules,
-            request.quorums,
-            request.has_new_disks,
-            request.small_pages,
-            request.liveness,
-        )
-        while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
-            pass
-        if stop():
+        if (result := shrink_on(workers, stop, request, broken, seeds)) is None:
             return
-        seed, shrunk_run = shrinking.result()
-        yield _save(request, seed, broken, directory / file_name(request, seed), shrunk_run)
+        seed, shrunk_run = result
+        yield save_failure(request, seed, broken, directory / file_name(request, seed), shrunk_run)
+
+
+def shrink_on(
+    workers: Players, stop: StopSignal, request: CampaignRequest, broken: str, seeds: Sequence[int]
+) -> tuple[int, Shrunk | Stuck | None] | None:
+    """Run `shrink_failure` on a worker; return None if a signal comes first."""
+    shrinking = workers.executor.submit(shrink_failure, broken, seeds, *request.plan_options)
+    while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
+        pass
+    return None if stop() else shrinking.result()
 
 
 def shrink_failure(
@@ -267,7 +283,7 @@ def shrink_failure(
     return best or (seeds[0], None)
 
 
-def _save(
+def save_failure(
     request: CampaignRequest, seed: int, broken: str, path: Path, shrunk_run: Shrunk | Stuck | None
 ) -> SavedFailure:
     """Write the trace of `shrunk_run` to `path`, or of the full run if that is None."""
@@ -313,7 +329,7 @@ def _stopping() -> Iterator[StopSignal]:
 
 
 @contextlib.contextmanager
-def _progress(runs: int) -> Iterator[Callable[[Tally], None]]:
+def run_progress(runs: int) -> Iterator[Callable[[Tally], None]]:
     """Show a progress bar on a terminal; yield a callback that updates it."""
     if not sys.stderr.isatty():
         yield lambda tally: None

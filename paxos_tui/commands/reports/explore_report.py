@@ -24,6 +24,7 @@ class CampaignRequest:
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether each seed chooses a small size for the pages of promises.
         liveness: whether only a core heals, or a burst meets narrow links.
+        variant: the classes of the Python file that `rule` names, if it names one.
     """
 
     runs: int
@@ -33,11 +34,14 @@ class CampaignRequest:
     new_disks: bool = False
     small_pages: bool = False
     liveness: bool = False
+    variant: Rules | None = None
 
     @property
     def has_new_disks(self) -> bool:
         """Whether disks are replaced: on request, or because the wrong rule is about that."""
-        return self.new_disks or (bool(self.rule) and WRONG_RULES[self.rule].needs_new_disks)
+        return self.new_disks or (
+            self.rule in WRONG_RULES and WRONG_RULES[self.rule].needs_new_disks
+        )
 
     @property
     def seeds(self) -> range:
@@ -47,7 +51,12 @@ class CampaignRequest:
     @property
     def rules(self) -> Rules:
         """The classes that implement the roles."""
-        return WRONG_RULES[self.rule].rules if self.rule else RIGHT
+        return self.variant or (WRONG_RULES[self.rule].rules if self.rule else RIGHT)
+
+    @property
+    def plan_options(self) -> tuple[Rules, Quorums | None, bool, bool, bool]:
+        """The arguments after the seed from which the plan of a run is generated."""
+        return self.rules, self.quorums, self.has_new_disks, self.small_pages, self.liveness
 
     @property
     def sizes(self) -> dict[str, int]:

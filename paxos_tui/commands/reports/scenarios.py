@@ -149,7 +149,9 @@ def report_lines(performance: Performance) -> Iterator[str]:
 
 
 def _rules(performance: Performance) -> str:
-    if not (rules := performance.rules).is_wrong:
+    if (rules := performance.rules).is_variant:
+        return f"the {rules.label}: {rules.description}"
+    if not rules.is_wrong:
         return rules.description if rules.is_user_code else "the right ones"
     rule = WRONG_RULES[rules.name]
     return f"WRONG, {rule.name}: {rule.wrong}. Right: {rule.right}"

@@ -10,6 +10,7 @@ from typing import Any, Final
 import click
 
 from paxos_engine import PROFILES, TraceLevel
+from paxos_engine.roles.assembly.rule_set import is_variant_name
 from paxos_tui.commands.shared.files import F, record_option
 from paxos_tui.commands.shared.repeats import merge_lists
 
@@ -111,27 +112,30 @@ def node_names(lists: Sequence[str]) -> tuple[str, ...]:
 
 
 def rule_option(help_text: str) -> Callable[[Any], Any]:
-    """Return the `--rule` option, which names a wrong rule."""
+    """Return the `--rule` option, which names a wrong rule or the file of a variant."""
     return click.option(
         "--rule",
         default="",
-        metavar="NAME",
+        metavar="NAME|FILE.py",
         callback=lambda context, parameter, name: known_rule(name),
         help=help_text,
     )
 
 
 def known_rule(name: str) -> str:
-    """Validate and return the name of a wrong rule; "" is allowed.
+    """Validate and return the name of a wrong rule or of a Python file; "" is allowed.
 
     Raises:
         click.UsageError: there is no such rule.
     """
+    if not name or is_variant_name(name):
+        return name
     from paxos_engine.scenarios import WRONG_RULES
 
-    if name and name not in WRONG_RULES:
+    if name not in WRONG_RULES:
         raise click.UsageError(
-            f"there is no wrong rule {name!r}: choose one of {', '.join(WRONG_RULES)}"
+            f"there is no wrong rule {name!r}: choose one of {', '.join(WRONG_RULES)},"
+            " or give a file that ends in .py"
         )
     return name
 
@@ -202,7 +206,7 @@ def campaign_options(command: F) -> F:
             type=click.IntRange(0),
             help="Seed of the first run.",
         ),
-        rule_option("Run under this wrong rule, such as own-value."),
+        rule_option("Run under this wrong rule, such as own-value, or judge your own variant."),
         click.option(
             "--acceptors",
             type=click.IntRange(1, 25),

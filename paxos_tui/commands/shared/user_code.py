@@ -1,4 +1,4 @@
-"""Loads the user's own Paxos for a command."""
+"""Loads the user's own Paxos or variant for a command."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 
@@ -53,6 +53,19 @@ def refuse_log(program: Program, option: str) -> None:
             f"{option} is for the first exercise only, and {name} is a log."
             f" For its story as text: paxos-tui grade {name}"
         )
+
+
+def load_rule(name: str) -> RuleSet:
+    """Return the rules that `--rule` names, running a variant's file; exit if that fails."""
+    from paxos_engine.scenarios.variant_file import load_variant
+    from paxos_engine.scenarios.wrong_rules import rule_sets
+    from paxos_engine.simulation.variant_errors import VariantError
+    from paxos_tui.text import visible
+
+    try:
+        return load_variant(name) if is_variant_name(name) else rule_sets()[name]
+    except VariantError as error:
+        fail(visible(str(error), full=True))
 
 
 def load_code(path: Path) -> RuleSet:

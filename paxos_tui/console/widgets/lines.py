@@ -72,6 +72,11 @@ class TopLine(Line):
             hints.append(Part("End returns to the present", "dim"))
         if timeline.rules.is_user_code:
             signals.append(Part(" YOUR CODE ", "doubt"))
+        elif timeline.rules.is_variant or (
+            timeline.header.variant_file and not timeline.takes_moves
+        ):
+            name = visible(timeline.header.variant_file or timeline.rules.name, 24)
+            signals.append(Part(f" VARIANT: {name} ", "doubt"))
         elif timeline.rules.is_wrong:
             signals.append(Part(f" WRONG RULE: {timeline.rules.name} ", "alarm"))
         if lab := as_lab(timeline):

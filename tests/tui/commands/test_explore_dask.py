@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 import sys
 import time
@@ -140,42 +139,42 @@ def test_workers_play_the_same_campaign_and_make_the_same_failure_small(
     same_campaign(workers, ("--runs", "12", "--seed", "4", "--rule", "own-value"), tmp_path)
 
 
-def write_example(folder: Path) -> str:
-    """Save the manual's variant and its script, and return what that should print."""
-    page = (ROOT / "docs/reference/explore.md").read_text(encoding="utf-8")
-    _, _, section = page.partition("## Hunt a variant of your own")
-    variant, script, output = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)
-    (folder / "variant.py").write_text(variant, encoding="utf-8")
-    (folder / "hunt.py").write_text(script, encoding="utf-8")
-    return output
+VARIANT = """
+from dataclasses import replace
+from paxos_engine import RIGHT
+import helper
+
+class Mine(RIGHT.log):
+    def is_done(self, command, session):
+        return helper.deduplicates() and super().is_done(command, session)
+
+RULES = replace(RIGHT, log=Mine)
+"""
 
 
-def hunt(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-B", "hunt.py", *arguments]
+def judge(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    asked = ("explore", "--rule", "my variant.py", "--rounds", "1", "--runs", "30", "--json")
+    command = [sys.executable, "-B", "-m", "paxos_tui", *asked, *arguments]
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
 
 
-def test_the_manuals_variant_is_hunted_on_this_machine(tmp_path: Path) -> None:
-    expected = write_example(tmp_path)
-    done = hunt(tmp_path)
-    assert (done.stdout, done.stderr) == (expected, "")
-    (recording,) = tmp_path.glob("seed*")
-    assert call("check", str(recording)).returncode == 1
-
-
 def test_a_variant_and_its_edits_reach_workers_that_lack_it(workers: str, tmp_path: Path) -> None:
-    expected = write_example(tmp_path)
-    done = hunt(tmp_path, workers)
-    assert (done.stdout, done.stderr) == (expected, "")
+    (tmp_path / "my variant.py").write_text(VARIANT)
+    helper = tmp_path / "helper.py"
+    helper.write_text("def deduplicates(): return False")
+    there = json.loads(judge(tmp_path, "--scheduler", workers).stdout)
+    here = json.loads(judge(tmp_path, "--jobs", "2").stdout)
+    assert there["players"] == f"2 Dask workers of {workers}"
+    assert there["verdict"] == "unsafe"
+    assert there["finding"] == here["finding"]
 
-    variant = tmp_path / "variant.py"
-    mended = "import helper\n" + variant.read_text().replace("len(votes) == 1", "helper.no(votes)")
-    variant.write_text(mended)
-    (tmp_path / "helper.py").write_text("def no(votes): return not votes")
-    assert hunt(tmp_path, workers).stdout == "0 of 30 runs failed\n"
+    helper.write_text("def deduplicates(): return True")
+    assert judge(tmp_path, "--scheduler", workers).returncode == 0
 
-    (tmp_path / "helper.py").write_text("import threading; lock = threading.Lock()")
-    assert "a worker cannot import variant: install it there" in hunt(tmp_path, workers).stderr
+    helper.write_text("import threading\nlock = threading.Lock()\ndef deduplicates(): return lock")
+    refused = judge(tmp_path, "--scheduler", workers)
+    assert refused.returncode == 2
+    assert "a worker cannot import" in refused.stderr
 
 
 def same_campaign(scheduler: str, asked: tuple[str, ...], directory: Path) -> None:

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
+from paxos_engine.roles.assembly.rule_set import is_variant_name
 from paxos_engine.trace.wording import counted
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.screens.rules import RulesScreen
@@ -33,11 +34,15 @@ class BranchHandler(LabHandler):
     def rules(self) -> None:
         """Prompt for a wrong rule or the right rules, and replay the moves under them."""
         known = self.timeline.lab.rule_sets
-        first = next(
-            (name for name, rule_set in known.items() if rule_set.is_user_code), FIRST_RULE
-        )
-        offered = RIGHT if self.timeline.rules.name else first
-        self._choose("make the same moves under these rules", known, offered, self._switch)
+        own = self._own_rules()
+        offered = RIGHT if self.timeline.rules.name else next(iter(own), FIRST_RULE)
+        names = (*own, *known)
+        self._choose("make the same moves under these rules", names, offered, self._switch)
+
+    def _own_rules(self) -> list[str]:
+        """Return the name of the user's code or variant, if the lab has one."""
+        known = self.timeline.lab.rule_sets
+        return [name for name, rules in known.items() if rules.is_user_code or rules.is_variant]
 
     def _choose(
         self, title: str, names: Iterable[str], offered: str, then: Callable[[str], None]
@@ -58,6 +63,8 @@ class BranchHandler(LabHandler):
             text = "Your code runs." if rule else "The right rules apply."
             if self.timeline.rules.is_wrong:
                 text = f"Wrong rule: {self.timeline.rules.description}."
+            elif self.timeline.rules.is_variant:
+                text = f"Your variant runs: {self.timeline.rules.description}."
             if skipped:
                 text += f" Left out {counted(len(skipped), 'move')} that cannot happen now."
             self.timeline.remark = text
@@ -71,8 +78,10 @@ class BranchHandler(LabHandler):
         if (rules := self.timeline.rules).is_user_code:
             self._search(rules.name)
             return
-        offered = rules.name or FIRST_RULE
-        self._choose("break it: search under these rules", SAFETY_RULES, offered, self._search)
+        variants = list(filter(is_variant_name, self._own_rules()))
+        offered = rules.name or next(iter(variants), FIRST_RULE)
+        names = (*variants, *SAFETY_RULES)
+        self._choose("break it: search under these rules", names, offered, self._search)
 
     def _search(self, rule: str) -> None:
         lab = self.timeline.lab.fork()
@@ -142,6 +151,8 @@ class BranchHandler(LabHandler):
             how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
             if code := self.timeline.code:
                 how += f" --code {shlex.quote(str(code.path))}"
+            if variant := lab.variant_needed:
+                how += f" --rule {shlex.quote(variant)}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."
             self.timeline.remark = f"Saved {' and '.join(map(str, result))}. {how}"

@@ -47,9 +47,8 @@ class EntryHandler(JobHandler):
             if isinstance(origin, Scenario):
                 lab = Lab.from_scenario(origin, newest if at is None else at, wrong=wrong)
             elif isinstance(origin, Path):
-                lab = Lab.from_past(
-                    recorded_past(origin, at, job.report, THIS_FILE), at, job.report
-                )
+                past = recorded_past(origin, at, job.report, THIS_FILE, timeline.variant)
+                lab = Lab.from_past(past, at, job.report, variant=timeline.variant)
             else:
                 origin.wait_for(newest)
                 lab = Lab.from_past(origin, at, job.report)
@@ -109,7 +108,7 @@ class EntryHandler(JobHandler):
         def compare(job: Job[LabTimeline]) -> LabTimeline:
             run = source
             if isinstance(run, Path):
-                run = recorded_past(run, None, job.report, THIS_FILE)
+                run = recorded_past(run, None, job.report, THIS_FILE, timeline.variant)
             result = what_if(run, ids, at=at, wrong=wrong, progress=job.report)
             opened = LabTimeline(result.lab, "what if", known, job.report)
             details = [line for line in result.lines if line not in result.summary]

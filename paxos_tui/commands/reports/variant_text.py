@@ -1,0 +1,134 @@
+"""Formats the report on a variant as text, in 80 columns."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from typing import Final
+
+from paxos_engine.scenarios.variant_file import changes_of
+from paxos_engine.simulation import Searched
+from paxos_engine.simulation.variant_quorums import quorum_sizes
+from paxos_tui.commands.reports.explore_text import wrapped
+from paxos_tui.commands.reports.variant_report import Finding, VariantReport
+from paxos_tui.text import counted, visible
+
+INDENT: Final = 11
+
+MAX_UNSEEN: Final = 4
+"""The situations that are named among those that no run had."""
+
+
+def lines(report: VariantReport) -> Iterator[str]:
+    """Yield the report's lines, with the verdict and its story last."""
+    yield from _labelled("variant", report.request.rule)
+    yield from _labelled("overrides", changes_of(report.variant))
+    yield from _searches(report)
+    yield from _runs(report)
+    yield f"took       {report.seconds:.1f} s"
+    yield from _leads(report)
+    if report.error:
+        yield from _labelled("RAISED", report.error)
+    if report.finding is not None:
+        yield from _finding(report, report.finding)
+        return
+    if report.recorded:
+        yield f"recording  {report.recorded}"
+    if report.is_complete:
+        yield "verdict    no harm found in what was searched, which is no proof"
+    else:
+        yield "verdict    no harm found, but the search is NOT COMPLETE"
+
+
+def _labelled(label: str, text: str) -> list[str]:
+    return wrapped(f"{label:{INDENT}}{visible(text, full=True)}", INDENT)
+
+
+def _searches(report: VariantReport) -> Iterator[str]:
+    if report.searches:
+        yield "searched   one instance in every order, for two learned values:"
+    for search in report.searches:
+        yield from wrapped(f"{'':{INDENT}}{_search(search)}", INDENT + 2)
+    if report.search_refusal:
+        reason = f"no exhaustive search applies: {report.search_refusal}"
+        yield from _labelled("SKIPPED", reason)
+
+
+def _search(search: Searched) -> str:
+    bounds = search.bounds
+    acceptors = counted(bounds.acceptors, "acceptor")
+    sizes = quorum_sizes(bounds.shape)
+    if set(sizes) != {bounds.acceptors // 2 + 1}:
+        acceptors += " (quorums of {} and {})".format(*sizes)
+    parts = [
+        acceptors,
+        counted(bounds.leaders, "leader"),
+        f"{counted(bounds.rounds, 'round')} each",
+    ]
+    if bounds.mode != "multi":
+        parts.append(bounds.mode)
+    parts.append("crashes" if bounds.crashes else "no crash")
+    result = f"all {search.states:,} states"
+    if search.path is not None:
+        result = "FOUND"
+    elif search.unfinished:
+        result = search.unfinished
+    return f"{', '.join(parts)}: {result}"
+
+
+def _runs(report: VariantReport) -> Iterator[str]:
+    request = report.request
+    tally = report.tally
+    if not tally.runs:
+        if report.finding is None:
+            yield from _labelled("not tried", "random runs, and so validity, answers and progress")
+        return
+    seeds = f"seed {request.seed}"
+    if tally.runs > 1:
+        seeds = f"seeds {request.seed} to {request.seed + tally.runs - 1}"
+    if report.signal:
+        seeds = "until they were stopped"
+    acceptors = "up to 7 acceptors"
+    if sizes := request.sizes:
+        acceptors = "{acceptors} acceptors (quorums of {phase1} and {phase2})".format(**sizes)
+    options = {
+        "--new-disks": request.new_disks,
+        "--small-pages": request.small_pages,
+        "--liveness": request.liveness,
+    }
+    used = [option for option, is_on in options.items() if is_on]
+    cluster = ", ".join([acceptors, "up to 4 leaders", *used])
+    played = f"{counted(tally.runs, 'random run')} with faults, {seeds}, on {report.workers}"
+    yield from _labelled("played", f"{played}: {cluster}")
+    for rule, failures in tally.sorted_failures():
+        yield from _labelled("failed", f'"{rule}" in {counted(failures.count, "run")}')
+    if report.finding is not None:
+        return
+    yield from _labelled("judged", "validity, agreement, what is learned and answered, progress")
+    if unused := [option for option in options if option not in used]:
+        yield from _labelled("not tried", ", ".join(unused))
+    if unseen := tally.coverage.unseen()["patterns"]:
+        more = f"; and {len(unseen) - MAX_UNSEEN} more" if len(unseen) > MAX_UNSEEN else ""
+        yield from _labelled("never seen", "; ".join(unseen[:MAX_UNSEEN]) + more)
+
+
+def _leads(report: VariantReport) -> Iterator[str]:
+    for lead in report.leads:
+        where = f"in {counted(lead.runs, 'run')}" if lead.runs else "in the story"
+        yield from _labelled("lead", f'it departs from "{lead.rule}" {where}')
+        seed = f"seed {lead.seeds[0]}: " if lead.seeds else ""
+        yield from _labelled("", f"{seed}{lead.text}")
+
+
+def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
+    yield from _labelled("verdict", f"{finding.verdict.upper()}: {finding.text}")
+    if finding.story:
+        yield ""
+        yield f"{finding.heading}:"
+        for number, line in enumerate(finding.story, 1):
+            yield from wrapped(f"{number:3}. {visible(line, full=True)}", 5)
+        yield ""
+    if finding.file:
+        replay = shlex.join(["paxos-tui", "replay", finding.file, "--rule", report.request.rule])
+        yield f"recording  {finding.file}"
+        yield f"open it    {replay}"
