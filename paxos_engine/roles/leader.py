@@ -560,6 +560,7 @@ class PaxosLeader(Role):
         heartbeat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
         effects.send_all(self.quorums.acceptors, heartbeat)
         self._probe.on_heartbeat_sent()
+        self.election.failure_detector.on_own_heartbeat()
         if leads:
             effects.send_all(self.peers, heartbeat)
         self._heartbeats.report_quorum_change(self.number, now, effects)

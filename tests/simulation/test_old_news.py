@@ -153,6 +153,16 @@ def test_a_followers_absence_does_not_slow_the_next_failover(strict, absence) ->
 
 
 @both_revisions
+def test_a_false_suspicion_fades_while_the_leader_is_the_primary(strict) -> None:
+    run = Run(strict)
+    run.world.node("L2").role.election.on_false_suspicion()
+    run.wait(15)
+    run.do("suspect", "L1")
+    run.wait(1)
+    assert (run.failover("L1") < USUAL_FAILOVER) is strict
+
+
+@both_revisions
 def test_heartbeats_in_an_acceptors_queue_do_not_delay_a_failover(strict) -> None:
     run = Run(strict)
     run.do("pause", "A1")

@@ -120,6 +120,10 @@ class FailureDetector:
         self._last_heartbeat_at = at
         self._grace_used = False
 
+    def on_own_heartbeat(self) -> None:
+        """Let old gaps fade while this leader is the primary, as they would if it followed."""
+        self._add_gap(0.0)
+
     def _add_gap(self, gap: float) -> None:
         self._longest_gap = max(gap, GAP_DECAY * self._longest_gap)
 

@@ -24,6 +24,9 @@ class LenientDetector(FailureDetector):
         """Take an acceptor's report for a heartbeat."""
         self.on_heartbeat(at)
 
+    def on_own_heartbeat(self) -> None:
+        """Keep the longest gap."""
+
     def _is_outage(self, gap: float) -> bool:
         return False
 
