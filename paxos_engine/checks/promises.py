@@ -60,6 +60,31 @@ class _HighestPromise(Struct, frozen=True, gc=False):
     is_vote: bool = False
 
 
+class _NumberRuns:
+    """A number for each instance, `ZERO` at first, stored as runs of instances with the same."""
+
+    def __init__(self) -> None:
+        self._firsts: list[int] = []  # of each run; it ends where the next one begins
+        self._numbers: list[ProposalNumber] = []
+
+    def get(self, instance: int) -> ProposalNumber:
+        """Return the number of `instance`."""
+        index = bisect_right(self._firsts, instance)
+        return self._numbers[index - 1] if index else ZERO
+
+    def put(self, instance: int, number: ProposalNumber) -> None:
+        """Set the number of `instance`."""
+        runs = {}
+        if self.get(instance - 1) != number:
+            runs[instance] = number
+        if (following := self.get(instance + 1)) != number:
+            runs[instance + 1] = following
+        low = bisect_left(self._firsts, instance)
+        high = bisect_right(self._firsts, instance + 1)
+        self._firsts[low:high] = runs.keys()
+        self._numbers[low:high] = runs.values()
+
+
 class _PromiseTable:
     """The promises of one acceptor.
 
@@ -74,6 +99,7 @@ class _PromiseTable:
         self._numbers: list[ProposalNumber] = []  # of the single promises, ascending
         self._singles: dict[ProposalNumber, IntSet] = {}
         self._prepared: dict[ProposalNumber, IntSet] = {}  # the singles that are no votes
+        self._highest_single = _NumberRuns()  # a program may use a new number for each instance
 
     def add(self, promise: _Promise) -> None:
         """Add a promise, unless an equal or higher one covers it."""
@@ -88,6 +114,7 @@ class _PromiseTable:
                     insort(self._numbers, promise.number)
                     self._singles[promise.number] = IntSet()
                 self._singles[promise.number].add(instance)
+                self._highest_single.put(instance, promise.number)
                 if not promise.is_vote:
                     self._prepared.setdefault(promise.number, IntSet()).add(instance)
 
@@ -101,7 +128,8 @@ class _PromiseTable:
         if index:
             covering = self._open_ended[index - 1]
             best = _HighestPromise(covering.number, (covering.seq,))
-        for number in reversed(self._numbers):
+        candidates = [self._highest_single.get(first)] if last == first else self._numbers
+        for number in reversed(candidates):
             if number <= best.number:
                 break
             if _overlaps(self._singles[number], first, last, compacted):

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import random
+
 import pytest
 
 from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
-from paxos_engine.roles.events import Crashed, Dropped, Failed
+from paxos_engine.roles.events import Crashed, Dropped, Entry, Failed, Promised
 from tests.checks.histories import History, cmd, find_violations, n, rules
 
 X = cmd("x")
@@ -108,3 +110,16 @@ def test_a_wiped_acceptor_has_promised_nothing() -> None:
 def test_an_unsynced_promise_that_survives_a_power_cut_is_binding() -> None:
     history = History().promise("A1", n(2), sync=False).emit("A1", POWER_CUT)
     assert broken(history.restart("A1", n(2), mark=1).promise("A1", n(1))) == {NEVER_LESS}
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_each_instance_keeps_its_own_highest_promise(seed: int) -> None:
+    rng = random.Random(seed)
+    check = PromiseCheck()
+    highest: dict[int, int] = {}
+    for seq in range(1, 100):
+        instance = rng.randint(1, 8)
+        round_ = seq // 10 + rng.randint(1, 3)
+        entry = Entry(seq, 0.0, "A1", Promised(n(round_), instance, instance, (), 0, seq))
+        assert (check.observe(entry) is not None) == (round_ < highest.get(instance, 0))
+        highest[instance] = max(round_, highest.get(instance, 0))
