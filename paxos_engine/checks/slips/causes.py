@@ -36,9 +36,12 @@ def slip_behind(suspect: Suspect) -> Slip | None:
 
 
 def _runs_a_wrong_rule(suspect: Suspect) -> bool:
-    """Return whether we wrote the trace under a wrong rule, which may really never sync."""
+    """Return whether we wrote the trace under other rules, which may really never sync."""
     settings = (turns.setting or {} for _, turns in suspect.events(ev.TurnsTaken))
-    return suspect.header.has_wrong_rule or bool(next(settings, {}).get("wrong_rules"))
+    header = suspect.header
+    return bool(
+        header.has_wrong_rule or header.variant_file or next(settings, {}).get("wrong_rules")
+    )
 
 
 # --- lines that are never written ------------------------------------------------------------
