@@ -18,7 +18,7 @@ from tests.tui.command import call
 
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted(ROOT.glob("docs/**/*.md"))]
 PROGRAM = r"(?:paxos-tui|pipx?|python3?|make|\.venv/bin/[\w-]+) "
-INTENDED_GLOBS = ("test_*snapshots.py", "prod2/cluster.*", "/?$n")
+INTENDED_GLOBS = ("test_*snapshots.py", "logs/*.jsonl", "prod2/cluster.*", "/?$n")
 
 needs_zsh = pytest.mark.skipif(not shutil.which("zsh"), reason="needs zsh")
 
