@@ -317,7 +317,7 @@ class LessonSession:
         page = self._pages[self._page]
         if page.prediction is not None and not page.asks:
             yield from feedback(page.prediction, self._guesses[page.prediction])
-        elif self._page == 0 and not page.asks:
+        elif self._page == 0:
             yield Paragraph(self.lesson.scenario.question, "primary")
         yield from (Paragraph(text, "strong" if page.asks else "plain") for text in page.paragraphs)
         for number, choice in enumerate(self.choices, 1):

@@ -10,7 +10,9 @@ from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.node_state import state_lines
 from paxos_tui.timeline.lab import LabTimeline
 from tests.ladder.reading import label_text, ladder_of
-from tests.tui.lessons import COURSE, attempt
+from tests.tui.driving import painted
+from tests.tui.lab_driving import open_lab
+from tests.tui.lessons import COURSE, attempt, lesson
 
 REPEATED_VOTE = "deliver accept L1->A1; double accepted A1->L1; deliver accepted A1->L1"
 
@@ -91,3 +93,29 @@ def test_the_list_of_moves_names_a_message_as_the_log_does(moves: str) -> None:
                 name = choice.text.partition(": ")[2] if is_described else choice.kind
                 assert choice.text.startswith(choice.kind)
                 assert any(name in row for row in log), (choice.text, log)
+
+
+EXAM_TOPICS = {
+    "duel": "the round counts first",
+    "log": "must be deterministic",
+    "gap": "a read goes through the log",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("answer", "123")
+@pytest.mark.parametrize("name", EXAM_TOPICS)
+async def test_what_exams_ask_is_on_a_page_that_fits_after_any_answer(
+    name: str, answer: str
+) -> None:
+    session = lesson(name).session
+    pages = []
+    async with open_lab(session.timeline) as console:
+        while not session.can_move:
+            pages.append(" ".join(painted(console).split()))
+            await console.keys(
+                min(answer, str(len(session.choices))) if session.choices else "enter"
+            )
+    assert COURSE.find(name).scenario.question in pages[0]
+    assert [page for page in pages if EXAM_TOPICS[name] in page]
+    assert not [page for page in pages if "Press Enter for more" in page]
