@@ -11,6 +11,7 @@ from paxos_engine.scenarios.expectations import Check
 from paxos_engine.scenarios.model import Aside, Puzzle, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import ScenarioError
 from paxos_engine.scenarios.patterns import EventPattern
+from paxos_engine.scenarios.shipped import shipped_scenario
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +112,10 @@ class Lesson:
         config = lab.config
         if self.puzzle.select not in ("", *config.leader_names, *config.acceptor_names):
             raise self._error(goal_line, f"select: {self.puzzle.select} is no leader or acceptor")
+        for name in self.puzzle.scenarios:
+            if shipped_scenario(name) is None:
+                problem = f"there is no built-in scenario {name!r:.80}"
+                raise self._error(goal_line, f"scenarios: {problem}")
         if not self.unmet(lab):
             raise self._error(goal_line, "goal: it is met before the first move")
         for line, move in self.puzzle.solution:

@@ -224,6 +224,8 @@ class Puzzle:
             it, and it introduces the screen anew.
         inserted: whether the lesson was added later; it gets a number such as 7b, so the others
             keep theirs, and whoever has done all of those stays finished.
+        scenarios: the ids of built-in scenarios that go further; the conclusion names them, and
+            `o` opens them.
     """
 
     after: int
@@ -239,6 +241,7 @@ class Puzzle:
     select: str = ""
     optional_chapter: str = ""
     inserted: bool = False
+    scenarios: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -302,6 +302,7 @@ class _TableParser:
             self._selected_node(table),
             table.text("optional_chapter"),
             table.flag("inserted"),
+            tuple(table.texts("scenarios")),
         )
 
     def _selected_node(self, table: TomlTable) -> str:

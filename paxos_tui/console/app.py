@@ -67,6 +67,7 @@ from paxos_tui.console.viewer import Viewer
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.paint import PaintingApp
 from paxos_tui.console.widgets.quoting import AsciiFilter
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.heartbeats import heartbeat_step
@@ -334,10 +335,16 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         action = self._added_keys.action_for(event, is_typing=is_typing)
         if action is None and not is_typing and is_non_latin_letter(event):
             self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")
+        elif action is None and not is_typing and self._lacks_shift(event.key):
+            self.dialogs.warn(f"Ignored {event.key}: for {event.key.upper()}, hold Shift.")
         elif action is None or action.keys:
             await super().on_event(event if action is None else key_event(action))
         else:
             await self.run_action(action.call)
+
+    def _lacks_shift(self, key: str) -> bool:
+        is_lesson = self.screen is self.main and as_lesson(self.timeline) is not None
+        return is_lesson and self.handlers.course.lacks_shift(key)
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""

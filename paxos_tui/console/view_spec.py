@@ -23,11 +23,16 @@ CODE_SIDE: Final = ("code", *LAB_SIDE)
 MAX_NODES_WITH_VOTES: Final = 9
 """With more leaders and acceptors, a scenario's rows of votes would be cut beyond reading."""
 
-_OWN_VALUES: Final = "Here each leader has its own value. Press T to let one propose."
+_OWN_VALUES: Final = "Here each leader has its own value."
 _NO_GAPS: Final = "There is only one instance here, so there are no gaps."
-_TEXTBOOK_REFUSALS: Final = {
-    **dict.fromkeys(("submit.one", "submit.burst", "submit.workload", "submit.rate"), _OWN_VALUES),
+_SUBMITS: Final = ("submit.one", "submit.burst", "submit.workload", "submit.rate")
+_LESSON_REFUSALS: Final = {
+    **dict.fromkeys(_SUBMITS, _OWN_VALUES),
     **dict.fromkeys(("network.make_gap", "network.fill_gaps"), _NO_GAPS),
+}
+_TEXTBOOK_REFUSALS: Final = {
+    **_LESSON_REFUSALS,
+    **dict.fromkeys(_SUBMITS, f"{_OWN_VALUES} Press T to let one propose."),
 }
 
 
@@ -46,6 +51,7 @@ class ViewSpec(NamedTuple):
     mode: Mode = Mode.CLUSTER
     omitted_keys: frozenset[str] = frozenset()  # not in the footer, or on the first page of help
     refused_moves: Mapping[str, str] = {}  # the reason, by the name of the action
+    suggests_moves: bool = True  # in a lesson, the suggested move could lose the task
 
     # Panes
     side: tuple[str, ...] = SIDE  # the first one begins in front
@@ -150,6 +156,8 @@ def _narrow_to_lesson(spec: ViewSpec, lesson: LessonTimeline) -> ViewSpec:
     is_textbook = spec.has_one_instance
     return spec._replace(
         omitted_keys=spec.omitted_keys | {"R", "B"},
+        refused_moves=_LESSON_REFUSALS if is_textbook else {},
+        suggests_moves=False,
         untaught_panes=frozenset(("instances", *SIDE) if is_built_in else ()),
         has_page=not lesson.session.can_move,
         has_task=lesson.session.can_move,

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from paxos_engine.runner import Runner
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
@@ -41,6 +42,7 @@ class Viewer:
     ) -> None:
         self.home = home
         self.timeline = home
+        self._left_lesson: Timeline | None = None
         self.repaint = repaint
         self.runner = runner
         self.key_waits: Callable[[], bool] = lambda: False
@@ -53,9 +55,16 @@ class Viewer:
         """Whether the initial timeline is displayed."""
         return self.timeline is self.home
 
+    @property
+    def way_back(self) -> Timeline:
+        """Where escape leads from a scenario: to the lesson that was left for it, or else home."""
+        return self._left_lesson or self.home
+
     def switch(self, timeline: Timeline) -> None:
         """Display `timeline`, unless it is displayed already."""
         if timeline is not self.timeline:
+            is_home = timeline is self.home
+            self._left_lesson = None if is_home else as_lesson(self.timeline) or self._left_lesson
             self.timeline = timeline
             self._track_lab()
             self._on_switch()

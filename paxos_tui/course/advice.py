@@ -9,6 +9,7 @@ from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Aside
 from paxos_tui.course.pages import Paragraph
+from paxos_tui.course.slips import is_needless
 
 MAX_MOVES_WITHOUT_PROGRESS: Final = 20
 """After so many moves that meet no further part of the goal, a restart is offered."""
@@ -23,6 +24,7 @@ class Assessment(NamedTuple):
         unmet: the number of parts of the goal that are not met.
         progress_at: the last move that met one of them, or 0.
         lost_at: the move since which the goal is known to be out of reach, or 0.
+        needless_at: the first move of a kind that the solution does without, or 0.
         aside: the aside that applies.
         has_choices: whether the list of moves has anything to do.
         has_violation: whether the checker has seen a rule broken.
@@ -31,6 +33,7 @@ class Assessment(NamedTuple):
     unmet: int
     progress_at: int = 0
     lost_at: int = 0
+    needless_at: int = 0
     aside: Aside | None = None
     has_choices: bool = True
     has_violation: bool = False
@@ -57,10 +60,12 @@ class TaskAdvisor:
             return
         before = self._assessment(lab.moves)
         move = len(lab.moves)
+        needless = (n for n, made in enumerate(lab.moves, 1) if is_needless(self._lesson, made))
         self._assessments[lab.moves] = Assessment(
             unmet,
             progress_at=move if unmet < before.unmet else before.progress_at,
             lost_at=before.lost_at or (move if self._lesson.is_out_of_reach(lab) else 0),
+            needless_at=before.needless_at or next(needless, 0),
             aside=self._lesson.latest_aside(lab),
             has_choices=bool(lab.choices()),
             has_violation=bool(lab.violations),
@@ -107,8 +112,13 @@ def _way_out(assessment: Assessment, move: int) -> Paragraph | None:
     if assessment.lost_at:
         warning = f"The goal has been out of reach since move {assessment.lost_at}."
         return Paragraph(f"{warning} {RESTART}", "fault")
+    if assessment.needless_at == move > 0:
+        return Paragraph("The task does not need that move. Backspace takes it back.", "primary")
     is_setback = assessment.aside is not None and assessment.aside.setback
     is_slow = move - assessment.progress_at >= MAX_MOVES_WITHOUT_PROGRESS
     if is_setback or is_slow or not assessment.has_choices:
         return Paragraph(f"If you are stuck, H gives a hint, and {RESTART}", "primary")
+    if assessment.needless_at:
+        needless = f"The task does not need move {assessment.needless_at}."
+        return Paragraph(f"{needless} {RESTART}", "primary")
     return None

@@ -8,7 +8,9 @@ from typing import Final, Literal, NamedTuple
 from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Prediction
+from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.wrong_rules.pseudocode import PSEUDOCODE
+from paxos_engine.trace.wording import listed
 
 LABEL_WIDTH: Final = 7
 """The cells before pseudocode, for "rule", "WRONG" or "RIGHT"."""
@@ -89,6 +91,14 @@ def _code_line(label: str, line: str, paint: str) -> Paragraph:
     """Return a line of pseudocode, which goes on under its own beginning if it is too long."""
     indent = LABEL_WIDTH + len(line) - len(line.lstrip(" "))
     return Paragraph(f"{label:{LABEL_WIDTH}}{line}", paint, 0, label != "rule", indent)
+
+
+def further_reading(lesson: Lesson) -> Iterator[Paragraph]:
+    """Name the scenarios that go further than a lesson, if it has any."""
+    scenarios = filter(None, map(shipped_scenario, lesson.puzzle.scenarios))
+    if names := [f'{scenario.id} "{scenario.title}"' for scenario in scenarios]:
+        which = "scenario" if len(names) == 1 else "scenarios"
+        yield Paragraph(f"Press o for the {which} {listed(names)}.", "primary")
 
 
 def success(lesson: Lesson, lab: Lab) -> str:

@@ -17,8 +17,16 @@ from paxos_engine.roles.events import SessionOpened
 from paxos_engine.scenarios.model import Feature, Prediction
 from paxos_tui.course.advice import TaskAdvisor
 from paxos_tui.course.guide import TASK_KEYS, log_legend
-from paxos_tui.course.pages import Paragraph, feedback, pages_of, pseudocode, success
+from paxos_tui.course.pages import (
+    Paragraph,
+    feedback,
+    further_reading,
+    pages_of,
+    pseudocode,
+    success,
+)
 from paxos_tui.course.progress import CourseProgress
+from paxos_tui.course.slips import unshifted_keys
 from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline
 
@@ -112,6 +120,7 @@ class LessonSession:
         self._solved_by: tuple[str, ...] | None = None  # the moves that met the goal
         self._comparison: Comparison | None = None
         self._solution = tuple(move for _, move in lesson.puzzle.solution)
+        self._unshifted_keys = unshifted_keys(lesson)
         self._attempt = LessonTimeline(lesson.lab(), self)
         self._advisor = TaskAdvisor(lesson, self._attempt.lab)
         self.timeline = self._attempt
@@ -148,6 +157,16 @@ class LessonSession:
     def hidden_keys(self) -> set[str]:
         """The keys of a task that the course has yet to introduce."""
         return {entry.name for entry in TASK_KEYS if entry.feature in self.hidden}
+
+    @property
+    def ignored_keys(self) -> frozenset[str]:
+        """The letters that do nothing now, since the student surely means their capitals."""
+        return self._unshifted_keys if self.can_move else frozenset()
+
+    @property
+    def further_scenarios(self) -> tuple[str, ...]:
+        """The ids of the scenarios that the present page names."""
+        return self.lesson.puzzle.scenarios if self.is_finished else ()
 
     @property
     def is_solved(self) -> bool:
@@ -290,6 +309,7 @@ class LessonSession:
             if comparison is not None:
                 yield Paragraph(comparison.outcome, "chosen")
             yield Paragraph(lesson.scenario.answer)
+            yield from further_reading(lesson)
             if lesson.puzzle.outlook:
                 yield Paragraph(lesson.puzzle.outlook, "strong")
 

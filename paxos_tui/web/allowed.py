@@ -6,7 +6,7 @@ from typing import Final
 
 _METHODS: Final = {
     "course": "hint lessons solution",
-    "lesson": "answer back mark proceed restart skip",
+    "lesson": "answer back mark proceed restart scenarios skip",
     "lab": "column enter expand line message redo row run_on scroll select take_over"
     " type_move undo",
     "branch": "break_it rules save",

@@ -41,7 +41,8 @@ def _lesson_bar(app: PaxosApp, session: LessonSession) -> ButtonBar:
     buttons = lesson_buttons(session, has_more_text=text.has_more)
     if not app.main.is_ladder_active:  # an explanation or a list gets the keys
         buttons = [replace(button, turns_page=False) for button in buttons]
-    more = _more_buttons(app, buttons)
+    ignored = session.ignored_keys
+    more = [button for button in _more_buttons(app, buttons) if button.key not in ignored]
     taught = {entry.name for entry in TASK_KEYS} - session.hidden_keys
     more.sort(key=lambda button: button.key not in taught)
     if session.can_move:

@@ -61,7 +61,8 @@ def _page_buttons(session: LessonSession) -> list[Button]:
         numbers = range(1, len(session.choices) + 1)
         answers = [Button(str(number), f"answer {number}", turns_page=True) for number in numbers]
         return [*answers, back, Button(other, _LABELS[other])]
-    return [Button(other, _LABELS[other]), Button("?", _LABELS["?"]), back]
+    further = Button("o", "go further") if session.further_scenarios else Button("?", _LABELS["?"])
+    return [Button(other, _LABELS[other]), further, back]
 
 
 def _task_buttons(session: LessonSession) -> list[Button]:

@@ -10,6 +10,7 @@ from paxos_engine.lessons.catalog import Course, read_course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.lessons import LessonsScreen
+from paxos_tui.console.widgets.do import Do
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession, Stage
@@ -43,6 +44,8 @@ class CourseHandler(Handler):
     def applies(self, name: str) -> bool:
         """Return whether a "lesson" action applies now, overriding its key's usual binding."""
         session = self.session
+        if name == "lesson.scenarios":
+            return session is not None and bool(session.further_scenarios)
         if session is None or not self.main.is_ladder_active:
             return session is not None and name == "lesson.skip"
         if name in ("lesson.answer", "lesson.mark"):
@@ -62,6 +65,11 @@ class CourseHandler(Handler):
         self._remind(session)
         return True
 
+    def lacks_shift(self, key: str) -> bool:
+        """Return whether a letter is ignored in the task. In a list, k still moves the cursor."""
+        is_cursor_key = key == "k" and not self.main.is_ladder_active
+        return self.session is not None and key in self.session.ignored_keys and not is_cursor_key
+
     def _remind(self, session: LessonSession) -> None:
         text = "Press Enter to continue." if self.timeline.follows else "Press End to return."
         if session.choices:
@@ -79,10 +87,15 @@ class CourseHandler(Handler):
 
     def skip(self) -> None:
         """Open the next lesson, or the list after the last of a chapter."""
-        if self.session is not None and self.session.next_lesson is not None:
-            self._open(self.session.next_lesson)
-        else:
+        session = self.session
+        if session is None or session.next_lesson is None:
             self.lessons()
+            return
+        self._open(session.next_lesson)
+        if session.stage is Stage.TASK and self.session is not session:
+            self.dialogs.show_status(
+                f"You have skipped lesson {session.lesson.label}. U lists all."
+            )
 
     def _open(self, lesson: Lesson | None) -> None:
         if lesson is None:
@@ -162,6 +175,11 @@ class CourseHandler(Handler):
             session.marked = number
             session.proceed()
             self._show(session)
+
+    def scenarios(self) -> None:
+        """List the scenarios that go further than the lesson."""
+        if (session := self.session) is not None:
+            self.main.post_message(Do("look.scenarios", *session.further_scenarios))
 
     def hint(self) -> None:
         """Show the next hint."""

@@ -85,8 +85,8 @@ class DisplayHandler(Handler):
         self.dialogs.open(ListsScreen(self.main.spec.panes), picked)
 
     def back(self) -> None:
-        """Return from a scenario to the initial timeline."""
-        self.viewer.switch(self.viewer.home)
+        """Return from a scenario to its lesson, or to the initial timeline."""
+        self.viewer.switch(self.viewer.way_back)
 
     def next_node(self, step: int) -> None:
         """Select the next or previous node."""
@@ -96,12 +96,12 @@ class DisplayHandler(Handler):
         position = names.index(now) if now in names else 0
         self.main.select_node(names[(position + step) % len(names)])
 
-    def scenarios(self) -> None:
-        """List the scenarios, and play the one that is picked."""
+    def scenarios(self, *further: str) -> None:
+        """List all scenarios or those that a lesson names, and play the one that is picked."""
         from paxos_tui.console.screens.scenarios import ScenariosScreen
 
         story = self.timeline.story
-        self.dialogs.open(ScenariosScreen(story.scenario.id if story else ""), self._play)
+        self.dialogs.open(ScenariosScreen(story.scenario.id if story else "", further), self._play)
 
     def _play(self, scenario: Scenario | None) -> None:
         from paxos_engine.scenarios import perform

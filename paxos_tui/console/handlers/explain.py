@@ -176,7 +176,7 @@ class ExplainHandler(Handler):
         verb = explanation.remedy[0] if explanation.remedy else ""
         action = REMEDIES[verb] if verb in ("write off", "new disk") else "nodes.toggle"
         can_act = not (self.timeline.is_recorded or refusal(self.timeline, action))
-        keys = keys_for(explanation.remedy) if can_act else ""
+        keys = keys_for(explanation.remedy) if can_act and main.spec.suggests_moves else ""
         remedy = f"Press {keys}." if keys else ""
         nodes = explanation.remedy[1:]
         if keys and action != "nodes.toggle" and nodes and main.selected_node not in nodes:

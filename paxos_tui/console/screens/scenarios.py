@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import ClassVar, Final
 
 from rich.console import Group
@@ -29,11 +30,13 @@ class ScenarioList(FilterableOptionList, Painter, can_focus=False):
 
     Args:
         playing: the id of the current scenario, which is highlighted first, or "".
+        further: the ids of the scenarios that a lesson has named; if empty, all are listed.
     """
 
-    def __init__(self, playing: str = "") -> None:
+    def __init__(self, playing: str = "", further: Sequence[str] = ()) -> None:
         super().__init__(markup=False)
-        self._topics = scenarios_by_topic()
+        named = list(filter(None, map(shipped_scenario, dict.fromkeys(map(str.lower, further)))))
+        self._topics = {"After this lesson": named} if named else scenarios_by_topic()
         self._playing = playing
         self._words: list[str] | None = None
 
@@ -73,6 +76,7 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
 
     Args:
         playing: see `ScenarioList`.
+        further: see `ScenarioList`.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -83,16 +87,17 @@ class ScenariosScreen(DialogScreen[Scenario | None]):
         Binding("pageup", "move('page_up')", priority=True),
     ]
 
-    def __init__(self, playing: str = "") -> None:
+    def __init__(self, playing: str = "", further: Sequence[str] = ()) -> None:
         super().__init__()
-        self._list = ScenarioList(playing)
+        self._list = ScenarioList(playing, further)
+        self._examples = "" if further else ": highest, no-op, disk, S04"
 
     def compose(self) -> ComposeResult:
         """Show the filter and the list."""
         with Vertical(id="scenarios") as frame:
             frame.border_title = "scenarios: situations that show why each rule matters"
             frame.border_subtitle = "up down: choose   enter: play   escape: back"
-            yield ValueInput(placeholder="Type to filter: highest, no-op, disk, S04", compact=True)
+            yield ValueInput(placeholder=f"Type to filter{self._examples}", compact=True)
             yield self._list
 
     def on_mount(self) -> None:

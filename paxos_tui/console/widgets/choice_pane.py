@@ -51,6 +51,8 @@ class ChoicePane(Drawn):
         lines = list(_lines(choices, columns))
         if all(choice.kind == "wait" for choice in choices.rows):
             advice = IDLE_ADVICE if spec.has_clients else "Backspace undoes a move."
+            if spec.has_clients and not spec.suggests_moves:
+                advice = ""
             lines.append(_Line(-1, [Part(f"  No message is in flight. {advice}", "dim")]))
         # A low terminal leaves the message log few rows: give it the empty ones.
         if self.is_low or self.styles.inline.has_rule("max_height"):  # None always causes a layout

@@ -35,6 +35,8 @@ from paxos_tui.text import sentence
 MAX_VALUES: Final = 100
 """The most values that one key submits. Each becomes a row to deliver."""
 
+HOW_TO_MAKE_A_GAP: Final = "Lose the accepts of one value, and get the next chosen."
+
 
 class FaultHandler(LabHandler):
     """Handles the "submit", "nodes" and "network" actions in the lab."""
@@ -44,6 +46,16 @@ class FaultHandler(LabHandler):
     def _do_for(self, move: Callable[[Lab], str]) -> None:
         """Make a move that depends on the lab's state at the cursor."""
         self.change(lambda lab: lab.do(move(lab)))
+
+    def _advise(self, reason: str, move: str) -> None:
+        """Refuse with a reason, and suggest a move where that cannot lose a task."""
+        self.refuse(f"{reason} {move}" if self.main.spec.suggests_moves else reason)
+
+    def _primary(self, lab: Lab) -> str:
+        if lab.primary:
+            return lab.primary
+        advice = ". Press T to let a leader take over" if self.main.spec.suggests_moves else ""
+        raise LabError(f"there is no primary{advice}")
 
     # --- submit --------------------------------------------------------------------------
 
@@ -78,7 +90,7 @@ class FaultHandler(LabHandler):
 
     def workload(self) -> None:
         """Refuse, because a workload needs a running clock."""
-        self.refuse("Time stands still in the lab. Press s for one value, or b for several.")
+        self._advise("Time stands still in the lab.", "Press s for one value, or b for several.")
 
     rate = workload
 
@@ -105,7 +117,7 @@ class FaultHandler(LabHandler):
             self._toggle_proposer()
             return
         failed = failed_primary(self.timeline.view)
-        self._do_for(lambda lab: f"recover {failed}" if failed else f"fail {_primary(lab)}")
+        self._do_for(lambda lab: f"recover {failed}" if failed else f"fail {self._primary(lab)}")
 
     def _toggle_proposer(self) -> None:
         """Recover a failed proposer, or else fail the one that has got furthest."""
@@ -115,7 +127,7 @@ class FaultHandler(LabHandler):
         if nodes := failed or started:
             self.toggle(max(nodes, key=lambda node: (node.is_primary, node.number or ZERO)).name)
         else:
-            self.refuse("No leader is proposing. Press T to let one start.")
+            self._advise("No leader is proposing.", "Press T to let one start.")
 
     def recover_all(self) -> None:
         """Recover every node that can come back."""
@@ -204,20 +216,14 @@ class FaultHandler(LabHandler):
 
     def make_gap(self, outcome: str) -> None:
         """Say how to make a gap by hand."""
-        self.refuse("To make a gap, lose the accepts of one value, and get the next chosen.")
+        self._advise("Make a gap by hand.", HOW_TO_MAKE_A_GAP)
 
     def fill_gaps(self) -> None:
         """Make the primary fill its gaps now."""
         if self.timeline.view.open_gaps:
-            self.change(lambda lab: lab.do(f"fill-gaps {_primary(lab)}"), self.select_newest)
+            self.change(lambda lab: lab.do(f"fill-gaps {self._primary(lab)}"), self.select_newest)
         else:
-            self.refuse("There is no gap. Lose the accepts of one value, and get the next chosen.")
-
-
-def _primary(lab: Lab) -> str:
-    if not lab.primary:
-        raise LabError("there is no primary. Press T to let a leader take over")
-    return lab.primary
+            self._advise("There is no gap.", HOW_TO_MAKE_A_GAP)
 
 
 def _revive(lab: Lab, node: str) -> str:

@@ -1,0 +1,88 @@
+"""Recognises slips of the finger in a task: a letter without its Shift, and a needless move."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+
+from paxos_engine.lab.moves import actions_of, parse_line
+from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.scenarios.actions import (
+    Action,
+    Heal,
+    MessageAction,
+    NodeAction,
+    PassTime,
+    SlowDisks,
+)
+from paxos_tui.course.guide import TASK_KEYS
+
+_SHIFTED: Final = frozenset(entry.name.lower() for entry in TASK_KEYS if entry.name.isupper())
+_TAUGHT: Final = frozenset(entry.name for entry in TASK_KEYS)
+
+
+class MoveKind(NamedTuple):
+    """What an action does, apart from details that may differ between two good solutions.
+
+    `node` is a leader's name, "A" for any acceptor, or "" for any node.
+    """
+
+    action: type[Action]
+    fault: str = ""
+    node: str = ""
+
+
+def unshifted_keys(lesson: Lesson) -> frozenset[str]:
+    """Return the letters that the course teaches only as capitals, unless the lesson needs them."""
+    kinds = _solution_kinds(lesson)
+    is_needed = {
+        "v": any(kind.fault == "pause" for kind in kinds),
+        "d": MoveKind(SlowDisks) in kinds,
+        "h": any(isinstance(action, Heal) for action in _actions(_solution(lesson))),
+    }
+    text = " ".join(_texts(lesson))
+    return frozenset(
+        key
+        for key in _SHIFTED - _TAUGHT
+        if not (is_needed.get(key) or re.search(rf"\b([Pp]ress {key}|{key} key)\b", text))
+    )
+
+
+def is_needless(lesson: Lesson, move: str) -> bool:
+    """Return whether a move disturbs the cluster in a way that the lesson's solution does not."""
+    return not set(_kinds([move])) <= _solution_kinds(lesson)
+
+
+def _solution(lesson: Lesson) -> list[str]:
+    return [move for _, move in lesson.puzzle.solution]
+
+
+def _solution_kinds(lesson: Lesson) -> set[MoveKind]:
+    return set(_kinds(_solution(lesson)))
+
+
+def _actions(moves: Iterable[str]) -> Iterator[Action]:
+    return (parse_line(line) for move in moves for line in actions_of(move))
+
+
+def _kinds(moves: Iterable[str]) -> Iterator[MoveKind]:
+    """Yield the kinds of disturbance. Playing the network, waiting and repairing are none."""
+    for action in _actions(moves):
+        match action:
+            case MessageAction() | PassTime(delivers=False) | Heal() | NodeAction(kind="recover"):
+                pass
+            case NodeAction(kind="suspect"):
+                yield MoveKind(NodeAction, action.kind)
+            case NodeAction():
+                for node in action.nodes:
+                    yield MoveKind(NodeAction, action.kind, "A" if node.startswith("A") else node)
+            case _:
+                yield MoveKind(type(action))
+
+
+def _texts(lesson: Lesson) -> Iterator[str]:
+    yield lesson.puzzle.task
+    yield from lesson.puzzle.hints
+    yield from (step.say for _, step in lesson.introduction())
+    yield from (aside.say for aside in lesson.scenario.asides)
