@@ -31,6 +31,16 @@ class Level(IntEnum):
     PROGRESS = 6
 
 
+LEVELS: Final = {
+    Level.LOADS: "loads",
+    Level.DECIDES: "decides on a perfect network",
+    Level.LOSS: "is safe with loss and competing proposers",
+    Level.DUPLICATES: "is also safe with duplicates",
+    Level.CRASHES: "is also safe with crashes",
+    Level.PROGRESS: "makes progress",
+}
+"""What a file on each level does."""
+
 FAULT_MODELS: Final = {
     Level.LOSS: FaultModel(duplicates=False, crashes=False),
     Level.DUPLICATES: FaultModel(crashes=False),

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from paxos_engine.grader.levels import LEVELS, Level
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.responder import Responder
 from paxos_engine.grader.steps import EXIT_CODE, IN_USER_CODE, LINE, CodeError, GraderError
@@ -16,7 +17,10 @@ from paxos_tui.grade_report import (
     GradeReport,
     fixed_width,
     grade_with_progress,
+    wrapped,
 )
+from paxos_tui.marking.level_search import marks
+from paxos_tui.marking.mark import Mark
 from paxos_tui.site.messages import Send
 from paxos_tui.text import visible
 
@@ -69,13 +73,16 @@ class WatchedResponder(Responder):
         return response
 
 
-def grade(source: str, send: Send) -> GradeReport | None:
+def grade(source: str, send: Send, *, with_level: bool = False) -> GradeReport | None:
     """Send the progress and then the verdict; return the report if there is one."""
     FILE.write_text(source, encoding="utf-8", errors="replace")
     try:
         program = Program(FILE, responder=WatchedResponder(send))
         report = grade_with_progress(program, lambda *progress: send("progress", progress))
-        layouts = [{"columns": width, "text": _report_text(report, width)} for width in WIDTHS]
+        level = _level_text(report, send) if with_level else ""
+        layouts = [
+            {"columns": width, "text": _report_text(report, level, width)} for width in WIDTHS
+        ]
         line = report.as_data()["line"]
     except CodeError as error:
         text = f"The code cannot be loaded: {visible(str(error), full=True)}"
@@ -95,6 +102,25 @@ def grade(source: str, send: Send) -> GradeReport | None:
     return None
 
 
-def _report_text(report: GradeReport, columns: int) -> str:
+def _level_text(report: GradeReport, send: Send) -> str:
+    """Return the level that the file gets when a class is marked, and why it misses the next."""
+    if report.grade.verdict == "incomplete":
+        return "not known, since the search is incomplete."
+    mark = Mark(level=Level.PROGRESS)
+    if report.grade.verdict != "passed":
+        # This worker can load the file only once.
+        for mark in marks(FILE, load=lambda _: report.program):
+            share = (mark.level + Level.PROGRESS - mark.ceiling) / Level.PROGRESS
+            send("progress", (share, "Searching for the level"))
+    more = "" if mark.is_final else " or more"
+    text = f"{mark.level:d}{more} of {Level.PROGRESS:d}: the file {LEVELS[Level(mark.level)]}."
+    if mark.level_cause:
+        label = f"Level {mark.missed:d}: " if mark.is_final else ""
+        text += f" {label}{mark.level_cause}"
+    return text
+
+
+def _report_text(report: GradeReport, level: str, columns: int) -> str:
     with fixed_width(columns):
-        return "\n".join(report.lines(with_command=False))
+        heading = wrapped("level    ", level) if level else ()
+        return "\n".join([*heading, *report.lines(with_command=False)])

@@ -68,11 +68,16 @@ class Tab:
                 self._app.call_later(self._app.report_log)
             case ["open", opening]:
                 self._open(msgspec.convert(opening, Opening))
-            case ["grade", source]:
+            case ["grade" | "level" as request, source]:
                 from paxos_tui.site.grading import grade
 
                 gc.set_threshold(50_000)
-                self._report = grade(source, self.send)
+                self._report = grade(source, self.send, with_level=request == "level")
+
+    def _leave_text_to_page(self, *, is_left: bool) -> None:
+        self._shows_text = is_left
+        if self._app is not None:
+            self._app.leave_text_to_page(is_left=is_left)
 
     def _open(self, opening: Opening) -> None:
         timeline = None

@@ -20,6 +20,7 @@ from paxos_engine.grader.source import skeleton
 from paxos_tui.site.build import LEFT_OUT
 from paxos_tui.site.parts import WHEELS
 from tests.grader.files import REPEATED_PROMISE
+from tests.grader.lazy_files import SHORTCUTS
 from tests.layers import ROOT
 from tests.tui.lessons import FIRST_TWENTY
 
@@ -272,6 +273,17 @@ def test_a_log_is_graded_but_its_story_is_not_offered(tmp_path):
         verdict = page.take("verdict")
     assert verdict["text"].startswith("verdict  STUCK")
     assert not verdict["hasStory"]
+
+
+@pytest.mark.slow
+def test_the_level_is_that_of_a_class(tmp_path):
+    with worker(tmp_path) as page:
+        page.send("level", SHORTCUTS["first come, and no phase 1"][0])
+        text = " ".join(page.take("verdict")["text"].split())
+    assert text.startswith(
+        "level 2 of 6: the file decides on a perfect network. Level 3: Its safety"
+    )
+    assert "verdict STUCK" in text
 
 
 @pytest.mark.quick_one_in(12)

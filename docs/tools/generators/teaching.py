@@ -16,10 +16,10 @@ from paxos_engine.grader.interface import (
     LogAcceptorNode,
     ProposerNode,
 )
+from paxos_engine.grader.levels import LEVELS
 from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage
 from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios.model import Feature, Puzzle
-from paxos_tui.commands.reports.grade_class import LEVELS
 from paxos_tui.course.guide import SIGNS, TASK_KEYS, Entry
 from paxos_tui.web import limits
 from paxos_tui.web.report import csv_rows

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from rich.cells import cell_len
 
-from paxos_engine.grader.levels import Level
+from paxos_engine.grader.levels import LEVELS, Level
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.grade_report import (
     HEADLINES,
@@ -46,15 +46,6 @@ TOTALS: Final = {
     "error": "not graded",
 }
 """The verdicts and the skeleton, as they follow a count of students."""
-
-LEVELS: Final = {
-    Level.LOADS: "loads",
-    Level.DECIDES: "decides on a perfect network",
-    Level.LOSS: "is safe with loss and competing proposers",
-    Level.DUPLICATES: "is also safe with duplicates",
-    Level.CRASHES: "is also safe with crashes",
-    Level.PROGRESS: "makes progress",
-}
 
 MAX_FILES_NAMED: Final = 6
 

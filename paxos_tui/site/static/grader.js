@@ -75,13 +75,14 @@ export class Grader {
       textInputAriaLabel: "Your Paxos",
     });
     const toggle = () =>
-      this.#isGrading ? this.showVerdict({ text: "Cancelled." }) : this.#grade();
+      this.#isGrading ? this.showVerdict({ text: "Cancelled." }) : this.#grade("grade");
     this.editor.commands.addCommand({
       name: "grade",
       bindKey: "Ctrl-Enter|Command-Enter",
       exec: toggle,
     });
     $("#grade").onclick = toggle;
+    $("#level").onclick = () => this.#grade("level");
     $("#save").onclick = () => download({ name: "mine.py", text: this.editor.getValue() });
     $("#reset").onclick = () => this.replaceText(built.skeletons[exerciseMenu.value]);
     versionMenu.onchange = () => this.replaceText(versionMenu.value);
@@ -167,11 +168,12 @@ export class Grader {
     versionMenu.hidden = !versions.length;
   }
 
-  #grade() {
+  /** @param {"grade" | "level"} request */
+  #grade(request) {
     this.showVerdict({ text: SEARCHING }); // the grader changes its Python, so each file gets a new one
     this.showProgress(0, "Loading Python");
     this.#gradedText = this.editor.getValue();
-    this.python.send("grade", this.#gradedText);
+    this.python.send(request, this.#gradedText);
   }
 
   /**
@@ -183,6 +185,7 @@ export class Grader {
     Object.assign($("#tools progress"), { hidden: !this.#isGrading, value: share });
     $("#tools .note").textContent = text;
     $("#grade").textContent = this.#isGrading ? "Cancel" : "Grade";
+    $("#level").hidden = this.#isGrading;
   }
 
   /** @param {Verdict} verdict */
