@@ -46,7 +46,15 @@ COPIED: Final = {
 }
 """Each file from npm, and the pattern of those that are joined to make it."""
 
-SHARED: Final = ("terminal.js", "buttons.js", "scrolling.js", "reader.js", "page.css", "touch.css")
+SHARED: Final = (
+    "terminal.js",
+    "buttons.js",
+    "lesson.js",
+    "scrolling.js",
+    "reader.js",
+    "page.css",
+    "touch.css",
+)
 """The files that `serve` has too."""
 
 ZIPPED: Final = ("textual", "rich", "pygments", "markdown_it", "mdurl", "platformdirs")

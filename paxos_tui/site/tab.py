@@ -37,6 +37,7 @@ class Tab:
         self._course = Path(course) if course else BUILT_IN
         self._size = (80, 24)
         self._is_hidden = False
+        self._shows_text = False
         self._app: SiteApp | None = None
         self._report: GradeReport | None = None
         self._next: tuple[Opening, Timeline | None] | None = None
@@ -60,6 +61,8 @@ class Tab:
                 self._is_hidden = is_hidden
                 if self._app is not None:
                     self._app.set_hidden(is_hidden)
+            case ["shows_text", shows_text]:
+                self._leave_text_to_page(is_left=shows_text)
             case ["statuses", statuses] if self._app is not None:
                 self._app.progress.merge(statuses)
             case ["proceed", _] if self._app is not None:
@@ -102,6 +105,7 @@ class Tab:
                 self._app = self._console(*view)
                 if self._app is not None:
                     self._app.set_hidden(self._is_hidden)
+                    self._app.leave_text_to_page(is_left=self._shows_text)
                     await self._app.run_async(size=self._size)
                     self._app = None
                     if self._next is None:

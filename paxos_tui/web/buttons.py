@@ -19,8 +19,9 @@ from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.course.guide import TASK_KEYS
 from paxos_tui.course.session import LessonSession
+from paxos_tui.prose import readable
 from paxos_tui.web.lesson_buttons import lesson_buttons
-from paxos_tui.web.protocol import MAX_BUTTONS, Button, ButtonBar, TextField
+from paxos_tui.web.protocol import MAX_BUTTONS, Button, ButtonBar, LessonText, TextField
 
 
 def button_bar(app: PaxosApp) -> ButtonBar:
@@ -47,7 +48,16 @@ def _lesson_bar(app: PaxosApp, session: LessonSession) -> ButtonBar:
     more.sort(key=lambda button: button.key not in taught)
     if session.can_move:
         more.append(Button("pgup", "previous page", is_disabled=bool(session.timeline.moves)))
-    return ButtonBar(buttons, more, page=f"{session.page_id} {text.first_line}")
+    page = f"{session.page_id} {text.first_line}"
+    return ButtonBar(buttons, more, page=page, text=_text(session) if text.is_blank else None)
+
+
+def _text(session: LessonSession) -> LessonText:
+    # JSON takes no subclass of `str`, such as `Quoted`.
+    paragraphs = [
+        paragraph._replace(text=str(readable(paragraph.text))) for paragraph in session.paragraphs()
+    ]
+    return LessonText(paragraphs, is_task=session.can_move)
 
 
 def _more_buttons(app: PaxosApp, shown: list[Button]) -> list[Button]:

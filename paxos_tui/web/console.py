@@ -73,7 +73,7 @@ class VisitorApp(PaxosApp):
     def on_pointer_report(self, event: PointerReport) -> None:
         """Follow the page, which may be a new one."""
         self.set_touch(has_touch=event.has_touch)
-        self._request_frame()
+        self.leave_text_to_page(is_left=event.shows_text)
 
     @on(events.DescendantFocus)
     @on(Input.Changed)
@@ -85,6 +85,12 @@ class VisitorApp(PaxosApp):
         self._has_touch = has_touch
         self._buttons = None
         self.main.footer.display = not has_touch
+
+    def leave_text_to_page(self, *, is_left: bool) -> None:
+        """Send the text of lessons with the buttons and do not paint it, or paint it again."""
+        self.main.lesson.text.is_blank = is_left
+        if self.is_running:
+            self._request_frame()
 
     async def on_event(self, event: events.Event) -> None:
         """Keep the focus where it is, and do not take an attempt to copy for quitting."""

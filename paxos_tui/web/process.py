@@ -102,9 +102,9 @@ class ConsoleProcess:
         """Have the console set up a new terminal, and paint all of it."""
         await self._send_meta(type="repaint")
 
-    async def set_touch(self, *, has_touch: bool) -> None:
-        """Tell the console whether its page shows buttons."""
-        await self._send_meta(type="touch", has_touch=has_touch)
+    async def set_touch(self, *, has_touch: bool, shows_text: bool) -> None:
+        """Tell the console whether its page shows buttons, and the text of lessons."""
+        await self._send_meta(type="touch", has_touch=has_touch, shows_text=shows_text)
 
     def kill(self) -> None:
         """End the process. `output` still yields what it has written."""

@@ -6,6 +6,7 @@ from typing import Final, Literal, TypeAlias
 
 import msgspec
 
+from paxos_tui.course.pages import Paragraph
 from paxos_tui.course.progress import Status
 
 View: TypeAlias = Literal["course", "lab", "single"]
@@ -102,6 +103,13 @@ class TextField(msgspec.Struct):
     is_prompt: bool
 
 
+class LessonText(msgspec.Struct):
+    """The text of a lesson's page or task, for a browser that shows it in its own font."""
+
+    paragraphs: list[Paragraph]
+    is_task: bool
+
+
 class ButtonBar(msgspec.Struct, tag="buttons"):
     """The buttons of a touch screen, for the present view.
 
@@ -110,12 +118,14 @@ class ButtonBar(msgspec.Struct, tag="buttons"):
         more: those behind the button "more".
         field: where typed text goes, if anywhere.
         page: identifies the page of a lesson; empty elsewhere.
+        text: that page, if the browser shows it in place of the console.
     """
 
     buttons: list[Button]
     more: list[Button] = []
     field: TextField | None = None
     page: str = ""
+    text: LessonText | None = None
 
 
 class Exiting(msgspec.Struct, tag="exit"):

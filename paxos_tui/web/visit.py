@@ -141,9 +141,9 @@ class Visit:
                 self._size = clamp_size(width, height)
                 if process is not None:
                     await process.resize(*self._size)
-            case ["touch", bool(has_touch)]:
+            case ["touch", bool(has_touch), *shows_text]:  # a page of 0.8.0 shows none
                 if process is not None:
-                    await process.set_touch(has_touch=has_touch)
+                    await process.set_touch(has_touch=has_touch, shows_text=shows_text == [True])
             case ["ping", *_]:  # a page cannot see the pings of the WebSocket protocol
                 await connection.send(["pong"])
             case ["focus" | "blur", *_]:

@@ -23,7 +23,7 @@ from tests.site.hosts import Answer, faulty_host
 from tests.tui.command import call
 from tests.tui.lessons import COURSE, SOLUTIONS
 from tests.web.client import until
-from tests.web.phone import SIDEWAYS, UPRIGHT, on_phone
+from tests.web.phone import LESSON_TEXT, SIDEWAYS, UPRIGHT, on_phone
 
 pytestmark = [
     pytest.mark.slow,
@@ -169,6 +169,9 @@ async def test_a_lesson_is_solved_by_taps(site, tmp_path):
         await phone.double_tap(".actions [value=enter]")
         await phone.until("!document.querySelector('.actions').ariaBusy")
         await phone.see("page 2 of")
+        assert "instance table" in await phone.evaluate(LESSON_TEXT)
+        font = "getComputedStyle(document.querySelector('#lesson p')).fontSize"
+        assert await phone.evaluate(font) == "16px"
         assert not await phone.has_soft_keyboard()
         await phone.solve(SOLUTIONS["log"][0])
         assert not await phone.has_soft_keyboard()
@@ -176,6 +179,7 @@ async def test_a_lesson_is_solved_by_taps(site, tmp_path):
         await phone.resize(*SIDEWAYS)
         assert await phone.small_controls() == []
         await phone.see(".{70}")
+        await phone.see("Solved!")  # the console has its text back
         await phone.resize(*UPRIGHT)
         await phone.see("^(?![^]*.{70})")  # a screen reader gets nothing of the wider screen
 

@@ -27,6 +27,8 @@ LINE_CENTRE = """((text) => {
   return row >= 0 && { x: x + width / 2, y: y + ((row + 0.5) * height) / lines.length };
 })"""
 
+LESSON_TEXT = "document.querySelector('#lesson').innerText"
+
 SMALL_CONTROLS = """[...document.querySelectorAll("header a, summary, button, #buttons input")]
   .filter((control) => control.checkVisibility())
   .filter((control) => Math.min(control.offsetWidth, control.offsetHeight) < 44)
@@ -127,7 +129,7 @@ class Phone(Page):
             if key == "enter":
                 await self.until("document.querySelector('#buttons input').hidden")
             before = key
-        await self.see("Solved!")
+        await self.until(f"{LESSON_TEXT}.includes('Solved!')")
 
     async def finish(self):
         """Tap through the rest of a solved lesson, until another or the list of all is shown."""

@@ -6,6 +6,7 @@ import asyncio
 import re
 from contextlib import asynccontextmanager
 
+import msgspec
 import pytest
 
 from paxos_tui.console.actions import ACTIONS
@@ -36,8 +37,8 @@ class TouchConsole(ConsoleDriver):
     def bars(self):
         return [event for event in self._sent if isinstance(event, ButtonBar)]
 
-    async def report_pointer(self, *, has_touch):
-        self.app.post_message(PointerReport(has_touch=has_touch))
+    async def report_pointer(self, *, has_touch, shows_text=False):
+        self.app.post_message(PointerReport(has_touch=has_touch, shows_text=shows_text))
         await asyncio.sleep(0.5)
 
     async def labels_after(self, *keys):
@@ -161,3 +162,20 @@ def test_no_tap_during_a_replay_can_skip_the_page_that_it_ends_on():
     assert lesson_buttons(session, has_more_text=False)[-1].is_disabled
     session.timeline.play_moves(())  # Escape stops a replay, and the student must get on
     assert not lesson_buttons(session, has_more_text=False)[-1].is_disabled
+
+
+async def test_a_phone_gets_the_text_of_a_lesson_in_place_of_the_console_until_it_is_turned():
+    question = COURSE.find("majority").scenario.question
+    async with visit("course", "majority") as console:
+        assert (console.bars[-1].text, question in console.screen()) == (None, True)
+        await console.report_pointer(has_touch=True, shows_text=True)
+        sent = msgspec.json.decode(msgspec.json.encode(console.bars[-1]), type=ButtonBar)
+        assert (sent.text.paragraphs[0].text, question in console.screen()) == (question, False)
+        await console.labels_after("enter")
+        answers = [line.answer for line in console.bars[-1].text.paragraphs]
+        assert answers == [0, 1, 2, 3, 0]
+        await console.labels_after("1", "enter")
+        assert console.bars[-1].text.is_task
+        assert {"v", "t", "d", "h"}.isdisjoint(button.key for button in console.bars[-1].more)
+        await console.report_pointer(has_touch=True)
+        assert (console.bars[-1].text, "Task:" in console.screen()) == (None, True)

@@ -57,11 +57,12 @@ def _refresh_screen(app: App[Any]) -> None:
 
 
 class PointerReport(Message):
-    """A page says whether it is on a touch screen."""
+    """A page says whether it is on a touch screen, and shows the text of lessons itself."""
 
-    def __init__(self, *, has_touch: bool) -> None:
+    def __init__(self, *, has_touch: bool, shows_text: bool = False) -> None:
         super().__init__()
         self.has_touch = has_touch
+        self.shows_text = shows_text
 
 
 class PipeDriver(WebDriver):
@@ -93,7 +94,9 @@ class PipeDriver(WebDriver):
             size = Size(cast("int", payload["width"]), cast("int", payload["height"]))
             self.send_message(Resize(size, size))
         elif packet_type == "touch":
-            self.send_message(PointerReport(has_touch=bool(payload["has_touch"])))
+            has_touch = bool(payload["has_touch"])
+            shows_text = bool(payload["shows_text"])
+            self.send_message(PointerReport(has_touch=has_touch, shows_text=shows_text))
         else:
             super().on_meta(packet_type, payload)
 

@@ -39,6 +39,7 @@ MORE: Final = "Press Enter for more."
 class LessonPane(Drawn):
     """Shows the text of a page or a task. A long text comes in several parts."""
 
+    is_blank = False  # a phone's browser shows the text in a larger font
     _lines: Sequence[Paragraph] = ()
     _content: object = None
     _top = 0
@@ -86,7 +87,7 @@ class LessonPane(Drawn):
     def _lay_out(self, session: LessonSession, max_lines: int, *, is_page: bool) -> None:
         margins = 2 * PAGE_MARGIN if is_page else 3
         width = max(20, min(MAX_TEXT_WIDTH, self.screen.size.width - margins))
-        paragraphs = list(session.paragraphs())
+        paragraphs = [] if self.is_blank else list(session.paragraphs())
         self._max_lines = max(2, max_lines)
         # The signs in the built-in text have to follow those of the picture into ASCII.
         self._is_quoted = not session.course.is_built_in

@@ -3,6 +3,7 @@
 import built from "./built.js";
 import { openGrader } from "./grader.js";
 import { Guide } from "./guide.js";
+import { ROOM_FOR_TEXT } from "./lesson.js";
 import { Notice } from "./notice.js";
 import { Progress } from "./progress.js";
 import { Python } from "./python.js";
@@ -274,6 +275,7 @@ async function open(name, argument = "", files = []) {
     const file = (files.find(({ name }) => /\.toml$/i.test(name)) ?? files[0])?.name;
     if (file) python.send("files", files);
     python.send("resize", [terminal.cols, terminal.rows]);
+    python.send("shows_text", ROOM_FOR_TEXT.matches);
     reportVisibility();
     python.send("open", {
       view,
@@ -369,6 +371,7 @@ function openStory() {
 
 terminal.onData((keys) => python.sendIfRunning("keys", keys));
 terminal.onResize(({ cols, rows }) => python.sendIfRunning("resize", [cols, rows]));
+ROOM_FOR_TEXT.onchange = ({ matches }) => python.sendIfRunning("shows_text", matches);
 mirrorScreen(terminal, $("#mirror"));
 document.addEventListener("visibilitychange", reportVisibility);
 addEventListener("hashchange", onHashChange);

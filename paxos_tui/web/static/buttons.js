@@ -1,8 +1,10 @@
 // The bar of buttons for touch screens. The console says which it has: see buttons.py.
 
+import { LessonText } from "./lesson.js";
 import { hasTouch } from "./terminal.js";
 
 /** @import { Terminal } from "@xterm/xterm" */
+/** @import { PageText } from "./lesson.js" */
 
 /**
  * @typedef {object} Button
@@ -14,7 +16,7 @@ import { hasTouch } from "./terminal.js";
  * @property {boolean} [turns_page]
  */
 /** @typedef {{ text: string, is_prompt: boolean }} TextField */
-/** @typedef {{ buttons: Button[], more: Button[], field: TextField | null, page: string }} Bar */
+/** @typedef {{ buttons: Button[], more: Button[], field: TextField | null, page: string, text: PageText | null }} Bar */
 
 /**
  * What a terminal sends for the keys that have a name. Any other key is a character.
@@ -87,6 +89,7 @@ function fill(group, buttons) {
 
 export class ButtonBar {
   element = element("div", { id: "buttons", role: "group", ariaLabel: "Keys of the console" });
+  lesson = new LessonText();
   #terminal;
   #actions = element("div", { className: "actions" });
   #sheet = element("div", { className: "sheet", hidden: true });
@@ -115,6 +118,10 @@ export class ButtonBar {
       if (button === this.#more) this.#showSheet(Boolean(this.#sheet.hidden));
       else if (button) this.#tap(button);
     });
+    this.lesson.element.addEventListener("click", ({ target }) => {
+      const answer = /** @type {Element} */ (target).closest("button");
+      if (answer && !this.#actions.ariaBusy) this.#tap(answer);
+    });
     this.element.addEventListener("mousedown", (event) => {
       if (event.target !== this.#field) event.preventDefault(); // the focus stays where it is
     });
@@ -127,11 +134,12 @@ export class ButtonBar {
   }
 
   /** @param {Bar} bar */
-  show({ buttons, more, field, page }) {
+  show({ buttons, more, field, page, text }) {
     if (this.#page && page !== this.#page && (page || this.#actions.ariaBusy)) {
       this.#pause(NEW_PAGE_MS);
     }
     this.#page = page;
+    this.lesson.show(text, page);
     fill(this.#actions, buttons);
     this.#actions.dataset.count = String(buttons.length);
     this.#moreButtons = more;
@@ -213,7 +221,7 @@ export class ButtonBar {
 }
 
 /**
- * On a touch screen, puts a bar of buttons after the terminal's `element`, and returns it.
+ * On a touch screen, puts a lesson's text and a bar of buttons after the terminal's `element`, and returns it.
  * Only the bar's own field opens the soft keyboard.
  * @param {Terminal} terminal
  * @param {HTMLElement} element
@@ -221,7 +229,7 @@ export class ButtonBar {
 export function openButtons(terminal, element) {
   if (!hasTouch()) return null;
   const bar = new ButtonBar(terminal);
-  element.after(bar.element);
+  element.after(bar.lesson.element, bar.element);
   terminal.textarea?.setAttribute("inputmode", "none");
   return bar;
 }

@@ -1,6 +1,7 @@
 // The page of `paxos-tui serve`: joins the terminal to its connection, and shows what happens to it.
 
 import { Connection } from "./connection.js";
+import { ROOM_FOR_TEXT } from "./lesson.js";
 import { mirrorScreen, readingView } from "./reader.js";
 import { openButtons } from "./buttons.js";
 import { shareScrolling } from "./scrolling.js";
@@ -53,12 +54,16 @@ function showNotice(text) {
   if (line.textContent !== text) line.textContent = text;
 }
 
-/** @param {[kind: string, content: unknown]} message */
+/** @param {[kind: string, ...content: unknown[]]} message */
 function send(...message) {
   const text = JSON.stringify(message);
   if (new Blob([text]).size >= Number(frame.dataset.maxBytes))
     warn("That text is too long to paste.");
   else connection.send(text);
+}
+
+function reportScreen() {
+  send("touch", hasTouch(), ROOM_FOR_TEXT.matches);
 }
 
 function size() {
@@ -73,7 +78,7 @@ const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, 
     terminal.write(bytes);
     if (notice.hidden) return;
     notice.hidden = true;
-    send("touch", hasTouch());
+    reportScreen();
     if (document.activeElement === document.body) terminal.focus();
     // The link has done its job. From now on, a reload stays in whichever lesson is open.
     lesson = "";
@@ -105,6 +110,7 @@ const connection = new Connection(() => ({ ...size(), view: frame.dataset.view, 
 
 terminal.onData((keys) => send("stdin", keys));
 terminal.onResize(() => send("resize", size()));
+ROOM_FOR_TEXT.onchange = reportScreen;
 mirrorScreen(terminal, $("#mirror"));
 
 again.addEventListener("click", () => location.reload());
