@@ -35,9 +35,12 @@ def check_no_twins(
     twins = [node.name for node in _ask_public_addresses(spec, key, names, thoroughly=new)]
     if not twins:
         return
-    remedy = "to move a node, stop that up first, and bring the node's folders from data and state"
+    remedy = (
+        "to move a node here, stop that up, bring the node's folders from data and state, and"
+        " make its address lead here"
+    )
     if new:
-        remedy += ", without --new"
+        remedy += "; then leave out --new"
     if len(twins) < len(spec.nodes):
         remedy = f"name only the nodes of this machine; {remedy}"
     host = spec.nodes[twins[0]].host
