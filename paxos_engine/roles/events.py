@@ -17,6 +17,12 @@ from msgspec import Struct
 from paxos_engine.roles.messages import AcceptedReport, Message
 from paxos_engine.roles.values import Command, ProposalNumber, Value
 
+QUEUE_FULL: Final = "queue full"
+"""The reason in the `Lost` event of a message that the link had no room for."""
+
+QUEUED: Final = "queue"
+"""The cause in the `Delayed` event of a message that leaves the link."""
+
 
 class Event(Struct, frozen=True, gc=False):
     """Base class of all events; `name` is the event's type tag in a trace file."""

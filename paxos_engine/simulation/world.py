@@ -16,14 +16,23 @@ from paxos_engine.faults.plan import Fate, FaultPlan
 from paxos_engine.faults.profiles import PERFECT, LinkFaults
 from paxos_engine.node.inputs import Input
 from paxos_engine.node.node import Node
-from paxos_engine.roles.events import Delayed, Duplicated, Entry, Event, FaultsChanged, Lost
+from paxos_engine.roles.events import (
+    QUEUE_FULL,
+    QUEUED,
+    Delayed,
+    Duplicated,
+    Entry,
+    Event,
+    FaultsChanged,
+    Lost,
+)
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.simulation.nodes import SimulatedNodes
 from paxos_engine.simulation.plan import PlannedFault, SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
 from paxos_engine.simulation.uplinks import Datagram, split_into_datagrams
 from paxos_engine.wire.codec import Codec
-from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, QUEUE_FULL, QUEUED, Uplink
+from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, Uplink
 
 Sink = Callable[[Entry], None]
 

@@ -15,11 +15,20 @@ class Cause(NamedTuple):
         reason: the sentence that states the cause.
         remedy: see `Explanation`; None if the cluster cannot recover.
         details: further sentences about the cause.
+        others: names the faults of the cause that `reason` leaves out.
     """
 
     reason: Reason
     remedy: tuple[str, ...] | None = ()
     details: tuple[Reason, ...] = ()
+    others: str = ""
+
+    @property
+    def in_short(self) -> str:
+        """The whole cause, for a status line."""
+        return (
+            f"{self.reason.in_short}, with {self.others}" if self.others else self.reason.in_short
+        )
 
     @property
     def lines(self) -> tuple[Reason, ...]:

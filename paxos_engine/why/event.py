@@ -10,7 +10,12 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.milestones import instance_of
-from paxos_engine.trace.view.reachability import Reachability
+from paxos_engine.trace.view.reachability import (
+    Reachability,
+    primary_quorum,
+    takeover_quorum,
+    votes_needed,
+)
 from paxos_engine.trace.violation_text import textbook_text
 from paxos_engine.trace.wording import counted
 from paxos_engine.why.admission import explain_step
@@ -69,8 +74,9 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
         case ev.Suspected():
             title = because("tries to lead", [entry], leader=entry.node)
             return Explanation(title, (missed_heartbeats(evidence, entry.node, entry),))
-        case ev.Header(acceptors, leaders, quorum):
-            fields = {"acceptors": acceptors, "leaders": leaders, "needed": quorum[1]}
+        case ev.Header(acceptors, leaders):
+            needed = votes_needed(evidence.view)
+            fields = {"acceptors": acceptors, "leaders": leaders, "needed": needed}
             return Explanation(because("begins", [entry], **fields))
         case ev.FaultsChanged(plan, reason):
             title = because("network", [entry], reason=reason)
@@ -184,9 +190,8 @@ def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason
     view = evidence.view
     acceptors = {node.name for node in view.acceptors}
     leaders = {node.name for node in view.leaders}
-    phase1, phase2 = evidence.quorum
-    if view.header is not None and view.header.mode == "classic":  # each value needs both phases
-        phase2 = max(phase1, phase2)
+    to_choose = primary_quorum(view)
+    to_take_over = takeover_quorum(view)
     if not rules.groups:
         cuts = len(rules.cuts)
         yield because("links are cut", count=cuts) if cuts else because("no partition")
@@ -194,15 +199,15 @@ def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason
     able = {node.name for node in Reachability(view).able_leaders()}
     for side in rules.sides([node.name for node in (*view.leaders, *view.acceptors)]):
         count = len(acceptors.intersection(side))
-        if count < phase2:
+        if count < to_choose:
             kind = "cannot choose"
-            needed = phase2
+            needed = to_choose
         elif leaders.isdisjoint(side):
             kind = "no leader there"
-            needed = phase2
+            needed = to_choose
         else:
-            kind = "cannot elect" if count < phase1 else "can choose"
-            needed = phase1
+            kind = "cannot elect" if count < to_take_over else "can choose"
+            needed = to_take_over
         can_work = any(name in able for name in side)
         if kind == "can choose" and rules == view.fault_rules and not can_work:
             continue  # it has enough nodes, but too many of them are down or cut off

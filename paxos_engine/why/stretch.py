@@ -8,19 +8,10 @@ from typing import Any, Final
 
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.coverage import NO_OP
-from paxos_engine.trace.view.incidents.incident import (
-    BARRIERS,
-    NODE_FAULTS,
-    OUTAGES,
-    Incident,
-    IncidentKind,
-)
-from paxos_engine.trace.view.incidents.summary import (
-    MIN_NOTABLE_WAIT,
-    consequences,
-    describe,
-    headlines,
-)
+from paxos_engine.trace.view.incidents.headlines import headlines
+from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
+from paxos_engine.trace.view.incidents.kinds import BARRIERS, LOSSY_KINDS, NODE_FAULTS, OUTAGES
+from paxos_engine.trace.view.incidents.summary import tell
 from paxos_engine.trace.view.misses import Miss, miss_verb
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.stretch import Stretch, causes_of, count_stretch, describe_counts
@@ -30,11 +21,6 @@ from paxos_engine.why.wording import departs_from_rules
 
 MAX_LISTED_ORIGINS: Final = 8
 MAX_LISTED_INCIDENTS: Final = 12
-
-_KINDS: Final = {
-    IncidentKind.WIPED: "lost with the disk",
-    IncidentKind.SILENT: "missed while silent",
-}
 
 
 def explain_stretch(
@@ -56,16 +42,13 @@ def explain_stretch(
 
 def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
     """Yield the outages of a stretch with their causes, and what else held up its commands."""
-    outages = [it for it in stretch.incidents if it.kind in OUTAGES]
-    others = [it for it in stretch.incidents if _has_delayed(it, stretch, outages)]
-    outages = [_with_effects_on(stretch, it) for it in outages]
-    others = [_with_effects_on(stretch, it) for it in others]
-    told = sorted([*outages, *headlines(others)], key=lambda it: it.id)
+    outages = [_with_effects_on(stretch, it) for it in stretch.incidents if it.kind in OUTAGES]
+    others = [_with_effects_on(stretch, it) for it in stretch.incidents if it.kind not in OUTAGES]
+    delaying = [it for it in others if it.effects]
+    told = sorted([*outages, *headlines(delaying)], key=lambda it: it.id)
     for incident in told[-MAX_LISTED_INCIDENTS:]:
-        # An outage speaks for its causes, which may have had other effects in other stretches.
-        effects = [] if incident.lost_quorum else consequences(incident)
-        what = "; ".join([describe(incident), *effects])
-        yield _citing("incident" if incident.is_over else "lasting incident", incident, what=what)
+        kind = "incident" if incident.is_over else "lasting incident"
+        yield _citing(kind, incident, what=tell(incident))
     if len(told) > MAX_LISTED_INCIDENTS:
         yield because("more incidents")
     if stretch.first <= view.incidents.dropped.last:
@@ -73,26 +56,25 @@ def _delays(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
 
 
 def _with_effects_on(stretch: Stretch, incident: Incident) -> Incident:
-    """Return an incident with only the wait that belongs to the instances of a stretch."""
+    """Return an incident with only the effects that belong to the instances of a stretch."""
     if incident.kind in OUTAGES and not incident.is_over and stretch.open:
         return incident  # its commands still wait
-    wait = incident.longest_wait_in(stretch.instances)
-    if incident.lost_leaders:
-        outages = (it for it in stretch.incidents if it.kind is IncidentKind.NO_LEADER)
-        if any(map(incident.overlaps, outages)):  # the outage tells the wait
-            wait = 0.0
-    return incident._replace(longest_wait=wait, lost_leaders=False)
+    effects = (_effects_on(stretch, incident, it) for it in incident.effects)
+    return incident._replace(effects=tuple(filter(None, effects)))
 
 
-def _has_delayed(incident: Incident, stretch: Stretch, outages: list[Incident]) -> bool:
-    listed = outages[-MAX_LISTED_INCIDENTS:]
-    if incident.lost_quorum:
-        return any(map(incident.overlaps, listed))
-    if incident.lost_leaders and any(map(incident.overlaps, listed)):
-        return True
-    if incident.kind in (IncidentKind.BAD_NETWORK, IncidentKind.SLOW_DISK):
-        return incident.longest_wait >= MIN_NOTABLE_WAIT
-    return incident.longest_wait_in(stretch.instances) >= MIN_NOTABLE_WAIT
+def _effects_on(stretch: Stretch, incident: Incident, effects: Effects) -> Effects | None:
+    wait = effects.longest_wait_in(stretch.instances)
+    outages = [it for it in stretch.incidents if incident.overlaps(it)]
+    whole_cause = (*effects.partners, incident.condition)
+    if any(whole_cause in outage.causes for outage in outages):  # the outage tells the wait
+        return None
+    own = effects._replace(longest_wait=wait)
+    if wait >= MIN_NOTABLE_WAIT or effects.gap in stretch.instances:
+        return own
+    # A lasting delay records only its peaks, so its wait in this stretch is not known.
+    is_lasting_delay = incident.traits.slows and not effects.partners
+    return own if is_lasting_delay and effects.longest_wait >= MIN_NOTABLE_WAIT else None
 
 
 def _misses(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
@@ -118,12 +100,12 @@ def _misses(view: ClusterView, stretch: Stretch) -> Iterator[Reason]:
 
 
 def _missed_in(view: ClusterView, incident: Incident, misses: list[Miss]) -> Iterator[Reason]:
-    if incident.kind is IncidentKind.BAD_NETWORK:
+    kind = incident.traits.miss_sentence
+    if incident.kind in LOSSY_KINDS:
         counts = _amounts(view, {miss.node: miss.amount for miss in misses})
         span = _span(min(miss.first for miss in misses), max(miss.last for miss in misses))
-        yield _citing("missed on a bad network", incident, counts=counts, span=span)
+        yield _citing(kind, incident, counts=counts, span=span)
         return
-    kind = _KINDS.get(incident.kind, "missed while absent")
     for miss in misses:
         amount = _amount(view.nodes[miss.node], miss.amount)
         span = _span(miss.first, miss.last)

@@ -1,7 +1,7 @@
-"""The causes that can keep a command waiting, and their remedies.
+"""The causes of a wait that are states of the protocol, such as a gap or a duel.
 
-Each detector takes a `WaitContext` and returns a `Cause`, or None if it does not apply. They are
-grouped by topic: unavailable nodes, then network, disks and gaps, then leader election.
+Each detector takes a `WaitContext` and returns a `Cause`, or None if it does not apply. Causes that
+are faults come from the record of incidents, and are worded in `fault_causes.py`.
 """
 
 from __future__ import annotations
@@ -10,30 +10,17 @@ from collections.abc import Iterable, Sequence
 from typing import Any, Final
 
 from paxos_engine.roles.events import Entry
-from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView, PendingCommand
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
-from paxos_engine.trace.view.reachability import (
-    LOSSY,
-    Reachability,
-    required_quorum,
-    smallest_quorum,
-)
-from paxos_engine.why.admission_causes import admission_cause, never_admitted
-from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
+from paxos_engine.trace.view.reachability import Reachability, required_quorum
+from paxos_engine.trace.view.retention import are_logs_full, awaited_snapshots, max_lagging
+from paxos_engine.why.cause import Cause, recovery_remedy, status_entries
 from paxos_engine.why.reason import Reason, because
-from paxos_engine.why.retention import awaited_snapshots, retained_instances
 
 STALL_SECONDS: Final = 1.0
 """A command counts as stalled after this long. Under load, shorter waits are normal."""
-
-ELECTION_SECONDS: Final = 3.0
-"""Time within which an election completes, unless the network hinders it."""
-
-SLOW_SYNC: Final = 0.1
-"""The fsync delay, in seconds, from which a disk counts as slow."""
 
 DUEL_WINDOW: Final = 3.0
 """Seconds of recent phase 1 attempts that are examined for a duel."""
@@ -59,6 +46,9 @@ class WaitContext:
         self.candidates = self.reachability.able_leaders()
         leading = [node for node in self.candidates if node.is_primary]
         self.leader = max(leading, key=lambda node: node.number or ZERO, default=None)
+        causes = view.incidents.holdups.present_causes(pending.since, view.now, pending.node)
+        self.mechanism = causes[0].mechanism if causes else None
+        self.faults = tuple(dict.fromkeys(fault for cause in causes for fault in cause.faults))
 
     def fault_reason(
         self, kind: str, entries: Iterable[Entry | None] = (), /, **fields: Any
@@ -67,62 +57,25 @@ class WaitContext:
         reason = because(kind, entries, **fields)
         return reason._replace(events=tuple(sorted({*reason.events, self.view.faults_at})))
 
-
-def few_acceptors(wait: WaitContext) -> Cause | None:
-    """Return a cause if fewer than a quorum of acceptors are up."""
-    view = wait.view
-    unavailable = [node for node in view.acceptors if not node.takes_part]
-    leader = next((node for node in wait.up if node.is_primary), None)
-    total = len(view.acceptors)
-    enough = smallest_quorum(view)
-    count = total - len(unavailable)
-    if count >= enough:
-        return None
-    reason = because(
-        "few acceptors", status_entries(unavailable), count=count, total=total, needed=enough
-    )
-    more = list(status_reasons(unavailable))
-    if leader is not None:
-        reached = tuple(node.name for node in wait.reachability.acceptors(leader))
-        more.append(because("reaches", leader=leader.name, acceptors=reached))
-    return Cause(reason, _remedy_or_admission(view, unavailable, enough - count), tuple(more))
-
-
-def _remedy_or_admission(
-    view: ClusterView, nodes: list[NodeView], count: int
-) -> tuple[str, ...] | None:
-    """Return how to get `count` of `nodes` back, also by an admission that is under way."""
-    if remedy := recovery_remedy(nodes, count):
-        return remedy
-    for node in nodes:
-        if node.is_joining and node.status == "up" and not never_admitted(view, node):
-            return admission_cause(view, node).remedy
-    return None
-
-
-def no_leader(wait: WaitContext) -> Cause | None:
-    """Return a cause if no leader is up."""
-    if wait.up:
-        return None
-    leaders = sorted(wait.view.leaders, key=lambda node: -node.applied_up_to)
-    kind = "no admitted leader" if any(node.status == "up" for node in leaders) else "no leader"
-    reason = because(kind, status_entries(leaders))
-    remedy = _remedy_or_admission(wait.view, leaders, 1)
-    return Cause(reason, remedy, tuple(status_reasons(leaders)))
+    def reach_reason(self, kind: str, leader: NodeView) -> Reason:
+        """Return a sentence on how many acceptors `leader` reaches, and how many it needs."""
+        count = len(self.reachability.acceptors(leader))
+        total = len(self.view.acceptors)
+        fields = {"count": count, "total": total, "needed": required_quorum(self.view, leader)}
+        return self.fault_reason(kind, [leader.silent], leader=leader.name, **fields)
 
 
 def full_logs(wait: WaitContext) -> Cause | None:
     """Return a cause if the logs are full because compaction awaits a leader's snapshot."""
     view = wait.view
-    awaited = awaited_snapshots(view)
-    if not awaited or view.header is None or retained_instances(view) <= view.header.retain:
+    if not are_logs_full(view):
         return None
+    awaited = awaited_snapshots(view)
     unavailable = [node for node in awaited if node.status != "up"]
     if not unavailable:
         return _full_though_all_are_up(wait, awaited)
     names = tuple(node.name for node in unavailable)
-    counted = len(view.leaders) - len(view.written_off)
-    lacking = majority(counted) - (counted - len(awaited))
+    lacking = len(awaited) - max_lagging(view)
     remedy = recovery_remedy(unavailable, min(lacking, len(unavailable))) or ("write off", *names)
     return Cause(wait_for_snapshots(names, status_entries(unavailable)), remedy)
 
@@ -175,71 +128,6 @@ def lost_history(wait: WaitContext) -> Cause | None:
     return Cause(reason, remedy)
 
 
-def cut_off(wait: WaitContext) -> Cause | None:
-    """Return a cause if no leader reaches a quorum of acceptors."""
-    if wait.candidates:
-        return None
-    best = max(wait.up, key=lambda node: (node.is_primary, len(wait.reachability.acceptors(node))))
-    return Cause(_reach_reason(wait, "cut off", best), ("heal",))
-
-
-def _reach_reason(wait: WaitContext, kind: str, leader: NodeView) -> Reason:
-    """Return a sentence on how many acceptors `leader` reaches, and how many it needs."""
-    count = len(wait.reachability.acceptors(leader))
-    total = len(wait.view.acceptors)
-    fields = {"count": count, "total": total, "needed": required_quorum(wait.view, leader)}
-    return wait.fault_reason(kind, [leader.silent], leader=leader.name, **fields)
-
-
-def client_cut_off(wait: WaitContext) -> Cause | None:
-    """Return a cause if the client has no round trip to the primary or any candidate."""
-    client = wait.client
-    reachability = wait.reachability
-    leaders = [wait.leader] if wait.leader is not None else wait.candidates
-    if any(reachability.can_serve(client, node.name) for node in leaders):
-        return None
-    connected = tuple(node.name for node in wait.up if reachability.connected(client, node.name))
-    fields = {"client": client, "leader": leaders[0].name, "leaders": connected}
-    kind = "client astray" if connected else "client alone"
-    return Cause(wait.fault_reason(kind, **fields), ("heal",))
-
-
-def slow_disks(wait: WaitContext) -> Cause | None:
-    """Return a cause if slow fsyncs delay the votes or promises needed for a quorum."""
-    preparing = [node for node in wait.candidates if node.phase == "preparing"]
-    leader = wait.leader or next(iter(preparing), None)
-    if leader is None:
-        return None
-    voters = wait.reachability.acceptors(leader)
-    slow = [node for node in voters if _has_slow_sync(wait, node)]
-    if leader is not wait.leader and _has_slow_sync(wait, leader):
-        slow = [leader]  # a leader must sync its new round before it sends a prepare
-    elif len(voters) - len(slow) >= required_quorum(wait.view, leader):
-        return None
-    names = tuple(node.name for node in slow)
-    seconds = max(_sync_delay(wait, node) for node in slow)
-    reason = wait.fault_reason("slow disks", nodes=names, seconds=f"{seconds:g} s")
-    own = [name for name in names if name in wait.view.fault_rules.disk_delays]
-    return Cause(reason, ("fast disks", *own))
-
-
-def bad_network(wait: WaitContext) -> Cause | None:
-    """Return a cause if a stalled command depends on lossy or slow links."""
-    if wait.seconds < (STALL_SECONDS if wait.leader is not None else ELECTION_SECONDS):
-        return None
-    good = Reachability(wait.view, only_good=True)
-    leaders = [wait.leader] if wait.leader is not None else wait.candidates
-    if any(good.can_lead(node) and good.can_serve(wait.client, node.name) for node in leaders):
-        return None
-    rules = wait.view.fault_rules
-    links = [rules.everywhere, *rules.links.values()]
-    loss = max(link.loss for link in links)
-    if loss >= LOSSY:
-        return Cause(wait.fault_reason("lossy", percent=round(100 * loss)), ("calm",))
-    delay = max(link.delay for link in links)
-    return Cause(wait.fault_reason("slow network", seconds=f"{delay:g} s"), ("calm",))
-
-
 def gap(wait: WaitContext) -> Cause | None:
     """Return a cause if a gap keeps the primary from applying later chosen instances."""
     leader = wait.leader
@@ -260,14 +148,6 @@ def _is_missing(wait: WaitContext, leader: NodeView, instance: int) -> bool:
     if instance <= view.before_trace or not view.is_kept(instance):
         return False
     return view.cell(leader.name, instance).state not in (CellState.CHOSEN, CellState.NOOP)
-
-
-def _has_slow_sync(wait: WaitContext, node: NodeView) -> bool:
-    return node.unsynced > 0 and _sync_delay(wait, node) >= SLOW_SYNC
-
-
-def _sync_delay(wait: WaitContext, node: NodeView) -> float:
-    return wait.view.fault_rules.disk_delay_of(node.name)
 
 
 def duel(wait: WaitContext) -> Cause | None:
@@ -320,4 +200,4 @@ def _stale_primary(wait: WaitContext, leader: NodeView) -> Cause:
     """Return the cause for a primary that is down or cut off but has not stepped down."""
     if leader.status != "up":
         return Cause(because("leader gone", [leader.changed], leader=leader.name))
-    return Cause(_reach_reason(wait, "leader cut off", leader))
+    return Cause(wait.reach_reason("leader cut off", leader))

@@ -8,8 +8,11 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand
 from paxos_engine.trace.view.cluster import AnswerLine, ClusterView
+from paxos_engine.trace.view.incidents.causes import Mechanism
 from paxos_engine.why import wait_causes
 from paxos_engine.why.cause import Cause
+from paxos_engine.why.fault_causes import fault_cause
+from paxos_engine.why.present import view_of_faults
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.wait_causes import WaitContext
 from paxos_engine.why.wording import Wording, departs_from_rules
@@ -18,19 +21,17 @@ if TYPE_CHECKING:
     from paxos_engine.runtime.cluster import Cluster
 
 CAUSES: Final[tuple[Callable[[WaitContext], Cause | None], ...]] = (
-    wait_causes.few_acceptors,
-    wait_causes.no_leader,
     wait_causes.full_logs,
-    wait_causes.cut_off,
-    wait_causes.client_cut_off,
     wait_causes.lost_history,
-    wait_causes.slow_disks,
-    wait_causes.bad_network,
+    fault_cause,
     wait_causes.duel,
     wait_causes.no_primary,
     wait_causes.gap,
 )
 """The cause detectors, by priority: an earlier cause must be removed before later ones matter."""
+
+_BEFORE_ALL_OTHERS: Final = (Mechanism.NO_QUORUM, Mechanism.NO_LEADER, Mechanism.CLIENT_CUT_OFF)
+"""With one of these, the command does not get as far as a full log or a lost history."""
 
 
 def explain_wait(view: ClusterView) -> Explanation | None:
@@ -60,13 +61,15 @@ def why_pending(view: ClusterView) -> str:
     """Return a short cause for the oldest pending command, or "" if there is none."""
     if not view.pending:
         return ""
-    return first_cause(view, next(iter(view.pending.values()))).reason.in_short
+    return first_cause(view, next(iter(view.pending.values()))).in_short
 
 
 def first_cause(view: ClusterView, command: PendingCommand) -> Cause:
     """Return the highest-priority cause that keeps `command` waiting."""
     wait = WaitContext(view, command)
     known = CAUSES if view.header is not None else ()  # the header lists the nodes
+    if wait.mechanism in _BEFORE_ALL_OTHERS:
+        known = (fault_cause,)
     found = (detect(wait) for detect in known)
     cause = next((cause for cause in found if cause), Cause(because("goes on")))
     return Cause(because("cause unseen")) if view.skipped and _is_guess(view, cause) else cause
@@ -92,18 +95,17 @@ def _is_guess(view: ClusterView, cause: Cause) -> bool:
 def why_waiting(cluster: Cluster) -> str:
     """Return a short reason why commands are stalled, or "" if none is found.
 
-    This needs no trace, so it checks only node statuses and log sizes. `why_pending` detects more
+    This needs no trace, so it knows only the faults and the log sizes. `why_pending` detects more
     causes.
     """
+    view = view_of_faults(cluster)
+    view.advance(wait_causes.STALL_SECONDS if cluster.unanswered else 0.0)
+    client = next((name for name, node in view.nodes.items() if node.role == "client"), "")
+    wait = WaitContext(view, PendingCommand(client, 1, NOT_SEEN, since=0.0, node=client))
     up = [name for name in cluster.leaders if cluster.status(name) == "up"]
     unavailable = [name for name in cluster.leaders if name not in {*up, *cluster.written_off}]
-    count = sum(cluster.status(name) == "up" for name in cluster.acceptors)
-    total = len(cluster.acceptors)
-    quorum = cluster.quorums.phase2
-    if count < quorum:
-        return because("few acceptors", count=count, total=total, needed=quorum).in_short
-    if not up:
-        return because("no leader").in_short
-    if unavailable and any(cluster.kept(name) > cluster.config.retain for name in up):
+    is_full = unavailable and any(cluster.kept(name) > cluster.config.retain for name in up)
+    if is_full and wait.mechanism not in _BEFORE_ALL_OTHERS:
         return wait_causes.wait_for_snapshots(unavailable).in_short
-    return ""
+    cause = fault_cause(wait)
+    return cause.in_short if cause else ""

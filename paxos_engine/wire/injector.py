@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
+from paxos_engine.roles.events import QUEUE_FULL, QUEUED
 from paxos_engine.wire.delay_queue import DelayQueue
 from paxos_engine.wire.sender import Sender
-from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, QUEUE_FULL, QUEUED, Uplink
+from paxos_engine.wire.uplink import MIN_REPORTED_WAIT, Uplink
 
 if TYPE_CHECKING:
     from paxos_engine.faults.plan import FaultPlan

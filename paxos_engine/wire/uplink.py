@@ -18,12 +18,6 @@ T = TypeVar("T")
 PACKET_OVERHEAD: Final = 60
 """The bytes that the network's headers add to a datagram."""
 
-QUEUE_FULL: Final = "queue full"
-"""The reason in the `Lost` event of a message that the link had no room for."""
-
-QUEUED: Final = "queue"
-"""The cause in the `Delayed` event of a message that leaves the link."""
-
 MIN_REPORTED_WAIT: Final = 0.01
 """A shorter time on the link gets no event, since every datagram takes some."""
 

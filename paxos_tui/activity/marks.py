@@ -8,7 +8,7 @@ from paxos_engine import ClusterView
 from paxos_engine.faults.rules import FaultRules
 from paxos_engine.ladder.network import describe_change
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.view.incidents.incident import NODE_FAULTS
+from paxos_engine.trace.view.incidents.kinds import NODE_FAULTS
 from paxos_tui.activity.intervals import Mark, MarkKind
 
 _DOWN_WORDS: Final = {

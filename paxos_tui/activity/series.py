@@ -11,9 +11,8 @@ from paxos_engine import ClusterView
 from paxos_engine.faults.rules import CALM
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.trace.view.incidents.incident import IncidentKind
 from paxos_engine.trace.view.incidents.record import INCIDENT_EVENTS
-from paxos_tui.activity.causes import describe_obstacle, describe_obstacles
+from paxos_tui.activity.causes import describe_misdirection, describe_share
 from paxos_tui.activity.intervals import MAX_MARKS, Interval, IntervalStore, Mark
 from paxos_tui.activity.marks import mark_of
 
@@ -24,6 +23,7 @@ MAX_OUTAGES: Final = 500
 """Outages that are kept. Beyond that, the shortest of the older half is dropped."""
 
 MAX_CAUSES: Final = 4
+"""The sentences about an outage. Each is a whole cause."""
 
 MAX_PENDING: Final = 100_000
 """Unanswered commands that are tracked. Further ones count from their retry or answer on."""
@@ -69,9 +69,8 @@ class ActivitySeries:
         self._has_no_events = header.level == TraceLevel.COUNTERS
         self.store.last.is_incomplete = self._has_no_events
         self.view = view
-        self._plan = CALM  # as of the last fault, like `_obstacles`
-        self._obstacles: list[str] = []
-        self._misdirected: tuple[float, str] | None = None  # the last retry to a failed leader
+        self._plan = CALM  # as of the last fault
+        self._misdirected: tuple[float, str] | None = None  # the last retry to an absent leader
         self._pending: OrderedDict[_CommandKey, float] = OrderedDict()  # oldest first
         self._outages: list[Outage] = []
         self._stall: Outage | None = None  # since the last answer, while commands wait
@@ -139,19 +138,17 @@ class ActivitySeries:
 
     # --- outages -------------------------------------------------------------------------
 
-    def _causes(self, stall: Outage) -> list[str]:
-        return list(dict.fromkeys([*stall.causes, *self._obstacles]))[:MAX_CAUSES]
-
     def _finished(self, stall: Outage, end: float, ending: OutageEnd) -> Outage:
-        recent = self.view.incidents.obstacles(since=stall.start + MIN_OUTAGE_SECONDS)
-        standstills = [it for it in recent if it.kind is IncidentKind.STANDSTILL]
-        causes = [describe_obstacle(self.view, it) for it in standstills[:1]] + self._causes(stall)
+        client, _, _ = next(iter(self._pending), ("", "", 0))
+        shares = self.view.incidents.holdups.shares(stall.start, end, client)
+        sentences = (describe_share(self.view, share) for share in shares if share.seconds)
+        causes = list(dict.fromkeys(sentences))[:MAX_CAUSES]
         return replace(stall, end=end, ending=ending, causes=causes or [self._other_cause(stall)])
 
     def _other_cause(self, stall: Outage) -> str:
         """Return what the events show about an outage without obstacles."""
         if self._misdirected is not None and self._misdirected[0] > stall.start:
-            return f"The client asked {self._misdirected[1]}, which was down."
+            return self._misdirected[1]
         if self._hole_at is not None:
             return "The cause may be among the missing events."
         if self.view.incidents.current or self._last_fault_at >= stall.start:
@@ -194,9 +191,8 @@ class ActivitySeries:
             self._add_pending((entry.node, event.client, event.sequence))
 
     def _on_retried(self, entry: ev.Entry, event: ev.Retried) -> None:
-        leader = self.view.nodes.get(event.to)
-        if leader is not None and leader.status_seen and leader.status != "up":
-            self._misdirected = self.end, event.to
+        if sentence := describe_misdirection(self.view, event.to):
+            self._misdirected = self.end, sentence
         key = (entry.node, event.client, event.sequence)
         if event.sequence and key not in self._pending and len(self._pending) < MAX_PENDING:
             self._current().is_incomplete = True
@@ -228,12 +224,9 @@ class ActivitySeries:
     def _on_fault(self, entry: ev.Entry, event: ev.Event) -> None:
         interval = self._current()
         stall = self._stall
-        if stall is not None and self.end > max(stall.start, self._last_fault_at):
-            stall.causes = self._causes(stall)  # of the state that ends here, if it lasted
         self._last_fault_at = self.end
         mark = mark_of(entry, self.end, self.view, self._plan)
         self._plan = self.view.fault_rules
-        self._obstacles = describe_obstacles(self.view)
         if mark is not None:
             interval.add_mark(mark)
             if stall is not None:
@@ -246,7 +239,6 @@ class ActivitySeries:
             return
         self._current().is_incomplete = True
         self._abandon(list(self._pending), "events missing")
-        self._obstacles = describe_obstacles(self.view)
         self._hole_at = self.end
         self._is_in_hole = True
         clients = set(self.header.ports or ()) - {*self.header.leaders, *self.header.acceptors}

@@ -143,7 +143,7 @@ class IncidentFold(Fold):
     Args:
         incidents: those that it names; empty if it only counts them.
         incident_count: all that begin in it.
-        command_count: the rows in it that request a typed command.
+        command_count: the typed commands in it that have no row of their own below it.
         overlaps: whether the incident before was not over when this one began.
         after_calm: the first row of the incident that it names, if it also holds the calm before.
     """

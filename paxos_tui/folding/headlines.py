@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from paxos_engine.trace.view.incidents.incident import Incident, IncidentKind
+from paxos_engine.trace.view.incidents.headlines import headlines
+from paxos_engine.trace.view.incidents.incident import Incident
 from paxos_engine.trace.view.incidents.record import IncidentRecord
-from paxos_engine.trace.view.incidents.summary import headlines
-from paxos_tui.folding.lines import SEQ
 
 RECENT_HEADLINES: Final = 8
 """The newest ones are read again whenever the record changes, the others only if they have."""
@@ -22,23 +20,10 @@ class Headlines(NamedTuple):
     Args:
         incidents: those that get a line each.
         dropped: how many older ones the record has only counted.
-        recorded: all that the record has, including the outages.
     """
 
     incidents: list[Incident]
     dropped: int = 0
-    recorded: Sequence[Incident] = ()
-
-    def with_own_effects(self, incident: Incident, next_seq: int) -> Incident:
-        """Return an incident without the effects that needed a later fault, from `next_seq` on."""
-        start = bisect_left(self.recorded, incident.seq, key=SEQ)
-        stop = bisect_left(self.recorded, next_seq, key=SEQ)
-        kinds = {other.kind for other in self.recorded[start:stop]}
-        if incident.lost_quorum and IncidentKind.NO_QUORUM not in kinds:
-            incident = incident._replace(lost_quorum=False, longest_wait=0.0)
-        if incident.lost_leaders and IncidentKind.NO_LEADER not in kinds:
-            incident = incident._replace(lost_leaders=False, longest_wait=0.0)
-        return incident
 
 
 class HeadlineCache:
@@ -53,8 +38,7 @@ class HeadlineCache:
         """Return the headlines of `record`, oldest first."""
         key = (record, record.version)
         if key != self._cached[0]:
-            recorded = list(record)
-            self._cached = key, Headlines(self._update(recorded), record.dropped.total, recorded)
+            self._cached = key, Headlines(self._update(list(record)), record.dropped.total)
         return self._cached[1]
 
     def _update(self, incidents: list[Incident]) -> list[Incident]:

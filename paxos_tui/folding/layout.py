@@ -88,23 +88,21 @@ class Layout:
 
     def _sentences(self, starts: Sequence[Row], commands: Sequence[Row]) -> list[RowOrFold]:
         """Return a line from each start to the next, with `commands` and all violations."""
-        folds = [self._fold(*pair) for pair in pairwise(starts)]
+        folds = [self._fold(*pair, shown=commands) for pair in pairwise(starts)]
         violations = self._key_rows(Importance.VIOLATION, starts[0], starts[-1])
         lines: list[RowOrFold] = [*commands, *violations, *folds]
         return sorted(lines, key=SEQ)
 
-    def _fold(self, first: Row, following: Row) -> IncidentFold:
+    def _fold(self, first: Row, following: Row, shown: Sequence[Row]) -> IncidentFold:
         numbers = self._incidents_between(first, following)
         count = len(numbers) if first.totals.rows else len(numbers) + self._headlines.dropped
         commands = self._outline.positions(Importance.COMMAND, self._outline.span(first, following))
-        fold = IncidentFold(
-            first, following, first, incident_count=count, command_count=len(commands)
-        )
+        hidden = len(commands) - sum(first.seq <= row.seq < following.seq for row in shown)
+        fold = IncidentFold(first, following, first, incident_count=count, command_count=hidden)
         is_complete = count == len(numbers) and first.seq >= self._outline.faults_from
         later_start = next(self._starts_newest_first(first, following), None)
         if numbers and is_complete and (count == 1 or later_start is None):
-            named = self._incidents[numbers.start : numbers.stop]
-            fold.incidents = [self._headlines.with_own_effects(it, following.seq) for it in named]
+            fold.incidents = self._incidents[numbers.start : numbers.stop]
             fold.overlaps = self._overlaps_previous(numbers.start)
             fold.after_calm = later_start
         return fold

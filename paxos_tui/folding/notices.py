@@ -7,8 +7,10 @@ from typing import Final
 
 from paxos_engine import Ladder
 from paxos_engine.ladder.rows import Row
-from paxos_engine.trace.view.incidents.incident import Incident, IncidentKind
-from paxos_engine.trace.view.incidents.summary import describe, headlines
+from paxos_engine.trace.view.incidents.headlines import headlines
+from paxos_engine.trace.view.incidents.incident import Incident
+from paxos_engine.trace.view.incidents.kinds import IncidentKind
+from paxos_engine.trace.view.incidents.summary import describe
 
 KINDS_WITHOUT_ROWS: Final = (IncidentKind.STANDSTILL, IncidentKind.SILENT)
 

@@ -7,13 +7,15 @@ from enum import IntEnum
 from itertools import pairwise
 from typing import Final, NamedTuple
 
+from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
 from paxos_engine.trace.view.incidents.summary import (
-    MIN_NOTABLE_WAIT,
     cluster_effects,
     describe,
     describe_since,
     describe_wait,
     format_seconds,
+    name_partners,
+    told_effects,
 )
 from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -37,13 +39,15 @@ class _Weight(IntEnum):
     CONSEQUENCE = 1
     TYPED = 2
     LONG_WAIT = 3
-    FAULT = 4
+    GAP = 4
+    FAULT = 5
 
 
 class _Phrase(NamedTuple):
     text: str
     paint: str
     weight: _Weight
+    partners: str = ""  # the rest of the cause of an effect; it goes only with the effect
 
 
 def incident_label(fold: IncidentFold, width: int) -> list[Part]:
@@ -58,7 +62,7 @@ def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
     """Yield ever shorter forms of a fold's sentence."""
     first, *others = _named(fold) if fold.incidents else _counted(fold)
     if fold.command_count:
-        typed = "(typed commands)" if fold.command_count > 1 else "(typed command)"
+        typed = f"{counted(fold.command_count, 'typed command')} inside"
         others.append(_Phrase(typed, "primary", _Weight.TYPED))
     yield _joined([first, *others])
     for words, short in ABBREVIATIONS:
@@ -72,28 +76,43 @@ def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
 def _joined(phrases: Sequence[_Phrase]) -> list[Part]:
     parts = [Part(phrases[0].text, phrases[0].paint)]
     for before, phrase in pairwise(phrases):
-        parts += [Part(_separator(before, phrase), "dim"), Part(phrase.text, phrase.paint)]
+        parts += [*_separator(before, phrase), Part(phrase.text, phrase.paint)]
     return parts
 
 
-def _separator(before: _Phrase, phrase: _Phrase) -> str:
-    if phrase.weight is _Weight.TYPED:
-        return " "
-    if phrase.weight is _Weight.FAULT:
-        return "; "
-    return ": " if before.weight is _Weight.FAULT else ", "
+def _separator(before: _Phrase, phrase: _Phrase) -> list[Part]:
+    if phrase.weight in (_Weight.TYPED, _Weight.FAULT):
+        return [Part("; ", "dim")]
+    follows_fault = before.weight is _Weight.FAULT
+    if phrase.partners != before.partners:
+        partners = Part(phrase.partners, "fault")
+        return [Part(", " if follows_fault else "; ", "dim"), partners, Part(": ", "dim")]
+    return [Part(": " if follows_fault else ", ", "dim")]
 
 
 def _named(fold: IncidentFold) -> Iterator[_Phrase]:
-    lead_in = "meanwhile " if fold.overlaps else ""
     for incident in fold.incidents:
-        clause = describe(incident) if incident.is_over else describe_since(incident)
-        yield _Phrase(f"{lead_in}{visible(clause, full=True)}", "fault", _Weight.FAULT)
-        lead_in = ""
-        for text in cluster_effects(incident):
-            yield _Phrase(visible(text, full=True), "strong", _Weight.CONSEQUENCE)
-        if incident.longest_wait >= MIN_NOTABLE_WAIT:
-            yield _wait(describe_wait(incident), incident.longest_wait, "plain")
+        all_effects = told_effects(incident)
+        names_others = any(effects.partners for effects in all_effects)
+        is_meanwhile = fold.overlaps and incident is fold.incidents[0] and not names_others
+        yield _Phrase(_clause(incident, is_meanwhile=is_meanwhile), "fault", _Weight.FAULT)
+        for effects in all_effects:
+            partners = visible(name_partners(effects), full=True)
+            yield from (phrase._replace(partners=partners) for phrase in _effect_phrases(effects))
+
+
+def _clause(incident: Incident, *, is_meanwhile: bool) -> str:
+    if not incident.is_over:
+        return visible(describe_since(incident), full=True)
+    return f"{'meanwhile ' if is_meanwhile else ''}{visible(describe(incident), full=True)}"
+
+
+def _effect_phrases(effects: Effects) -> Iterator[_Phrase]:
+    weight = _Weight.GAP if effects.gap else _Weight.CONSEQUENCE
+    for text in cluster_effects(effects):
+        yield _Phrase(visible(text, full=True), "strong", weight)
+    if effects.longest_wait >= MIN_NOTABLE_WAIT:
+        yield _wait(describe_wait(effects), effects.longest_wait, "plain")
 
 
 def _counted(fold: IncidentFold) -> Iterator[_Phrase]:

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from paxos_engine import ClusterView, NodeView, why_kept, why_pending
-from paxos_engine.faults.rules import count_links
+from paxos_engine.trace.view.incidents.kinds import IncidentKind
+from paxos_engine.trace.view.reachability import takeover_quorum
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.admission_causes import why_joining
-from paxos_tui.picture.heads import partition_sides
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, sentence, visible
 
@@ -106,26 +106,9 @@ def recovery_hint(view: ClusterView) -> list[Part]:
 
 def active_faults(view: ClusterView) -> Iterator[str]:
     """Yield a top line label for each active network or disk fault."""
-    profile = view.fault_rules.profile
-    if profile != "calm":
-        yield "ADVERSARY ON" if profile == "hostile" else f"ADVERSARY: {profile.upper()}"
-    sides = partition_sides(view)
-    if sides:
-        acceptors = {node.name for node in view.acceptors}
-        lost = {node.name for node in view.acceptors if node.has_lost_its_disk}
-        together = len(acceptors.intersection(sides[0]) - lost)
-        away = [name for side in sides[1:] for name in side]
-        if away and acceptors.isdisjoint(away):
-            yield f"SPLIT: {names(away)} cut off"
-        else:
-            yield f"SPLIT: {together} of {len(acceptors)} connected"
-    if cuts := view.fault_rules.cuts:
-        yield f"{counted(count_links(cuts), 'link')} cut".upper()
-    slow = view.fault_rules.disk_delays
-    if view.fault_rules.disk_delay:
-        yield "DISKS SLOW"
-    elif slow:
-        yield f"DISK OF {names(list(slow))} SLOW"
+    incidents = sorted(view.incidents.current, key=lambda it: list(IncidentKind).index(it.kind))
+    labels = (it.traits.label(it.condition, view) for it in incidents if it.traits.label)
+    yield from dict.fromkeys(labels)
 
 
 def names(nodes: Sequence[str], join: Callable[[Sequence[str]], str] = listed) -> str:
@@ -209,10 +192,8 @@ def _down(view: ClusterView) -> Iterator[Part]:
     for node in view.nodes.values():
         if node.status == "broken":
             yield Part(f"{node.name} is broken: {visible(node.status_reason, 60)}.", "fault")
-    if view.header is None:
-        return
     up = sum(n.takes_part and n.status_seen and n.admission_seen for n in view.acceptors)
-    spare = up - max(view.header.quorum)
+    spare = up - takeover_quorum(view)
     is_connected = not view.fault_rules.is_partitioned
     if (down or _joining_nodes(view)) and spare >= 0 and is_connected:
         count = f"{spare}" if spare else "No"

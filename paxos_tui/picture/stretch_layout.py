@@ -13,8 +13,8 @@ from typing import Final, NamedTuple
 
 from paxos_engine import ClusterView
 from paxos_engine.trace.view.coverage import NO_OP
-from paxos_engine.trace.view.incidents.incident import ABSENCES, OUTAGES, Incident, IncidentKind
-from paxos_engine.trace.view.incidents.summary import MIN_NOTABLE_WAIT
+from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Incident
+from paxos_engine.trace.view.incidents.kinds import ABSENCES, LOSSY_KINDS, OUTAGES, IncidentKind
 from paxos_engine.trace.view.misses import first_needed, first_seen
 from paxos_engine.trace.view.stretch import first_certain
 
@@ -128,12 +128,12 @@ def _notable(
 def _incident_episodes(view: ClusterView, incident: Incident) -> Iterator[_Episode]:
     if incident.kind in OUTAGES:
         yield _Episode(incident.first, incident.last + 1, SEVERE)
-    elif incident.kind is IncidentKind.BAD_NETWORK:
+    elif incident.kind in LOSSY_KINDS:
         yield _Episode(incident.first, incident.last + 1)
     elif incident.kind in ABSENCES:
         members = (name for name in incident.nodes if name in view.matrix.coverage.lacking)
         yield from filter(None, (_absence_episode(view, incident, name) for name in members))
-    elif incident.kind is IncidentKind.SLOW_DISK and incident.longest_wait >= MIN_NOTABLE_WAIT:
+    elif incident.traits.slows and incident.longest_wait >= MIN_NOTABLE_WAIT:
         yield _Episode(incident.first, incident.last + 1, MINOR)
 
 

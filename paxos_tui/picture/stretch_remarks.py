@@ -7,14 +7,18 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from paxos_engine import ClusterView
-from paxos_engine.trace.view.incidents.incident import (
+from paxos_engine.trace.view.coverage import NO_OP
+from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Incident
+from paxos_engine.trace.view.incidents.kinds import (
     BARRIERS,
+    LOSSY_KINDS,
     NODE_FAULTS,
     OUTAGES,
-    Incident,
+    TRAITS,
+    Condition,
     IncidentKind,
 )
-from paxos_engine.trace.view.incidents.summary import MIN_NOTABLE_WAIT, format_seconds
+from paxos_engine.trace.view.incidents.summary import format_seconds, name_cause
 from paxos_engine.trace.view.misses import miss_verb
 from paxos_engine.trace.view.stretch import Stretch, causes_of
 from paxos_tui.picture.parts import Part
@@ -25,11 +29,14 @@ MAX_EXAMINED: Final = 24
 
 _MIXED: Final = "mixed"
 
+_LACKING: Final = {IncidentKind.NO_QUORUM: "a quorum", IncidentKind.NO_LEADER: "a leader"}
+
 
 class _Clause(NamedTuple):
     full: str
     short: str = ""
     shortest: str = ""
+    faults: frozenset[tuple[str, str]] = frozenset()  # that it names, each as a state and a node
 
 
 def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
@@ -37,9 +44,10 @@ def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
     outages = [incident for incident in stretch.incidents if incident.kind in OUTAGES]
     clauses = [_outage(outage, stretch) for outage in outages if _spans(outage, stretch)]
     if not clauses:
-        clauses = list(_faults(view, stretch))
+        clauses = _faults(view, stretch)
         if outages:  # they held up only a part, and are not the cause of what was missed
-            clauses.append(_Clause(counted(len(outages), "outage")))
+            count = counted(len(outages), "outage")
+            clauses.append(_Clause(f"also {count}" if clauses else count))
     if clauses:
         return [Part(text, "fault") for text in _wordings(clauses)]
     if any(share.unasked for share in stretch.shares.values()):
@@ -48,9 +56,12 @@ def stretch_remarks(view: ClusterView, stretch: Stretch) -> list[Part]:
 
 
 def outage_remark(view: ClusterView, instance: int) -> str:
-    """Return a remark such as "waited: no quorum" if an outage has held up an instance; else ""."""
+    """Return a remark such as "waited for a quorum" if an outage has held up an instance."""
+    origin = view.matrix.coverage.origins.span_of(instance)
+    if origin is not None and origin.label == NO_OP:  # it is no command, and has not waited
+        return ""
     kinds = (incident.kind for incident in view.incidents.between(instance, instance))
-    return next((f"waited: {kind}" for kind in kinds if kind in OUTAGES), "")
+    return next((f"waited for {_LACKING[kind]}" for kind in kinds if kind in OUTAGES), "")
 
 
 def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
@@ -63,45 +74,58 @@ def _wordings(clauses: Sequence[_Clause]) -> Iterator[str]:
 
 def _outage(outage: Incident, stretch: Stretch) -> _Clause:
     """Word an outage. Of several rows that share it, only the first gives its duration."""
-    kind = outage.kind.value
     if not stretch.chosen:
-        return _Clause(kind)
+        return _Clause(outage.kind.value)
+    waited = f"waited for {_LACKING[outage.kind]}"
     if outage.end is None or outage.is_partial or outage.first < stretch.first:
-        return _Clause(f"waited: {kind}", shortest="waited")
+        return _Clause(waited, shortest="waited")
     duration = format_seconds(outage.seconds(outage.end))
-    return _Clause(f"{kind} for {duration}", f"{kind} {duration}", "waited")
+    return _Clause(f"waited {duration} for {_LACKING[outage.kind]}", waited, "waited")
 
 
-def _faults(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
+def _faults(view: ClusterView, stretch: Stretch) -> list[_Clause]:
     if len(stretch.incidents) > MAX_EXAMINED:
-        yield from _counts(view, stretch, list(stretch.shares))
-        return
+        return list(_counts(view, stretch, list(stretch.shares)))
+    clauses = list(_misses(view, stretch))
+    return [*clauses, *_delays(stretch, clauses)]
+
+
+def _misses(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
     names_by_cause: defaultdict[str, list[str]] = defaultdict(list)
     for name in stretch.shares:
         if cause := _sole_cause(view, stretch, name):
             names_by_cause[cause].append(name)
     mixed = names_by_cause.pop(_MIXED, [])
-    unlucky = names_by_cause.pop(IncidentKind.BAD_NETWORK, [])
-    networks = [it for it in stretch.incidents if it.kind is IncidentKind.BAD_NETWORK]
-    is_all_bad = any(_spans(network, stretch) for network in networks)
-    if is_all_bad:
-        yield _Clause("on a bad network", "bad network")
+    unlucky = [name for kind in sorted(LOSSY_KINDS) for name in names_by_cause.pop(kind, [])]
+    networks = [it for it in stretch.incidents if it.kind in LOSSY_KINDS]
+    throughout = dict.fromkeys(it.kind for it in networks if _spans(it, stretch))
+    for kind in throughout:
+        yield _Clause(f"on {TRAITS[kind].setting}", kind.value, faults=_named(Condition(kind)))
     for state, names in names_by_cause.items():
         yield _absent(view, stretch, names, state)
     if mixed:
         yield from _counts(view, stretch, [*mixed, *unlucky])
-    elif not is_all_bad and (count := _count_chosen_during(view, stretch, networks)):
-        yield _Clause(
-            f"{count:,} chosen on a bad network",
-            f"{count:,} on a bad network",
-            "partly bad network",
+    else:
+        yield from _partly_lossy(
+            view, stretch, [it for it in networks if it.kind not in throughout]
         )
     if not (mixed or names_by_cause):
         yield from _mended(view, stretch)
     if outvoted := [name for name, share in stretch.shares.items() if share.outvoted]:
         who = " ".join(outvoted)
         yield _Clause(f"{who} voted for other values", f"{who} outvoted")
-    yield from _delays(stretch)
+
+
+def _partly_lossy(view: ClusterView, stretch: Stretch, lossy: list[Incident]) -> Iterator[_Clause]:
+    for kind in dict.fromkeys(it.kind for it in lossy):
+        if count := _count_chosen_during(view, stretch, [it for it in lossy if it.kind is kind]):
+            setting = TRAITS[kind].setting
+            yield _Clause(
+                f"{count:,} chosen on {setting}",
+                f"{count:,} on {setting}",
+                f"partly {kind}",
+                _named(Condition(kind)),
+            )
 
 
 def _sole_cause(view: ClusterView, stretch: Stretch, name: str) -> str:
@@ -121,14 +145,17 @@ def _sole_cause(view: ClusterView, stretch: Stretch, name: str) -> str:
 
 def _absent(view: ClusterView, stretch: Stretch, names: Sequence[str], state: str) -> _Clause:
     who = " ".join(names)
+    faults = frozenset((state, name) for name in names)
     if len(names) > 1:
-        return _Clause(f"{who} were {state}", f"{who} {state}", f"{len(names)} were {state}")
+        return _Clause(
+            f"{who} were {state}", f"{who} {state}", f"{len(names)} were {state}", faults
+        )
     share = stretch.shares[who]
     plain = f"{who} was {state}"
     if share.missed and share.held and state != IncidentKind.WIPED:
         missed = f"{miss_verb(view)} {share.missed:,}"
-        return _Clause(f"{plain}, {missed}", f"{who} {missed}", plain)
-    return _Clause(plain, shortest=f"{who} {state}")
+        return _Clause(f"{plain}, {missed}", f"{who} {missed}", plain, faults)
+    return _Clause(plain, shortest=f"{who} {state}", faults=faults)
 
 
 def _counts(view: ClusterView, stretch: Stretch, names: Sequence[str]) -> Iterator[_Clause]:
@@ -161,21 +188,48 @@ def _mended(view: ClusterView, stretch: Stretch) -> Iterator[_Clause]:
     for state, names in names_by_state.items():
         clause = _absent(view, stretch, names, state)
         if all(view.nodes[name].role == "leader" for name in names):  # acceptors fetch nothing
-            clause = _Clause(f"{clause.full}, and caught up", f"{' '.join(names)} caught up")
+            short = f"{' '.join(names)} caught up"
+            clause = _Clause(f"{clause.full}, and caught up", short, faults=clause.faults)
         yield clause
 
 
-def _delays(stretch: Stretch) -> Iterator[_Clause]:
-    """Yield slow disks, and the longest wait of these instances in a failover or a bad network."""
-    delaying = [it for it in stretch.incidents if it.longest_wait >= MIN_NOTABLE_WAIT]
-    if any(it.kind is IncidentKind.SLOW_DISK and _spans(it, stretch) for it in delaying):
-        yield _Clause("slow disk")
-    causes = [it for it in _absences(stretch) if it.takeover]
-    causes += [it for it in delaying if it.kind is IncidentKind.BAD_NETWORK]
-    wait = max((it.longest_wait_in(stretch.instances) for it in causes), default=0.0)
-    if wait >= MIN_NOTABLE_WAIT:
-        duration = format_seconds(wait)
-        yield _Clause(f"commands waited {duration}", f"wait {duration}")
+def _delays(stretch: Stretch, before: Sequence[_Clause]) -> Iterator[_Clause]:
+    """Yield the longest wait of these instances with its cause, or else a lasting delay."""
+    causes = [
+        (effects, (*effects.partners, incident.condition))
+        for incident in stretch.incidents
+        for effects in incident.effects
+        if incident.traits.is_fault and not (effects.lost_quorum or effects.lost_leaders)
+    ]
+    waits = {faults: effects.longest_wait_in(stretch.instances) for effects, faults in causes}
+    cause = max(waits, key=lambda faults: waits[faults], default=())
+    if cause and waits[cause] >= MIN_NOTABLE_WAIT:
+        yield _wait(waits[cause], cause, before)
+        return
+    slowing = [it for it in stretch.incidents if it.traits.slows and it.kind not in LOSSY_KINDS]
+    for incident in slowing:
+        if _spans(incident, stretch) and incident.effects_with(()).is_notable:
+            yield _Clause(incident.kind.value)
+            return
+
+
+def _wait(seconds: float, cause: Sequence[Condition], before: Sequence[_Clause]) -> _Clause:
+    """Word a wait. It names its cause, unless the only clause before it has named just that."""
+    duration = format_seconds(seconds)
+    if [clause.faults for clause in before] == [_named(*cause)]:
+        return _Clause(f"commands waited {duration}", f"wait {duration}")
+    named = name_cause(cause)
+    return _Clause(f"commands waited {duration} with {named}", f"wait {duration} with {named}")
+
+
+def _named(*faults: Condition) -> frozenset[tuple[str, str]]:
+    """Return faults as `_Clause.faults` has them."""
+    named = set()
+    for fault in faults:
+        state = TRAITS[fault.kind].state
+        nodes = fault.nodes if state else ()
+        named |= {(state or fault.kind.value, node) for node in nodes or [""]}
+    return frozenset(named)
 
 
 def _absences(stretch: Stretch) -> list[Incident]:

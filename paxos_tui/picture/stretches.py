@@ -6,6 +6,7 @@ from typing import Final
 
 from paxos_engine import ClusterView, Value
 from paxos_engine.trace.view.coverage import NO_OP
+from paxos_engine.trace.view.incidents.kinds import LOSSY_KINDS
 from paxos_engine.trace.view.stretch import (
     Share,
     Stretch,
@@ -77,7 +78,7 @@ def _cell(view: ClusterView, stretch: Stretch, name: str, glyphs: Glyphs) -> Par
     if stretch.open and not (stretch.chosen or stretch.unseen):
         return _open_cell(view, range(stretch.first, stretch.last + 1), name, glyphs)
     share = stretch.shares[name]
-    if share.pending and view.fault_rules.has_adversary:
+    if share.pending and any(it.kind in LOSSY_KINDS for it in view.incidents.current):
         # Only on a calm network can the cell count on what is under way.
         share = share._replace(missed=share.missed + share.pending, pending=0)
     whole = glyphs.knows if view.nodes[name].role == "leader" else glyphs.accepted

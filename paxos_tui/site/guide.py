@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from paxos_engine import ClusterView
+from paxos_engine.trace.view.reachability import required_quorum
 
 
 class GuideLine(msgspec.Struct, frozen=True):
@@ -108,6 +109,7 @@ def _obstacle(view: ClusterView, has_load: bool) -> str:
 
 
 def _can_choose(view: ClusterView, names: set[str]) -> bool:
-    """Return whether `names` include a leader and a majority of the acceptors."""
+    """Return whether `names` include a leader and a quorum of the acceptors."""
     voters = sum(node.name in names for node in view.acceptors)
-    return 2 * voters > len(view.acceptors) and any(node.name in names for node in view.leaders)
+    leaders = [node for node in view.leaders if node.name in names]
+    return any(voters >= required_quorum(view, leader) for leader in leaders)

@@ -6,8 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.view.incidents import record
-from paxos_engine.trace.view.incidents.summary import consequences, describe, headlines
+from paxos_engine.trace.view.incidents.headlines import headlines
+from paxos_engine.trace.view.incidents.summary import tell
 from tests.ladder.reading import ladder_of
 from tests.tui.activity_runs import RunBuilder, failover
 from tests.tui.folding.stretches import outage_run, view_of
@@ -16,7 +18,7 @@ from tests.tui.folding.stretches import outage_run, view_of
 def told(entries, **header) -> list[str]:
     first, *others = entries
     view = view_of([replace(first, event=replace(first.event, **header)), *others])
-    return ["; ".join([describe(it), *consequences(it)]) for it in headlines(view.incidents)]
+    return [tell(it) for it in headlines(view.incidents)]
 
 
 def led() -> RunBuilder:
@@ -28,7 +30,7 @@ def test_a_takeover_and_its_wait_follow_only_from_the_fault_that_caused_them() -
     assert told(run.entries) == [
         "A1 is down",
         "the network was lossy for 7.0 s",
-        "L2 is down; L1 took over in 2.5 s; commands waited 2.5 s",
+        "L2 is down: L1 took over in 2.5 s, commands waited 2.5 s",
     ]
 
 
@@ -43,7 +45,7 @@ def test_the_wait_for_a_takeover_belongs_to_the_loss_of_every_leader() -> None:
     run.command(1, 5).leads(5.9, "L1")
     assert [it.longest_wait for it in view_of(run.entries).incidents] == [5, 5, 5]
     run.add(4.1, "A1", ev.Failed()).add(4.1, "A2", ev.Failed()).add(5.8, "A2", ev.Recovered())
-    assert told(run.entries)[0] == "L1 was down for 3.0 s; no leader; commands waited 3.0 s"
+    assert told(run.entries)[1].endswith("with L1 down: no leader, commands waited 3.0 s")
 
 
 @pytest.mark.parametrize("order", [("A1", "A2"), ("A2", "A1")])
@@ -51,7 +53,7 @@ def test_nodes_that_fail_together_are_one_incident(order) -> None:
     run = led().command(2, 8)
     for t, node in zip((1, 1.3), order, strict=True):
         run.add(t, node, ev.Failed()).add(10, node, ev.Recovered())
-    assert told(run.entries) == ["A1 A2 were down for 9.0 s; no quorum; commands waited 8.0 s"]
+    assert told(run.entries) == ["A1 A2 were down for 9.0 s: no quorum, commands waited 8.0 s"]
 
 
 @pytest.mark.parametrize(
@@ -59,9 +61,9 @@ def test_nodes_that_fail_together_are_one_incident(order) -> None:
     [
         ("L2 A1 A2", {}, "L1 A3 are cut off"),
         ("L2 A1", {}, "L2 A1 are cut off"),
-        ("L1 L2 A1", {}, "L1 L2 A1 are cut off; no quorum"),
+        ("L1 L2 A1", {}, "L1 L2 A1 are cut off: no quorum"),
         ("L1 L2 A1", {"quorum": (3, 1)}, "A2 A3 are cut off"),
-        ("L2 A1", {"quorum": (3, 1), "mode": "classic"}, "L2 A1 are cut off; no quorum"),
+        ("L2 A1", {"quorum": (3, 1), "mode": "classic"}, "L2 A1 are cut off: no quorum"),
         ("C1", {}, "C1 is cut off"),
     ],
 )
@@ -77,7 +79,84 @@ def test_the_log_draws_the_same_side_as_cut_off() -> None:
 
 def test_a_takeover_without_a_cause_is_blamed_on_nothing() -> None:
     run = led().add(1, "A1", ev.Failed()).leads(1.5, "L1")
-    assert told(run.entries) == ["A1 is down", "L2 lost the lead; L1 took over"]
+    assert told(run.entries) == ["A1 is down", "L2 lost the lead: L1 took over"]
+
+
+def down(run: RunBuilder, *spans) -> RunBuilder:
+    for node, start, end in spans:
+        run.add(start, node, ev.Failed()).add(end, node, ev.Recovered())
+    return run
+
+
+def test_a_later_fault_that_changes_nothing_is_no_cause() -> None:
+    run = down(led().command(3, 6), ("A1", 1, 9), ("A2", 3, 9), ("A3", 3.5, 9))
+    assert told(run.entries) == [
+        "A1 was down for 8.0 s",
+        "A2 was down for 6.0 s, with A1 down: no quorum, commands waited 6.0 s",
+        "A3 was down for 5.5 s",
+    ]
+
+
+def test_a_spare_fault_becomes_a_cause_when_another_ends() -> None:
+    run = down(led().command(3, 6), ("A1", 1, 6), ("A2", 3, 9), ("A3", 5, 9))
+    assert told(run.entries)[1:] == [
+        "A2 was down for 6.0 s, with A1 down: no quorum, commands waited 3.0 s",
+        "A3 was down for 4.0 s, with A2 down: no quorum, commands waited 3.0 s",
+    ]
+
+
+def test_nodes_that_fail_together_share_no_effect_that_only_one_has() -> None:
+    run = down(led().command(1.5, 0.5).leads(1.9, "L1"), ("A1", 1, 9), ("L2", 1.5, 9))
+    assert told(run.entries) == [
+        "A1 was down for 8.0 s",
+        "L2 was down for 7.5 s: L1 took over in 0.4 s, commands waited 0.5 s",
+    ]
+
+
+def test_the_steps_of_one_repair_are_no_causes() -> None:
+    run = down(led().command(3, 6.1), ("A1", 1, 9), ("A2", 3, 9.02), ("A3", 5, 9.04))
+    assert told(run.entries)[2] == "A3 was down for 4.0 s"
+
+
+def test_a_crash_stays_in_the_cause_while_too_few_are_left_for_a_takeover() -> None:
+    run = down(led().command(3, 6), ("A1", 1, 9))
+    run.add(3, "L2", ev.Crashed("crash", "")).add(5, "L2", ev.Recovered())
+    assert told(run.entries, quorum=(3, 1)) == [
+        "A1 was down for 8.0 s",
+        "L2 was down for 2.0 s, with A1 down: no quorum, commands waited 6.0 s",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("sync", "wait", "expected"),
+    [
+        (2.0, 3, ["the network is lossy", "every disk is slow: commands waited 3.0 s"]),
+        (0.02, 3, ["the network is lossy: commands waited 3.0 s", "every disk is slow"]),
+        (
+            1.0,
+            3.5,
+            [
+                "the network is lossy",
+                "every disk is slow, with the network lossy: commands waited 3.5 s",
+            ],
+        ),
+    ],
+)
+def test_of_two_delays_only_those_are_a_cause_that_the_wait_needs(sync, wait, expected) -> None:
+    lossy = {"profile": "lossy", "everywhere": {"loss": 0.15}}
+    run = led().plan(1, **lossy).plan(2, **lossy, disk_delay=sync).command(3, wait)
+    assert told(run.entries) == expected
+
+
+def test_a_leader_that_reads_old_promises_has_not_taken_over() -> None:
+    old = ProposalNumber(2, 1)
+    new = ProposalNumber(3, 2)
+    run = RunBuilder().add(0.1, "L2", ev.BecamePrimary(new, "takeover"))
+    for acceptor in ("A1", "A2"):
+        run.add(0.1, acceptor, ev.Promised(new, 1, None, (), 0, 1))
+    run.add(1, "L1", ev.BecamePrimary(old, "takeover")).add(3, "L2", ev.Failed())
+    run.add(3.5, "L1", ev.BecamePrimary(ProposalNumber(4, 1), "takeover"))
+    assert told(run.entries) == ["L2 is down: L1 took over in 0.5 s"]
 
 
 def test_missing_events_end_what_is_known_of_a_fault() -> None:

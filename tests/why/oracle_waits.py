@@ -5,13 +5,14 @@ Reachability comes from the faults that the network's own fault plan gives to a 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from tests.why.oracle_commands import is_preparing
 from tests.why.oracle_instances import SentenceFields, confirms
-from tests.why.oracle_nodes import last_applied, last_of, leads_since, unsynced
+from tests.why.oracle_nodes import last_applied, last_of, leads_since
 from tests.why.trace_prefix import TracePrefix
 
 DUEL_WINDOW = 3.0
@@ -144,8 +145,43 @@ def _client_astray(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("slow disks")
 def _slow_disks(moment: TracePrefix, given: SentenceFields) -> bool:
     takes = [sync_delay(moment, name) for name in given["nodes"]]
-    waiting = all(unsynced(moment, name) for name in given["nodes"])
-    return waiting and min(takes) >= 0.1 and f"{max(takes):g} s" == given["seconds"]
+    return min(takes) > 0 and f"{max(takes):g} s" == given["seconds"]
+
+
+@confirms("narrow links")
+def _narrow_links(moment: TracePrefix, given: SentenceFields) -> bool:
+    has_queued = any(event.by == "queue" for _, event in moment.all(ev.Delayed))
+    return (
+        has_queued
+        and FaultPlan.from_dict(moment.faults).rules.bandwidth.describe() == given["rate"]
+    )
+
+
+@confirms("help: widen")
+def _help_widen(moment: TracePrefix, given: SentenceFields) -> bool:
+    return bool(moment.faults.get("bandwidth"))
+
+
+@confirms("client down")
+def _client_down(moment: TracePrefix, given: SentenceFields) -> bool:
+    return not moment.is_up(given["client"])
+
+
+@confirms("whole cause")
+def _whole_cause(moment: TracePrefix, given: SentenceFields) -> bool:
+    """Check that each named fault is in force. `tests/trace/causes/` judges whether it matters."""
+    text = given["faults"]
+    absent = re.findall(r"((?:[ALC]\d+ )+)(?:is|are) (?:down|paused|wiped)", text)
+    servers = (*moment.header.leaders, *moment.header.acceptors)
+    in_force = {
+        "cut off": moment.faults.get("groups"),
+        "(is|are) cut(?! off)": moment.faults.get("cuts"),
+        "slow": any(sync_delay(moment, name) for name in servers),
+        "network": any(link["loss"] or link["delay"] for link in links(moment)),
+        "limited": moment.faults.get("bandwidth"),
+    }
+    are_absent = not taking_part(moment, "".join(absent).split())
+    return are_absent and all(in_force[words] for words in in_force if re.search(words, text))
 
 
 @confirms("lossy")

@@ -80,6 +80,8 @@ class SimulatedCluster:
                 self.inject("heal")
             case ("calm",):
                 self.network()
+            case ("widen",):
+                self.world.faults.set_bandwidth(None)
             case ("fast disks", *nodes):
                 self.slow_disks(0.0, *nodes)
             case ("fill gaps",):

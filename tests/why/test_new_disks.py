@@ -10,9 +10,9 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.messages import Admit
+from paxos_engine.trace.view.incidents.summary import describe_cause
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.why.admission_causes import why_joining
-from paxos_tui.activity.causes import describe_obstacles
 from paxos_tui.picture.status import status_sentences
 from paxos_tui.picture.wipe_warnings import wipe_outlook
 from tests.tui.activity_runs import series_of
@@ -145,7 +145,8 @@ def test_the_chart_counts_a_joining_node_as_missing() -> None:
     series = series_of(entries)
     marks = [mark for interval in reversed(series.store) for mark in interval.marks]
     assert not any(mark.kind == "recovery" for mark in marks)
-    assert describe_obstacles(series.view)[0].endswith("(A2 down, A1 joining).")
+    (holdup,) = series.view.incidents.holdups.current
+    assert describe_cause(holdup.cause.faults) == "A1 was wiped and A2 was down"
 
 
 def test_a_long_wait_adds_no_rows_to_the_ladder() -> None:

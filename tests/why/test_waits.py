@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import pytest
 
+from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.events import Failed
 from paxos_engine.roles.leading.election import Timing
@@ -22,7 +23,8 @@ from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.sentences.waits import CAUSES
-from paxos_engine.why.waits import explain_wait
+from paxos_engine.why.waits import explain_wait, why_pending
+from tests.tui.activity_runs import RunBuilder, series_of
 from tests.why.oracle import unconfirmed
 from tests.why.simulated import SimulatedCluster
 from tests.why.trace_prefix import TracePrefix
@@ -111,6 +113,12 @@ def submit_many_during(
         acts(*then)(cluster)
 
     return happen
+
+
+def flood_narrow_links(cluster: SimulatedCluster) -> None:
+    cluster.world.faults.set_bandwidth(4_000)
+    for number in range(40):
+        cluster.submit(f"{number:<1000}")
 
 
 CASES = [
@@ -250,8 +258,45 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
     assert explain_wait(view) is None, "then the command is answered"
 
 
+@pytest.mark.parametrize(
+    ("trouble", "in_short", "whole"),
+    [
+        (
+            [("fail", "A3"), ("fail", "A4"), ("partition", "L2", "A1", "A2"), ("fail", "A5")],
+            "L2 reaches 2 of 5 acceptors, 3 needed",
+            "A3 is down and L2 A1 A2 are cut off",
+        ),
+        (
+            [("fail", "A1", "A2", "A3", "A4")],
+            "1 of 5 acceptors up, 3 needed",
+            "A1 A2 A3 are down",
+        ),
+    ],
+)
+def test_a_wait_is_explained_by_the_whole_cause_and_no_later_fault(trouble, in_short, whole):
+    cluster = Case("", (), acts(*trouble)).begin()
+    assert why_pending(cluster.view) == in_short
+    assert f"The cause: {whole}." in [reason.text for reason in cluster.explain_wait().reasons]
+
+
+def test_a_slow_disk_is_named_with_the_failure_that_made_it_matter() -> None:
+    def trouble(cluster):
+        cluster.slow_disks(8.0, "A1")
+        cluster.inject("fail", "A2", "A3")
+
+    said = why_pending(Case("", (), trouble).begin().view)
+    assert said == "slow disks, 8 s for each sync, with A2 A3 down"
+
+
+def test_a_client_that_is_down_is_the_cause_of_its_own_waits() -> None:
+    run = RunBuilder().leads(0.1, "L2").command(1, None).add(1.001, "C1", ev.Failed())
+    explained = explain_wait(series_of(run.entries).view)
+    assert (explained.reasons[0].kind, explained.remedy) == ("client down", ("recover", "C1"))
+    assert unconfirmed(TracePrefix(run.entries), explained) == []
+
+
 def test_every_cause_is_tried_here() -> None:
-    tried_apart = {"claim", "lost", "duel", "no admitted leader"}
+    tried_apart = {"claim", "lost", "duel", "no admitted leader", "client down", "narrow links"}
     assert {case.kind for case in (*CASES, *TRANSIENT)} | tried_apart == {*CAUSES}
 
 

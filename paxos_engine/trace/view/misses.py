@@ -9,14 +9,11 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.trace.view.cluster import ClusterView
-from paxos_engine.trace.view.incidents.incident import ABSENCES, Incident, IncidentKind
+from paxos_engine.trace.view.incidents.incident import Incident
+from paxos_engine.trace.view.incidents.kinds import ABSENCES, LOSSY_KINDS, TRAITS, IncidentKind
 from paxos_engine.trace.view.nodeview import NodeView
 
-_PRECEDENCE: Final = (
-    IncidentKind.WIPED, IncidentKind.DOWN, IncidentKind.SPLIT, IncidentKind.CUT,
-    IncidentKind.PAUSED, IncidentKind.BAD_NETWORK, IncidentKind.SILENT,
-)  # fmt: skip
-"""Where incidents overlap, a miss belongs to the kind that comes first here."""
+_LAST_RANK: Final = 1 + max(traits.miss_rank or 0 for traits in TRAITS.values())
 
 
 class Miss(NamedTuple):
@@ -107,9 +104,9 @@ class Holes:
     def _is_cause(self, incident: Incident) -> bool:
         if not incident.can_cost(self._node.name):
             return False
-        if incident.kind is IncidentKind.BAD_NETWORK and self._node.role == "acceptor":
+        if incident.kind in LOSSY_KINDS and self._node.role == "acceptor":
             return self._view.tells_messages  # otherwise it may not have been asked
-        return incident.kind in _PRECEDENCE
+        return incident.traits.miss_rank is not None
 
     def _count_undelivered(self, ranges: list[range]) -> int:
         name = self._node.name
@@ -144,9 +141,9 @@ def first_needed(node: NodeView) -> int:
 
 def _precedence(incident: Incident) -> tuple[int, int]:
     if incident.kind is IncidentKind.PAUSED and incident.is_over:  # its messages have only waited
-        return len(_PRECEDENCE), incident.id
+        return _LAST_RANK, incident.id
     is_wipe = incident.kind is IncidentKind.WIPED  # the last one has taken everything
-    return _PRECEDENCE.index(incident.kind), -incident.id if is_wipe else incident.id
+    return incident.traits.miss_rank or 0, -incident.id if is_wipe else incident.id
 
 
 def _overlapping(ranges: list[range], bounds: range) -> slice:

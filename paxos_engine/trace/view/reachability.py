@@ -13,7 +13,7 @@ from paxos_engine.trace.view.state import Topology
 LOSSY: Final = 0.05
 """The loss rate from which a link counts as bad."""
 
-SLOW: Final = 0.1
+SLOW: Final = 0.03
 """The delay, in seconds, from which a link counts as bad."""
 
 
@@ -99,13 +99,26 @@ class Reachability:
         )
 
 
+def votes_needed(view: Topology) -> int:
+    """Return how many votes choose a value."""
+    return 1 if view.header is None else view.header.quorum[1]
+
+
+def takeover_quorum(view: Topology) -> int:
+    """Return how many acceptors a leader needs for both phases."""
+    return 1 if view.header is None else max(view.header.quorum)
+
+
+def primary_quorum(view: Topology) -> int:
+    """Return how many acceptors a primary needs. In classic mode each value takes both phases."""
+    is_classic = view.header is not None and view.header.mode == "classic"
+    return takeover_quorum(view) if is_classic else votes_needed(view)
+
+
 def required_quorum(view: Topology, leader: NodeView | None) -> int:
-    """Return the quorum size for `leader`: the larger of both, unless phase 1 is behind it."""
-    if view.header is None:
-        return 1
-    phase1, phase2 = view.header.quorum
+    """Return the quorum size for `leader`, or for a leader that is not the primary."""
     may_be_primary = leader is not None and (leader.is_primary or not leader.role_seen)
-    return phase2 if may_be_primary and view.header.mode != "classic" else max(phase1, phase2)
+    return primary_quorum(view) if may_be_primary else takeover_quorum(view)
 
 
 def smallest_quorum(view: Topology) -> int:

@@ -33,6 +33,7 @@ class ClusterState(Topology, Protocol):
     matrix: Matrix
     pending: PendingCommands
     before_trace: int
+    written_off: tuple[str, ...]
 
     @property
     def tells_messages(self) -> bool:

@@ -14,6 +14,9 @@ SENTENCES: Final = {
     "missed on a bad network": (
         "Missed in {span}, while the network was bad from {t} {until}: {counts}."
     ),
+    "missed on narrow links": (
+        "Missed in {span}, while the links were narrow from {t} {until}: {counts}."
+    ),
     "missed earlier": "Missed in earlier incidents: {counts}.",
     "missed otherwise": "Missed for no known cause: {counts}.",
     "perhaps unasked": (

@@ -60,13 +60,14 @@ CAUSES: Final = {
         " enough of them either.",
         "{leader} reaches {count} of {total} acceptors, {needed} needed",
     ),
+    "client down": ("{client} is not running, so it gets no answer.", "{client} is not running"),
     "client alone": ("{client} reaches no leader.", "{client} reaches no leader"),
     "client astray": (
         "{client} reaches only {leaders}, with no route from there to {leader} and back.",
         "{client} does not reach {leader}",
     ),
     "slow disks": (
-        "Slow disks hold up {nodes}: each sync takes {seconds}.",
+        "The disks are slow at {nodes}: a sync takes up to {seconds}.",
         "slow disks, {seconds} for each sync",
     ),
     "lossy": (
@@ -76,6 +77,10 @@ CAUSES: Final = {
     "slow network": (
         "The network delays messages by about {seconds}, and a command needs several in a row.",
         "the network delays messages by about {seconds}",
+    ),
+    "narrow links": (
+        "Each host can send only {rate}, and messages wait in its queue.",
+        "messages queue on links of {rate}",
     ),
     # --- leading -------------------------------------------------------------------------
     "duel": (
@@ -106,6 +111,7 @@ CAUSES: Final = {
 
 SENTENCES: Final = {
     **{kind: full for kind, (full, _) in CAUSES.items()},
+    "whole cause": "The cause: {faults}.",
     "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",
     # --- remedies ------------------------------------------------------------------------
@@ -114,6 +120,7 @@ SENTENCES: Final = {
     "help: write off": "Write {nodes} off: then nothing waits for a snapshot of {nodes}.",
     "help: heal": "Heal the network.",
     "help: calm": "Turn the network faults off.",
+    "help: widen": "Give the links more bandwidth, or submit less.",
     "help: fast disks": "Make the disks fast again.",
     "help: fill gaps": "Fill the gaps now.",
     "help: fail": "Wait until one of them wins, or fail {nodes} so that the other can finish.",

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from paxos_engine import Cluster, StorageError
+from paxos_engine.trace.view.reachability import smallest_quorum, takeover_quorum
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
-from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.picture.status import failed_primary, wiped_text
 from paxos_tui.text import sentence
 
@@ -33,10 +33,23 @@ class NodeHandler(ClusterHandler):
             return
         if cluster.is_failed(node):
             if self._recover(node):
-                self.dialogs.show_status(f"{node} recovers. {availability_text(cluster, node)}")
+                self.dialogs.show_status(f"{node} recovers. {self.availability(node)}")
         else:
             cluster.fail(node)
-            self.dialogs.show_status(f"{node} failed. {availability_text(cluster, node)}")
+            self.dialogs.show_status(f"{node} failed. {self.availability(node)}")
+
+    def availability(self, node: str) -> str:
+        """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
+        cluster = self.cluster
+        if node in cluster.leaders:
+            up = sum(cluster.status(name) == "up" for name in cluster.leaders)
+            return f"{up} of {len(cluster.leaders)} leaders are up."
+        up = sum(cluster.status(name) == "up" for name in cluster.acceptors)
+        count = len(cluster.acceptors)
+        needed = smallest_quorum(self.view)
+        for_takeover = takeover_quorum(self.view)
+        takeover = f" ({for_takeover} for a takeover)" if for_takeover > needed else ""
+        return f"{up} of {count} acceptors are up, {needed} needed{takeover}."
 
     def _refuses(self, node: str) -> bool:
         """Warn and return True unless `node` can fail. A click may have selected a client."""
@@ -152,7 +165,7 @@ class NodeHandler(ClusterHandler):
         cluster.crash(node, kind)
         words = "crashed" if kind == "crash" else "lost power"
         self.dialogs.show_status(
-            f"{node} {words}. Press f to restart it. {availability_text(cluster, node)}"
+            f"{node} {words}. Press f to restart it. {self.availability(node)}"
         )
 
     def _ask_to_wipe(self, cluster: Cluster, node: str) -> None:
@@ -170,7 +183,7 @@ class NodeHandler(ClusterHandler):
                 return
             cluster.wipe(node)
             self.dialogs.show_status(
-                f"{node} is wiped. D gives it a new disk. {availability_text(cluster, node)}"
+                f"{node} is wiped. D gives it a new disk. {self.availability(node)}"
             )
 
         self.dialogs.ask(
@@ -244,16 +257,3 @@ class NodeHandler(ClusterHandler):
         self.dialogs.show_status(
             "Disks are fast again." if slow else "Every sync now takes half a second."
         )
-
-
-def availability_text(cluster: LiveCluster, node: str) -> str:
-    """Describe how many nodes of `node`'s role are up, and for acceptors the quorum size."""
-    if node in cluster.leaders:
-        up = sum(cluster.status(name) == "up" for name in cluster.leaders)
-        return f"{up} of {len(cluster.leaders)} leaders are up."
-    up = sum(cluster.status(name) == "up" for name in cluster.acceptors)
-    count = len(cluster.acceptors)
-    needed = cluster.quorums.phase2
-    phase1 = cluster.quorums.phase1
-    takeover = f" ({phase1} for a takeover)" if phase1 > needed else ""
-    return f"{up} of {count} acceptors are up, {needed} needed{takeover}."

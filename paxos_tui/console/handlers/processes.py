@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from paxos_engine.trace.wording import listed
-from paxos_tui.console.handlers.nodes import NodeHandler, availability_text
+from paxos_tui.console.handlers.nodes import NodeHandler
 
 if TYPE_CHECKING:  # only `attach` may import ZeroMQ
     from paxos_engine.distributed.attach.attached import AttachedCluster
@@ -40,7 +40,7 @@ class ProcessHandler(NodeHandler):
         if self._check_reachable(node):
             self.cluster.crash(node)
             self.dialogs.show_status(
-                f"{node} was killed. Press f to restart it. {availability_text(self.cluster, node)}"
+                f"{node} was killed. Press f to restart it. {self.availability(node)}"
             )
 
     def _check_reachable(self, node: str) -> bool:

@@ -155,24 +155,35 @@ def test_each_kind_of_fault_has_a_mark_but_a_first_start_has_none() -> None:
 def test_a_failover_is_one_outage_with_its_cause() -> None:
     (outage,) = by_second(failover()).outages
     assert (outage.start, outage.end, outage.ending) == (pytest.approx(6.05), 8.51, "answered")
-    assert outage.causes == ["The primary, L2, went down at 6.010 s."]
+    assert outage.causes == ["The primary could not go on: L2 was down."]
     assert outage.marks[-1].text == "L1 leads"
+
+
+STOPPED = "The primary could not go on"
 
 
 @pytest.mark.parametrize(
     ("down", "plan", "cause"),
     [
-        ("A1 A3", {}, "There was no quorum: 1 of 3 acceptors up, 2 needed (A1 and A3 down)."),
-        ("L1 L2", {}, "Every leader was down."),
-        ("C1", {}, "The client C1 was down."),
-        ("A1", {"disk_delay": 0.5}, "Every disk took 0.5 s to sync."),
-        ("", {"groups": [["L2"]]}, "A partition cut off L2 from the other nodes."),
-        ("", {"groups": [["L2"], ["A1"]]}, "A partition cut off L2 and A1 from the other nodes."),
-        ("", {"cuts": [["L2", "L1"]]}, "The link from L2 to L1 was cut."),
-        ("", {"cuts": [["L2", "L1"], ["L1", "L2"]]}, "The link between L1 and L2 was cut."),
-        ("", {"cuts": [["L2", "A1"], ["L2", "A2"]]}, "2 links were cut."),
-        ("A3", {"disk_delays": {"A1": 2, "A2": 0}}, "The disk of A1 took 2 s to sync."),
+        ("A1 A3", {}, "There was no quorum, which takes 2 of 3 acceptors: A1 A3 were down."),
+        ("L1 L2", {}, "No leader could lead: L1 L2 were down."),
+        ("C1", {}, "The client got no reply: C1 was down."),
+        ("A1", {"disk_delay": 0.5}, "A sync took 0.5 s: every disk was slow."),
+        ("", {"groups": [["L2"]]}, f"{STOPPED}: L2 was cut off."),
+        ("", {"groups": [["L2"], ["A1"]]}, f"{STOPPED}: L2 A1 were cut off."),
+        ("", {"cuts": [["L2", "A1"], ["L2", "A2"]]}, f"{STOPPED}: 2 links were cut."),
+        (
+            "A2",
+            {"cuts": [["L2", "A1"], ["A1", "L2"]]},
+            f"{STOPPED}: A2 was down and the link between A1 and L2 was cut.",
+        ),
+        (
+            "A3",
+            {"disk_delays": {"A1": 2, "A2": 0}},
+            "A sync took 2 s: the disk of A1 was slow and A3 was down.",
+        ),
         # A quorum is left that these do not touch.
+        ("", {"cuts": [["L2", "L1"]]}, "Its cause is not known."),
         ("", {"cuts": [["L2", "A1"]]}, "Its cause is not known."),
         ("", {"disk_delays": {"A1": 2}}, "Its cause is not known."),
         ("A1", {}, "Its cause is not known."),
@@ -200,6 +211,13 @@ def test_a_failed_leader_is_blamed_only_if_the_client_asked_it() -> None:
         ["The client asked L2, which was down."],
         ["Its cause is not known."],
     ]
+
+
+def test_a_link_between_leaders_is_blamed_only_if_the_client_asked_the_follower() -> None:
+    run = RunBuilder().leads(0.1, "L2").plan(0.5, cuts=[["L2", "L1"]])
+    run.command(1, 0.5).add(1.3, "C1", ev.Retried("C1", 3, "L1", "no answer"))
+    (outage,) = by_second(run).outages
+    assert outage.causes == ["The client asked L1, which was cut off from the primary."]
 
 
 def test_commands_of_a_crashed_client_stop_waiting() -> None:

@@ -269,7 +269,7 @@ def test_replay_names_each_cause_once_and_says_how_outages_are_ordered(tmp_path:
     assert (
         "The 10 longest outages, in time order:\n\n"
         "No answer for 3 s, from 1.000 to 4.000 s; 1 command waited.\n"
-        "A partition cut off L1 from the other nodes. It ended after the network healed.\n"
+        "The primary could not go on: L1 was cut off. It ended after the network healed.\n"
     ) in text
 
 

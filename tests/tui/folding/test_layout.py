@@ -11,7 +11,7 @@ import pytest
 
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.view.incidents.summary import headlines
+from paxos_engine.trace.view.incidents.headlines import headlines
 from paxos_tui.folding.fold import Fold, IncidentFold
 from paxos_tui.folding.headlines import HeadlineCache
 from paxos_tui.picture.folds import fold_text
@@ -40,7 +40,7 @@ def text(lines):
 
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
-        r"L2 was down for 2.0 s: L1 took over in 0.\d s.* \(typed command\)",
+        r"L2 was down for 2.0 s: L1 took over in 0.\d s.*; 1 typed command inside",
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
@@ -73,6 +73,7 @@ def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
 def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     lines = page(at_end(six_faults()), 20)
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
+    assert "typed" not in text(lines)
 
 
 def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
@@ -83,7 +84,7 @@ def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
         6: methodcaller("fail", "A3"),
     }
     shown = text(page(at_end(loaded_run(8, 5, actions)), 6))
-    assert "A1 was down for 3.0 s\nmeanwhile A2 was down for 1.0 s: no quorum" in shown
+    assert "A1 was down for 3.0 s\nA2 was down for 1.0 s, with A1 down: no quorum" in shown
 
 
 def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
@@ -94,7 +95,7 @@ def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
         7: methodcaller("fail", "A3"),
     }
     shown = text(page(at_end(loaded_run(9, 5, actions)), 6))
-    assert "L1 has been down since then\nmeanwhile L2 was down for 1.0 s: no leader, comm" in shown
+    assert "since then\nL2 was down for 1.0 s, with L1 down: no leader, commands" in shown
 
 
 def test_the_past_does_not_know_how_an_incident_ends():

@@ -25,7 +25,7 @@ SLACK = 0.02
 
 NAMES = r"((?:[AL]\d ?)+)"
 
-OTHER_REMARKS = "no quorum|no leader|found by|a gap"
+OTHER_REMARKS = "(no|for a) (quorum|leader)|found by|a gap"
 """A row with one of these leaves the cause of its misses to its explanation."""
 
 
@@ -152,7 +152,7 @@ def check_record(truth: Truth, view: ClusterView, texts: list[str]) -> None:
         assert has_quorum != any(it.start <= t < (it.end or inf) for it in outages), t
     for outage in outages:
         if outage.longest_wait and outage.first <= view.highest_instance:
-            assert any(outage.kind in text for text in texts)
+            assert any(re.search(outage.kind.replace("no", "(no|for a)"), text) for text in texts)
     for incident in view.incidents:
         if incident not in outages and incident.kind != "takeover":
             faults = truth.faults(incident.state, *incident.nodes[:1])
@@ -191,7 +191,7 @@ def check_effects(truth: Truth, view: ClusterView) -> None:
     for incident in view.incidents:
         waits = (end - max(since, incident.start) for since, end in truth.waits.values())
         assert incident.longest_wait <= max(0, *waits) + SLACK, incident
-        if takeover := incident.takeover:
+        for takeover in filter(None, (effects.takeover for effects in incident.effects)):
             assert (takeover.leader, takeover.t) in truth.takeovers
             assert incident.start <= takeover.t
 
@@ -222,9 +222,9 @@ def test_stated_causes_are_the_injected_faults(seed: int, tmp_path) -> None:
         causes = " ".join(outage.causes)
         faults = [it for it in truth.run.faults if it.touches(outage.start, outage.end)]
         states = {fault.state for fault in faults}
-        assert not re.search("partition|link", causes) or "cut off" in states
+        assert not re.search("cut", causes) or "cut off" in states
         assert "network" not in causes or "bad network" in states
         assert "down" not in causes or states & {"down", "paused"}
         assert "No recorded fault" not in causes or not faults
         if not all(has for t, has in truth.run.quorums if outage.start < t < outage.end):
-            assert re.search("no quorum|Every leader", causes), causes
+            assert re.search("quorum|No leader", causes), causes

@@ -6,7 +6,8 @@ import pytest
 
 from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.ladder.totals import Totals
-from paxos_engine.trace.view.incidents.incident import Incident, IncidentKind, PrimaryChange
+from paxos_engine.trace.view.incidents.incident import Effects, Incident, PrimaryChange
+from paxos_engine.trace.view.incidents.kinds import Condition, IncidentKind
 from paxos_tui.folding.fold import Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import lay_out_overview
 from paxos_tui.picture.folds import draw_fold, fold_label
@@ -66,6 +67,14 @@ def test_a_fold_says_as_much_as_fits(width, totals, label):
     assert text_of(fold_label(Summary(seconds=7.6, rows=300, **totals), room)) == label
 
 
+def test_a_short_sentence_has_the_whole_cause_of_an_effect_or_neither():
+    partners = (Condition(IncidentKind.DOWN, ("A1",)), Condition(IncidentKind.SLOW_DISK))
+    texts = {text_of(sentence(width, 5.0, partners)) for width in range(30, 130)}
+    for text in texts:
+        assert ("with A1 down and every disk slow: " in text) == ("5.0" in text or "over" in text)
+    assert "L2 was down for 6.0 s …" in texts
+
+
 def test_only_a_long_wait_is_loud():
     label = fold_label(Summary(60, 300, **CHOSEN, lost=9, longest_wait=56.5), 100)
     assert [part for part in label if part.paint != "dim"] == [("longest wait 56.5 s", "fault")]
@@ -79,11 +88,12 @@ def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
     assert "commands wait for 65.0 s" in text_of(fold_label(still_stuck, 100))
 
 
-def sentence(width, seconds_waited):
+def sentence(width, seconds_waited, partners=()):
     row = Row(1, 2.0, "fails", FaultState())
-    incident = Incident(1, IncidentKind.DOWN, ("L2",), "", 1, 2.0, 1, end_seq=9, end=8.0)
-    takeover = PrimaryChange("L1", 5, 2.5, 0.5)
-    incident = incident._replace(takeover=takeover, takeover_count=1, longest_wait=seconds_waited)
+    effects = Effects(partners, longest_wait=seconds_waited)
+    effects = effects.with_takeover(PrimaryChange("L1", 5, 2.5, 0.5))
+    incident = Incident(1, Condition(IncidentKind.DOWN, ("L2",)), 1, 2.0, 1, end_seq=9, end=8.0)
+    incident = incident.with_effects(effects)
     fold = IncidentFold(row, row, row, incidents=[incident], incident_count=1, command_count=1)
     return incident_label(fold, width)
 
@@ -91,11 +101,11 @@ def sentence(width, seconds_waited):
 @pytest.mark.parametrize(
     ("width", "seconds_waited", "ending"),
     [
-        (90, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s (typed command)"),
-        (72, 0.5, "L1 took over in 0.5 s, wait 0.5 s (typed command)"),
-        (64, 0.5, "L1 took over in 0.5 s, wait 0.5 s (typed)"),
-        (56, 0.5, "L1 took over in 0.5 s (typed) …"),
-        (56, 5.0, "wait 5.0 s (typed) …"),
+        (94, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s; 1 typed command inside"),
+        (82, 0.5, "L1 took over in 0.5 s, wait 0.5 s; 1 typed command inside"),
+        (74, 0.5, "L1 took over in 0.5 s, wait 0.5 s; 1 typed inside"),
+        (64, 0.5, "L1 took over in 0.5 s; 1 typed inside …"),
+        (56, 5.0, "wait 5.0 s; 1 typed inside …"),
     ],
 )
 def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_waited, ending):
@@ -103,8 +113,8 @@ def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_w
 
 
 def test_only_a_long_wait_is_as_loud_as_its_fault():
-    assert ("commands waited 5.0 s", "fault") in sentence(90, 5.0)
-    assert ("commands waited 0.5 s", "fault") not in sentence(90, 0.5)
+    assert ("commands waited 5.0 s", "fault") in sentence(94, 5.0)
+    assert ("commands waited 0.5 s", "fault") not in sentence(94, 0.5)
 
 
 def test_a_fold_over_missing_events_gives_no_figures():

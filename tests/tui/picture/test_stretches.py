@@ -133,7 +133,7 @@ def test_a_lost_quorum_has_a_row() -> None:
     view = view_of(loaded_run(4, 10, actions))
     assert stretch_texts(view, rows=2)[0].endswith("1 outage")
     texts = stretch_texts(view)
-    assert re.fullmatch("#12… .* 10 chosen under 1.L2 no quorum for 1.0 s", texts[1])
+    assert re.fullmatch("#12… .* 10 chosen under 1.L2 waited 1.0 s for a quorum", texts[1])
 
 
 def test_a_vote_for_another_value_is_not_missed() -> None:

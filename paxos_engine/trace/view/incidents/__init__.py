@@ -1,1 +1,39 @@
-"""The record of incidents: what went wrong in a run, for how long, and what followed."""
+"""Incidents: the faults and outages of a run, and what each has caused.
+
+**In** go the events of a run, after the view has applied them. **Out** comes `IncidentRecord`. The
+log, the table, the chart, the status line and the explanations take their causes from it alone.
+
+    conditions.py   What is wrong at this moment? Each `Condition` lasts as one `Incident`.
+    causes.py       Which of those faults hold commands up, and how? Each answer is a `Cause`.
+    holdups.py      Which causes were in force while this command waited? Each gets a `Share`.
+    record.py       Asks the first two after each fault and twice a second, and the third after
+                    each answer. It stores the answers as the `Effects` of incidents.
+    kinds.py        The words and traits of each kind of fault, in one row.
+    summary.py      Words an incident and its effects. `headlines.py` joins those of one moment.
+
+**The cause of a wait or a lost quorum is a smallest set of the faults in force that alone would
+have had this effect.** To find it, `causes.py` repairs the faults in thought, the newest first. It
+keeps a repair if the effect remains.
+
+These always hold:
+
+1. No fault of a cause is spare: without any one of them, the effect would not have begun. Of
+   several such sets, the older faults are taken.
+2. A cause is stored whole. Its effects lie with its newest fault, and name the others as
+   `partners`. So nothing can word an effect next to a part of its cause.
+3. Each second of a wait goes to at most one cause, and none to a cause that began later.
+4. A node that is not seen counts as working, so missing events are never a cause.
+
+An example, with five acceptors and L2 as the primary:
+
+    0 s  A1 fails    Nothing is held up, so there is no cause.
+    2 s  L2 fails    The primary cannot lead. Without A1's fault it still cannot: the cause is {L2}.
+    2.4  L1 leads    L2's incident gets the takeover, and the waits of up to 0.4 s.
+    5 s  A2 fails    Three acceptors are left, so there is no cause.
+    8 s  A3 fails    No leader reaches a quorum. With L2 back, none would either. With A3, A2 or A1
+                     back, one would. So the cause is {A1, A2, A3}, and A3's incident gets it.
+    9 s  A4 fails    With A4 back, there would still be no quorum. The cause stays.
+
+The log then says of A3: "A3 was down for 6.0 s, with A1 A2 down: no quorum, commands waited 6.1 s".
+`tests/trace/causes/` judges such sentences by running again without the faults that they name.
+"""

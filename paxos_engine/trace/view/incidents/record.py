@@ -1,25 +1,34 @@
-"""`IncidentRecord`: follows the incidents of a run, and credits each with its consequences."""
+"""`IncidentRecord`: follows the incidents of a run, and credits each cause with its effects."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from math import inf
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
+from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.milestones import DOWN_OR_UP
-from paxos_engine.trace.view.incidents.conditions import Diagnosis
-from paxos_engine.trace.view.incidents.incident import (
+from paxos_engine.trace.pending import PendingCommand
+from paxos_engine.trace.view.incidents.causes import Cause, Diagnosis, Mechanism
+from paxos_engine.trace.view.incidents.conditions import find_conditions
+from paxos_engine.trace.view.incidents.holdups import (
+    AFTERMATH_SECONDS,
+    Fault,
+    Holdup,
+    Holdups,
+)
+from paxos_engine.trace.view.incidents.incident import MAX_CAUSES, Effects, Incident, PrimaryChange
+from paxos_engine.trace.view.incidents.kinds import (
     ABSENCES,
+    LOSSY_KINDS,
     NODE_FAULTS,
     OUTAGES,
     Condition,
-    Incident,
     IncidentKind,
-    PrimaryChange,
 )
 from paxos_engine.trace.view.incidents.progress import SAMPLE_SECONDS, RecentProgress, is_standstill
+from paxos_engine.trace.view.reachability import votes_needed
 from paxos_engine.trace.view.state import ClusterState
 
 INCIDENT_EVENTS: Final[frozenset[type[ev.Event]]] = frozenset((
@@ -34,8 +43,11 @@ MAX_INCIDENTS: Final = 1_000
 MIN_SILENT_INSTANCES: Final = 12
 """A node that misses fewer in a row, without a known fault, may just be unlucky."""
 
-AFTERMATH_SECONDS: Final = 2.0
-"""How long after an incident a takeover still counts as its consequence."""
+LONG_QUEUE_SECONDS: Final = 0.1
+"""A command crosses several links, so such queues add up to a wait that is told."""
+
+MIN_CREDITED_WAIT: Final = 0.05
+"""Shorter waits are never told, and most commands of a load have one."""
 
 
 class DroppedIncidents(NamedTuple):
@@ -66,13 +78,12 @@ class IncidentRecord:
         self.takeover_seq: int | None = None  # of its takeover; None once it has stepped down
         self.has_unsafe_restart = False  # a node came back without all that it had synced
         self.progress = RecentProgress()
+        self.holdups = Holdups()
         self.sample_due = 0.0
         self.latest_entry: ev.Entry | None = None
         self._incidents: dict[int, Incident] = {}  # by id
-        self._current: dict[Condition, int] = {}
-        # Until when recent incidents, by id, kept commands from being answered, or delayed them.
-        self._blocked_until: dict[int, float] = {}
-        self._slowed_until: dict[int, float] = {}
+        self._current: dict[Condition, int] = {}  # oldest first
+        self._long_queues_until = 0.0
         self._crash_seqs: dict[str, int] = {}  # a client's earlier commands wait no longer
 
     def copy(self) -> IncidentRecord:
@@ -81,8 +92,6 @@ class IncidentRecord:
         copy_attributes(clone, self)
         clone._incidents = self._incidents.copy()
         clone._current = self._current.copy()
-        clone._blocked_until = self._blocked_until.copy()
-        clone._slowed_until = self._slowed_until.copy()
         clone._crash_seqs = self._crash_seqs.copy()
         return clone
 
@@ -103,42 +112,30 @@ class IncidentRecord:
         """Return the incidents that touch the instances from `first` to `last`."""
         return [it for it in self if first <= it.last and it.first <= last and it.first <= it.last]
 
-    def obstacles(self, since: float = inf) -> list[Incident]:
-        """Return the incidents that hold up commands now, or have done so lately after `since`.
-
-        Those that only delay commands count if none has blocked them.
-        """
-        for ends in (self._blocked_until, self._slowed_until):
-            if found := [self._incidents[key] for key, until in ends.items() if until >= since]:
-                return found
-        return []
-
     # --- updates -------------------------------------------------------------------------
 
     def sample(self, entry: ev.Entry, view: ClusterState) -> None:
         """Note what the passing of time shows, before an entry from `sample_due` on is applied."""
         before = self.latest_entry
         if before is not None and is_standstill(view, before, entry):
-            key = self._begin(Condition(IncidentKind.STANDSTILL), before, view)
-            self._end(key, entry, view)
-            self._blocked_until[key] = entry.t
+            self._note_standstill(before, entry, view)
         self.progress = self.progress.with_sample(view)
         self.sample_due = entry.t + SAMPLE_SECONDS
         self._review(entry, view)
-        waiting_since = self._waiting_since(view)
-        if waiting_since < entry.t and type(entry.event) is not ev.Skipped:
-            self.note_wait(waiting_since, entry.t)
-        horizon = min(waiting_since, entry.t - AFTERMATH_SECONDS)
-        for ends in (self._blocked_until, self._slowed_until):
-            for key in [key for key, until in ends.items() if until < horizon]:
-                del ends[key]
+        horizon = entry.t - AFTERMATH_SECONDS
+        if oldest := self._oldest_waiting(view):
+            horizon = min(horizon, oldest.since)
+            if type(entry.event) is not ev.Skipped:
+                self.note_wait(oldest.since, entry.t, client=oldest.node)
+        self.holdups = self.holdups.since(horizon)
 
     def apply(self, entry: ev.Entry, view: ClusterState) -> None:
         """Follow one of `INCIDENT_EVENTS`, which the view has applied."""
         if entry.node == self.primary and isinstance(entry.event, ev.Yielded | ev.Restarted):
             self.takeover_seq = None
         match entry.event:
-            case ev.BecamePrimary():
+            case ev.BecamePrimary(number) if not _is_outbid(number, view):
+                self._note_gap(entry, view)
                 if self.primary not in ("", entry.node):
                     self._note_takeover(entry, view)
                 if self.primary != entry.node or self.takeover_seq is None:
@@ -152,78 +149,140 @@ class IncidentRecord:
                 self.primary = ""
         self._review(entry, view)
 
-    def note_wait(self, since: float, now: float, instance: int = 0) -> None:
-        """Credit a command's wait to the incidents that have held it up, and to its instance."""
-        if not (self._blocked_until or self._slowed_until):
+    def note_wait(self, since: float, now: float, instance: int = 0, client: str = "") -> None:
+        """Credit a command's wait to the causes that have held it up, and to its instance."""
+        if not self.holdups.recent or now - since < MIN_CREDITED_WAIT:
             return
-        for incident in self.obstacles(since):
-            until = self._blocked_until.get(incident.id, inf)
-            # Once it stopped blocking and another went on, the rest of the wait is the other's.
-            end = until if self._is_superseded(incident, since) else now
-            seconds = end - max(since, incident.start)
-            credited = incident.with_wait(seconds, instance)
-            if credited is not incident:
-                self._store(credited)
+        outage_starts: dict[int, float] = {}
+        for share in self.holdups.shares(since, now, client):
+            self._credit_wait(share.faults, share.start, share.end, instance)
+            outage_ids = {it.outage_id for it in share.holdups if it.outage_id is not None}
+            for key in outage_ids & self._incidents.keys():
+                start = outage_starts.setdefault(key, share.start)  # it outlasts a change of cause
+                outage = Fault(key, self._incidents[key].condition)
+                self._credit_wait([outage], start, share.end, instance)
 
-    def _is_superseded(self, incident: Incident, since: float) -> bool:
-        """Return whether an incident stopped blocking after `since`, while another went on."""
-        until = self._blocked_until.get(incident.id, inf)
-        if not since <= until < inf:
-            return False
-        ends = reversed(self._blocked_until.items())
-        others = (self._incidents[key] for key, end in ends if end > until)
-        if incident.lost_leaders or incident.kind is IncidentKind.NO_LEADER:
-            # The old primary blocks until the takeover, which is still part of the same outage.
-            return any(not other.lost_leaders or other.start >= until for other in others)
-        return any(others)
+    def note_delay(self, entry: ev.Entry, event: ev.Delayed | ev.Lost, view: ClusterState) -> None:
+        """Note whether a message has waited long for a narrow link, or found its queue full."""
+        if isinstance(event, ev.Lost):
+            is_long = event.reason == ev.QUEUE_FULL
+        else:
+            is_long = event.by == ev.QUEUED and event.seconds >= LONG_QUEUE_SECONDS
+        if is_long:
+            was_long = entry.t < self._long_queues_until
+            self._long_queues_until = entry.t + AFTERMATH_SECONDS
+            if not was_long:
+                self._review(entry, view)
 
-    def _waiting_since(self, view: ClusterState) -> float:
+    def _credit_wait(
+        self, faults: Sequence[Fault], start: float, end: float, instance: int
+    ) -> None:
+        newest = self._incidents.get(faults[-1].incident_id)
+        if newest is None:
+            return
+        seconds = end - max(start, newest.start)
+        self._credit(faults, lambda effects: effects.with_wait(seconds, instance))
+        for incident in self._members(faults):
+            if seconds > incident.longest_wait:
+                self._store(incident._replace(longest_wait=seconds))
+
+    def _credit(self, faults: Sequence[Fault], change: Callable[[Effects], Effects]) -> None:
+        """Change the effects of a cause, which lie with its newest fault."""
+        *partners, newest = faults
+        assert all(it.incident_id < newest.incident_id for it in partners), "oldest first"
+        if incident := self._incidents.get(newest.incident_id):
+            before = incident.effects_with(tuple(it.condition for it in partners))
+            if (after := change(before)) != before:
+                self._store(incident.with_effects(after))
+
+    def _members(self, faults: Sequence[Fault]) -> list[Incident]:
+        """Return the incidents of a cause, as far as they are kept."""
+        return [self._incidents[key] for key, _ in faults if key in self._incidents]
+
+    def _oldest_waiting(self, view: ClusterState) -> PendingCommand | None:
         waiting = (it for it in view.pending.values() if it.seq > self._crash_seqs.get(it.node, -1))
-        return next((command.since for command in waiting), inf)
+        return next(waiting, None)
+
+    def _note_standstill(self, before: ev.Entry, after: ev.Entry, view: ClusterState) -> None:
+        condition = Condition(IncidentKind.STANDSTILL)
+        fault = Fault(self._begin(condition, before, view), condition)
+        self._end(fault.incident_id, after, view)
+        cause = Cause(Mechanism.STANDSTILL, (condition,))
+        self.holdups = self.holdups.including(Holdup(cause, (fault,), before.t, after.t))
 
     def _note_takeover(self, entry: ev.Entry, view: ClusterState) -> None:
-        recent = self.obstacles(entry.t - AFTERMATH_SECONDS)
-        direct = [it for it in recent if it.kind in ABSENCES and self.primary in it.nodes]
-        indirect = [it for it in recent if it.lost_quorum or it.kind not in NODE_FAULTS | OUTAGES]
-        if direct or indirect:
-            cause = max(direct or indirect, key=lambda it: it.id)
+        seconds = None
+        if holdup := self.holdups.takeover_cause(entry.t):
+            faults = holdup.faults
+            is_direct = holdup.cause.mechanism is Mechanism.LOST_PRIMARY and not holdup.is_sequel
+            if is_direct and not any(it.is_partial for it in self._members(faults)):
+                seconds = entry.t - holdup.start
         else:
-            key = self._begin(Condition(IncidentKind.TAKEOVER, (self.primary,)), entry, view)
+            condition = Condition(IncidentKind.TAKEOVER, (self.primary,))
+            key = self._begin(condition, entry, view)
             self._end(key, entry, view)
-            cause = self._incidents[key]
-        seconds = entry.t - cause.start if direct and not cause.is_partial else None
-        takeover = cause.takeover or PrimaryChange(entry.node, entry.seq, entry.t, seconds)
-        self._store(cause._replace(takeover=takeover, takeover_count=cause.takeover_count + 1))
+            faults = (Fault(key, condition),)
+        takeover = PrimaryChange(entry.node, entry.seq, entry.t, seconds)
+        self._credit(faults, lambda effects: effects.with_takeover(takeover))
+
+    def _note_gap(self, entry: ev.Entry, view: ClusterState) -> None:
+        """Credit a gap that a new primary meets to the block in which it was proposed."""
+        stopped = self.holdups.takeover_cause(entry.t)
+        earlier = stopped and self.holdups.block_before(stopped)
+        if stopped is None or earlier is None:
+            return
+        block = self._incidents.get(earlier.faults[-1].incident_id)
+        if block is None or not block.is_over or view.matrix.complete_from > block.first:
+            return
+        overtaken = range(block.first, min(block.last + 1, view.matrix.highest_chosen))
+        if gap := next(
+            (at for at in overtaken if not view.matrix.coverage.chosen.count(at, at)), 0
+        ):
+            self._credit((*earlier.faults, *stopped.faults), lambda it: it._replace(gap=gap))
 
     def _review(self, entry: ev.Entry, view: ClusterState) -> None:
-        """Begin and end incidents, so that the current ones are the conditions of `view`."""
+        """Begin and end incidents and holdups, so that the current ones are those of `view`."""
         if view.header is None:
             return
         if not self.primary:  # its takeover may be among missing events
             self.primary = next((node.name for node in view.leaders if node.leads), "")
-        diagnosis = Diagnosis(view, self.primary)
-        conditions = list(diagnosis.conditions(self._current))
+        self._credit_outages(entry.t)
+        conditions = list(find_conditions(view, self._current))
         conditions += self._silences(view, conditions)
+        lasting = [it for it in self._current if it in conditions]
+        oldest_first = list(dict.fromkeys([*lasting, *conditions]))
+        diagnosis = Diagnosis(view, oldest_first, self.primary)
+        causes = diagnosis.causes(has_long_queues=entry.t < self._long_queues_until)
+        conditions += [cause.outage for cause in causes if cause.outage]
         for condition in [it for it in self._current if it not in conditions]:
             self._end(self._current.pop(condition), entry, view)
+        first_new_id = self.version
         for condition in conditions:
             if condition not in self._current:
                 self._current[condition] = self._begin(condition, entry, view)
-        for ends in (self._blocked_until, self._slowed_until):
-            ends.update({key: entry.t for key, until in ends.items() if until == inf})
-        for condition, key in self._current.items():
-            if diagnosis.blocks(condition):
-                self._blocked_until[key] = inf
-            elif diagnosis.slows(condition):
-                self._slowed_until[key] = inf
-            if diagnosis.costs_quorum(condition) and not self._incidents[key].lost_quorum:
-                self._store(self._incidents[key]._replace(lost_quorum=True))
-            if diagnosis.costs_leaders(condition) and not self._incidents[key].lost_leaders:
-                self._store(self._incidents[key]._replace(lost_leaders=True))
+        self.holdups = self.holdups.reviewed(causes, self._current, entry.t, first_new_id)
+        self._credit_outages(entry.t)
+
+    def _credit_outages(self, now: float) -> None:
+        """Tie each present outage to its cause."""
+        for holdup in self.holdups.current:
+            if holdup.outage_id is None:
+                continue
+            outage = self._incidents[holdup.outage_id]
+            cause = tuple(fault.condition for fault in holdup.faults)
+            if cause in outage.causes[-1:] or not holdup.has_counted(now):
+                continue
+            self._store(outage._replace(causes=(*outage.causes[: MAX_CAUSES - 1], cause)))
+            if outage.kind is IncidentKind.NO_LEADER:
+                self._credit(holdup.faults, lambda effects: effects._replace(lost_leaders=True))
+                continue
+            self._credit(holdup.faults, lambda effects: effects._replace(lost_quorum=True))
+            for incident in self._members(holdup.faults):
+                self._store(incident._replace(lost_quorum=True))
 
     def _silences(self, view: ClusterState, faults: list[Condition]) -> list[Condition]:
         """Return a condition for each node that takes no part, though no fault can be to blame."""
-        if view.fault_rules.has_adversary or view.fault_rules.cuts:
+        if view.fault_rules.cuts or any(fault.kind in LOSSY_KINDS for fault in faults):
             return []
         excused = {name for fault in faults for name in fault.nodes}
         last_due = view.matrix.highest_chosen - MIN_SILENT_INSTANCES
@@ -241,7 +300,7 @@ class IncidentRecord:
         """Add an incident, and return its id."""
         incident = Incident(
             self.version,
-            *condition,
+            condition,
             seq=entry.seq,
             start=entry.t,
             first=self._first_instance(condition, entry, view),
@@ -254,6 +313,10 @@ class IncidentRecord:
 
     def _end(self, key: int, entry: ev.Entry, view: ClusterState) -> None:
         incident = self._incidents[key]
+        if incident.kind in OUTAGES and not incident.causes:  # it lay between two repairs
+            del self._incidents[key]
+            self.version += 1
+            return
         last = view.matrix.highest
         if incident.kind in OUTAGES and view.pending:  # they wait for the next instance
             last = max(last, incident.first)
@@ -275,8 +338,6 @@ class IncidentRecord:
         if oldest := next((incident for incident in self if incident.is_over), None):
             self.dropped = self.dropped.including(oldest)
             del self._incidents[oldest.id]
-            self._blocked_until.pop(oldest.id, None)
-            self._slowed_until.pop(oldest.id, None)
 
     def _first_instance(self, condition: Condition, entry: ev.Entry, view: ClusterState) -> int:
         """Return the first instance that an incident can affect if it begins now."""
@@ -302,6 +363,12 @@ class IncidentRecord:
         start = max(not_missed + 1, lacking.run_start(first - 1))
         unasked = view.matrix.coverage.unasked[name]
         return next((at for at in range(start, first) if at not in unasked), first)
+
+
+def _is_outbid(number: ProposalNumber, view: ClusterState) -> bool:
+    """Return whether too few acceptors are left to vote under `number`, as after late promises."""
+    willing = [node for node in view.acceptors if node.number is None or node.number <= number]
+    return len(willing) < votes_needed(view)
 
 
 def _next_undecided(view: ClusterState) -> int:

@@ -3,73 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
 
-from paxos_engine.trace.view.incidents.incident import (
-    ABSENCES,
-    BARRIERS,
-    OUTAGES,
-    Incident,
-    IncidentKind,
-)
-
-TOGETHER_SECONDS: Final = 1.5
-"""Faults of several nodes count as one if they begin and end this close to each other."""
-
-MIN_NOTABLE_WAIT: Final = 0.25
-
-
-def headlines(incidents: Iterable[Incident]) -> list[Incident]:
-    """Return the incidents as a person would count them. Outages are left to their causes."""
-    found: list[Incident] = []
-    for incident in incidents:
-        if incident.kind in OUTAGES:
-            continue
-        if found and _belong_together(found[-1], incident):
-            found[-1] = _joined(found[-1], incident)
-        else:
-            found.append(incident)
-    return found
-
-
-def _belong_together(earlier: Incident, later: Incident) -> bool:
-    if earlier.kind is not later.kind or earlier.kind not in ABSENCES:
-        return False
-    if earlier.kind in BARRIERS:  # the same links may cut other nodes off after a takeover
-        is_same_cut = earlier.kind is IncidentKind.CUT and earlier.detail == later.detail
-        return is_same_cut and earlier.end_seq == later.seq
-    if later.start - earlier.start > TOGETHER_SECONDS:
-        return False
-    if earlier.end is None or later.end is None:
-        return earlier.end == later.end
-    return later.start <= earlier.end and abs(later.end - earlier.end) <= TOGETHER_SECONDS
-
-
-def _joined(earlier: Incident, later: Incident) -> Incident:
-    last_to_end = max(earlier, later, key=lambda it: (not it.is_over, it.end_seq or 0))
-    return earlier._replace(
-        nodes=tuple(sorted({*earlier.nodes, *later.nodes}, key=_column_order)),
-        first=min(earlier.first, later.first),
-        end_seq=last_to_end.end_seq,
-        end=last_to_end.end,
-        last=last_to_end.last,
-        is_partial=earlier.is_partial or later.is_partial,
-        lost_quorum=earlier.lost_quorum or later.lost_quorum,
-        lost_leaders=earlier.lost_leaders or later.lost_leaders,
-        takeover=earlier.takeover or later.takeover,
-        takeover_count=earlier.takeover_count + later.takeover_count,
-        longest_wait=max(earlier.longest_wait, later.longest_wait),
-    )
-
-
-def _column_order(name: str) -> tuple[bool, int, str]:
-    """Sort leaders before acceptors, and A2 before A10."""
-    return name.startswith("A"), len(name), name
+from paxos_engine.trace.view.incidents.headlines import column_order
+from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
+from paxos_engine.trace.view.incidents.kinds import NODE_FAULTS, TRAITS, Condition, IncidentKind
+from paxos_engine.trace.wording import listed
 
 
 def describe(incident: Incident) -> str:
     """Return a clause such as "A1 A2 were down for 9.0 s", or "A5 is down" while it lasts."""
-    clause = state_clause(incident, is_past=incident.is_over)
+    clause = state_clause(incident.condition, is_past=incident.is_over)
     if incident.end is None or incident.kind is IncidentKind.TAKEOVER:
         return clause
     at_least = "at least " if incident.is_partial else ""
@@ -83,62 +26,100 @@ def describe_since(incident: Incident) -> str:
     """Return a clause such as "A5 has been down since then", for an incident that lasts."""
     if incident.kind is IncidentKind.WIPED:
         verb = "are" if len(incident.nodes) > 1 else "is"
-        return f"{state_clause(incident)} and {verb} still out"
-    clause = _clause(incident, "has been", "have been")
+        return f"{state_clause(incident.condition)} and {verb} still out"
+    clause = _clause(incident.condition, "has been", "have been")
     return f"{clause.replace('been not seen', 'not been seen')} since then"
 
 
-def state_clause(incident: Incident, *, is_past: bool = True) -> str:
+def state_clause(condition: Condition, *, is_past: bool = True) -> str:
     """Return a clause such as "A1 A2 were down"."""
-    return _clause(incident, "was", "were") if is_past else _clause(incident, "is", "are")
+    return _clause(condition, "was", "were") if is_past else _clause(condition, "is", "are")
 
 
-def _clause(incident: Incident, singular: str, plural: str) -> str:
-    who = " ".join(incident.nodes)
-    verb = plural if len(incident.nodes) > 1 else singular
-    match incident.kind:
-        case IncidentKind.CUT:
-            is_one_link = incident.detail.startswith("the link")
-            clause = f"{incident.detail} {singular if is_one_link else plural} cut"
-        case IncidentKind.BAD_NETWORK:
-            profile = "unreliable" if incident.detail in ("custom", "unknown") else incident.detail
-            network = f"the network to {who}" if who else "the network"
-            clause = f"{network} {singular} {profile}"
-        case IncidentKind.SLOW_DISK:
-            disks = "the disks" if len(incident.nodes) > 1 else "the disk"
-            clause = f"{disks} of {who} {verb} slow" if who else f"every disk {singular} slow"
-        case IncidentKind.NO_QUORUM | IncidentKind.NO_LEADER:
-            clause = f"there {singular} {incident.kind}"
-        case IncidentKind.STANDSTILL:
-            clause = "the whole cluster stood still"
-        case IncidentKind.TAKEOVER:
-            clause = f"{who} lost the lead"
-        case _:
-            clause = f"{who} {verb} {incident.state}"
-    return clause
+def describe_cause(faults: Iterable[Condition], *, is_past: bool = True) -> str:
+    """Return a clause such as "A1 A2 were down and the network was lossy"."""
+    return listed([state_clause(fault, is_past=is_past) for fault in _grouped(faults)])
 
 
-def consequences(incident: Incident) -> list[str]:
-    """Return a phrase for each thing that followed from an incident."""
-    phrases = cluster_effects(incident)
-    if incident.longest_wait >= MIN_NOTABLE_WAIT:
-        phrases.append(describe_wait(incident))
+def name_cause(faults: Iterable[Condition]) -> str:
+    """Return words such as "A1 A2 down and the network lossy", which may follow "with"."""
+    return listed([_clause(fault, "", "") for fault in _grouped(faults)])
+
+
+def _grouped(faults: Iterable[Condition]) -> list[Condition]:
+    """Return the faults, with one for all nodes that are away in the same way."""
+    groups: dict[Condition, list[str]] = {}
+    for fault in faults:
+        key = Condition(fault.kind) if fault.kind in NODE_FAULTS else fault
+        groups.setdefault(key, []).extend(fault.nodes)
+    return [
+        key._replace(nodes=tuple(sorted(nodes, key=column_order))) for key, nodes in groups.items()
+    ]
+
+
+def _clause(condition: Condition, singular: str, plural: str) -> str:
+    traits = TRAITS[condition.kind]
+    subject = traits.subject(condition)
+    verb = plural if subject.is_plural else singular
+    predicate = traits.predicate.format(detail=condition.detail)
+    if traits.has_verb or not verb:
+        return f"{subject.text} {predicate}"
+    return f"{subject.text} {verb} {predicate}"
+
+
+def tell(incident: Incident) -> str:
+    """Return all about an incident, as in "A3 was down for 6.0 s, with A1 A2 down: no quorum"."""
+    text = describe(incident)
+    if incident.causes:
+        text += f", with {' and then with '.join(map(name_cause, incident.causes))}"
+    for position, effects in enumerate(told_effects(incident)):
+        text += f"{_lead_in(effects, is_first=not position)}{', '.join(consequences(effects))}"
+    return text
+
+
+def told_effects(incident: Incident) -> list[Effects]:
+    """Return the effects that are worth telling, the smallest cause first. One keeps its wait."""
+    longest = max(incident.effects, key=lambda it: it.longest_wait, default=None)
+    effects = (it if it is longest else it._replace(longest_wait=0.0) for it in incident.effects)
+    return sorted((it for it in effects if it.is_notable), key=lambda it: len(it.partners))
+
+
+def name_partners(effects: Effects) -> str:
+    """Return the rest of a cause, as in "with A1 A2 down"; empty if it is a single fault."""
+    if not effects.partners:
+        return ""
+    return f"with {name_cause(effects.partners)}{' before' if effects.gap else ''}"
+
+
+def _lead_in(effects: Effects, *, is_first: bool) -> str:
+    if partners := name_partners(effects):
+        return f"{',' if is_first else ';'} {partners}: "
+    return ": " if is_first else ", "
+
+
+def consequences(effects: Effects) -> list[str]:
+    """Return a phrase for each thing that followed from a cause."""
+    phrases = cluster_effects(effects)
+    if effects.longest_wait >= MIN_NOTABLE_WAIT:
+        phrases.append(describe_wait(effects))
     return phrases
 
 
-def describe_wait(incident: Incident) -> str:
-    """Return a phrase for the longest wait that an incident has caused."""
-    return f"commands waited {format_seconds(incident.longest_wait)}"
+def describe_wait(effects: Effects) -> str:
+    """Return a phrase for the longest wait that a cause has led to."""
+    return f"commands waited {format_seconds(effects.longest_wait)}"
 
 
-def cluster_effects(incident: Incident) -> list[str]:
-    """Return a phrase for each outage and takeover that followed from an incident."""
-    phrases = ["no quorum"] if incident.lost_quorum else []
-    if incident.lost_leaders:
+def cluster_effects(effects: Effects) -> list[str]:
+    """Return a phrase for each outage, gap and takeover that followed from a cause."""
+    phrases = ["no quorum"] if effects.lost_quorum else []
+    if effects.lost_leaders:
         phrases.append("no leader")
-    if incident.takeover_count > 1:
-        phrases.append(f"{incident.takeover_count:,} takeovers")
-    elif takeover := incident.takeover:
+    if effects.gap:
+        phrases.append(f"a gap at #{effects.gap}")
+    if effects.takeover_count > 1:
+        phrases.append(f"{effects.takeover_count:,} takeovers")
+    elif takeover := effects.takeover:
         delay = "" if takeover.seconds is None else f" in {format_seconds(takeover.seconds)}"
         phrases.append(f"{takeover.leader} took over{delay}")
     return phrases
