@@ -1,0 +1,1 @@
+"""Judges the causes that the console states, by running again without them."""

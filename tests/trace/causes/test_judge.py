@@ -1,0 +1,43 @@
+"""Each stated cause is a smallest set of faults, and each costly fault is in some cause."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.trace.causes.claims import Claim, named
+from tests.trace.causes.experiments import draw
+from tests.trace.causes.judge import holds, objections
+
+QUICK = (1, 4)
+SLOW = range(12)
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        *QUICK,
+        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW if seed not in QUICK),
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(SLOW.stop, 200)),
+    ],
+)
+def test_causes_survive_a_run_without_them(seed: int) -> None:
+    found, claim_count = objections(seed)
+    assert not found, "\n".join(found)
+    assert claim_count or seed not in QUICK
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "effect", "is_true"),
+    [
+        ("L1 L2 down", "outage", True),
+        ("L1 down", "outage", False),
+        ("L1 L2 down and every disk slow", "outage", False),
+        ("the network jittery", "wait", False),
+    ],
+)
+def test_the_judge_refuses_too_few_faults_and_too_many(text, effect, is_true) -> None:
+    _, faults = draw(4)
+    claim = Claim(named(text, faults), effect)
+    assert claim.cause
+    assert holds(4, claim) == is_true
