@@ -1,1 +1,44 @@
-"""Folds the rows of a load in the message log, so that the whole run fits on the screen."""
+"""Folds the rows of a load in the message log, so that the whole run fits on the screen.
+
+**In** go the rows of the ladder, and the record of incidents (`trace/view/incidents/`). **Out**
+come the lines of the message log for a given height. `timeline/log.py` owns the selection and the
+filter, and the widget only paints.
+
+    outline.py      Keeps each row that is no load, and the first row of each run of load.
+                    `notable_commands.py` says what is load, and `importance.py` ranks the rest.
+    headlines.py    Reads the incidents that get a line each.
+    layout.py       Divides the outline where an incident begins, and gives the parts their room.
+    detail.py       Chooses the rows of a part that has room for more than one line.
+    log.py          Lays all this out for an *anchor*, and puts opened folds in their places.
+
+There are three kinds of line, and each takes its words from one place:
+
+    a row       `Row`            one event or broadcast. `ladder/labels.py` words it.
+    a fold ≈    `Fold`           the rows between two others. Its figures are the difference of
+                                 those rows' totals, and `picture/folds.py` words them.
+    a line ▸    `IncidentFold`   a whole part. Its incident and that incident's effects come from
+                                 the record. `incidents/summary.py` has their phrases, and
+                                 `picture/incident_lines.py` joins as many as fit.
+
+Nothing in this folder decides a cause.
+
+These always hold:
+
+1. The lines are in the order of the run.
+2. A violation has a line of its own, even if there is no room.
+3. Each row carries the totals of the run so far. So a fold needs none of the rows that it hides.
+4. The lines depend on the anchor, and not on the cursor. The anchor is the present, or where a
+   pause or a jump left the cursor. So the lines stay while the user selects one.
+5. A frame reads only as many incidents and lines as could fit.
+
+An example: under a load, A1 is down from 3 s to 9 s, and L2 fails at 12 s. The outline has the rows
+"A1 fails", "A1 is back", "L2 fails" and those of the takeover, each followed by one row of the
+load. `layout.py` divides it at 3 s and at 12 s. With room for five lines, the first two parts
+become one `IncidentFold`, and `detail.py` gets the other four:
+
+    3.0   ▸ A1 was down for 6.0 s         the record's incident, which has no effects
+    12.0  L2 fails                        a row
+    12.0  ≈ commands wait for 0.5 s       the totals of "L1 leads" less those of "L2 fails"
+    12.5  L1 leads                        a row
+    12.5  ≈ 150 chosen in 7.5 s           the totals at the anchor less those of "L1 leads"
+"""

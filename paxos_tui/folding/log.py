@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import insort_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, pairwise
 from typing import Final
 
 from paxos_engine import Ladder
@@ -224,7 +224,9 @@ class FoldedLog:
         if not moving:
             return []
         layout = Layout(anchor.outline, anchor.headlines)
-        return [*layout.fit(first, moving[0], self._room), *moving]
+        lines = [*layout.fit(first, moving[0], self._room), *moving]
+        assert all(a.seq <= b.seq for a, b in pairwise(lines)), "in the order of the run"
+        return lines
 
     def _with_opened(
         self,
