@@ -16,6 +16,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.messages import (
     Accept,
+    Accepted,
     Accepts,
     Admit,
     Heartbeat,
@@ -295,13 +296,25 @@ class ClusterView(HistoryView):
     def _message_fate(self, entry: ev.Entry, event: Any) -> None:
         node = self.nodes.get(entry.node)
         if node is not None:
-            node.counters["received" if event.name == "delivered" else event.name] += 1
+            node.counters[event.name] += 1
         self.messages.fate(event)
+
+    def _delivered(self, entry: ev.Entry, event: ev.Delivered) -> None:
+        body = self.messages.delivered(entry.seq, entry.t, event)
+        node = self.nodes.get(entry.node)
+        if node is None:
+            return
+        node.counters["received"] += 1
+        if node.role == "leader" and event.from_ in self.nodes:
+            node.answered_at[event.from_] = entry.t
+            if node.voters and type(body) is Accepted:
+                node.hear_votes(event.from_, body)
 
     def _prepared(self, entry: ev.Entry, event: ev.Prepared) -> None:
         self.takeovers.observe(entry)
         node = self.nodes[entry.node]
         node.number = event.number
+        node.voters.clear()
         node.written = max(node.written, event.mark)
         if event.reason == "takeover":  # a textbook proposer starts over without stepping down
             node.is_primary = False
@@ -323,6 +336,8 @@ class ClusterView(HistoryView):
         if node.number is None or event.number > node.number:
             node.number = event.number
         node.counters["accepted"] += 1
+        if node.forgotten:
+            node.forgotten -= {event.instance}
         if event.mark > node.written:
             node.written = event.mark
         self.matrix.accepted(entry.node, event)
@@ -333,19 +348,24 @@ class ClusterView(HistoryView):
         node.disk = event.disk
         node.synced = event.mark
         node.synced_at = entry.t
-        node.written = max(node.written, event.mark)
+        if event.mark >= node.written:
+            node.written = event.mark
+            node.note_durable()
         node.disk_bytes += event.bytes
         self.matrix.synced(entry.node, event.mark)
 
     def _proposed(self, entry: ev.Entry, event: ev.Proposed) -> None:
         self._count(entry, event)
         self.matrix.proposed(entry.node, event)
+        if self.tells_messages:
+            self.nodes[entry.node].voters.setdefault(event.instance, ())
 
     def _learned(self, entry: ev.Entry, event: ev.Learned) -> None:
         self._count(entry, event)
         node = self.nodes[entry.node]
         if event.mark > node.written:
             node.written = event.mark
+        node.voters.pop(event.instance, None)
         self.matrix.learned(entry.node, event)
         self._holes.on_learned(entry, event)
         was_hole = self._holes.knows_later(node.name, event.instance)
@@ -374,7 +394,9 @@ class ClusterView(HistoryView):
         node = self.nodes[entry.node]
         node.snapshot = event.applied
         node.fetched = None
-        node.lacks_keys |= event.kind == "installed"
+        if event.kind == "installed":
+            node.lacks_keys = True
+            node.installed_mark = event.mark
         node.written = max(node.written, event.mark)
         if event.applied >= node.applied_up_to:
             node.applied = entry
@@ -443,6 +465,7 @@ class ClusterView(HistoryView):
         node.silent = None
         node.is_primary = False
         node.phase = "following"
+        node.voters.clear()
         self._gaps.close_all(entry.node, "left to the next primary")
 
     def _heartbeat(self, entry: ev.Entry, event: ev.HeartbeatHeard) -> None:
@@ -478,23 +501,15 @@ class ClusterView(HistoryView):
         node.status = "crashed" if known else "broken"
         node.status_reason = event.kind
         node.is_primary = False
+        node.voters.clear()
+        node.answered_at.clear()
+        self.messages.forget_latest(entry.node)
         self._gaps.close_all(entry.node, "forgotten in a crash")
         if event.kind == "wipe":
             self.matrix.forget_all(entry.node)
-            node.once_applied = max(node.once_applied, node.applied_up_to)
-            node.written = 0
-            node.synced = 0
-            node.disk_bytes = 0
-            node.counters["accepted"] = 0
-            node.number = None
-            node.applied_up_to = 0
-            node.chosen_up_to = 0
-            node.state_hash = ""
-            node.snapshot = 0
-            node.compacted = 0
-            node.admitted = None
+            node.lose_disk()
         elif event.kind != "crash":
-            node.written = node.synced
+            node.lose_unsynced()
             node.counters["accepted"] -= self.matrix.forget_unsynced(entry.node)
 
     def _restarted(self, entry: ev.Entry, event: ev.Restarted) -> None:
@@ -505,6 +520,12 @@ class ClusterView(HistoryView):
         node.is_primary = False
         node.phase = "following" if node.role == "leader" else ""
         node.number = event.promised
+        node.number_seen = True
+        node.rolled_back_to = None
+        node.installed_mark = 0
+        if node.role == "acceptor" and not event.accepted:
+            rows = self.matrix.rows(node.name)
+            node.forgotten = frozenset(instance for instance in rows if instance > node.compacted)
         if event.applied > node.applied_up_to:
             self.before_trace = max(self.before_trace, event.applied)
             node.lacks_keys = True
@@ -527,6 +548,7 @@ class ClusterView(HistoryView):
             node.admitted_at = None
             node.admitted = None
         node.admission_seen |= bool(event.disk)
+        node.note_durable()
 
     def _new_disk(self, entry: ev.Entry, event: ev.NewDisk) -> None:
         self.takeovers.observe(entry)
@@ -570,6 +592,7 @@ class ClusterView(HistoryView):
         self.matrix.complete_from = NO_INSTANCE
         for node in self.nodes.values():
             invalidate(node)
+            self.messages.forget_latest(node.name)
             self._gaps.close_all(node.name, "not seen")
         for node in self.acceptors:  # a missed power cut may have taken these votes back
             self.matrix.forget_unsynced(node.name)
@@ -605,7 +628,7 @@ class ClusterView(HistoryView):
         **dict.fromkeys(COUNT_ONLY_EVENTS, _count),
         ev.Header: _header,
         ev.Sent: _sent,
-        ev.Delivered: _message_fate,
+        ev.Delivered: _delivered,
         ev.Lost: _message_fate,
         ev.Refused: _message_fate,
         ev.Duplicated: _message_fate,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
@@ -209,6 +209,16 @@ class Matrix:
     def unsynced(self, node: str) -> list[int]:
         """Return the instances for which `node` has unsynced writes."""
         return sorted(self._dirty.get(node, ()))
+
+    def unsynced_values(self, node: str) -> set[int]:
+        """Return the instances in which a power cut would take a vote or a learned value."""
+        is_acceptor = node in self._acceptors
+        writes = self._unsynced.get(node, ())
+        return {write.instance for write in writes if write.vote or not is_acceptor}
+
+    def descending(self, node: str, first: int) -> Iterator[Cell]:
+        """Return the stored cells of `node`, from the highest instance down to `first`."""
+        return self._cells[node].descending(first, self.highest, EMPTY_CELL)
 
     def promised_at(self, node: str, instance: int) -> ProposalNumber | None:
         """Return the number of the open-ended promise of `node` that covers `instance`."""

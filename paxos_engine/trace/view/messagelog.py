@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
+from operator import attrgetter
 from typing import Final
+
+from msgspec import Struct
 
 from paxos_engine.roles.events import Delayed, Delivered, Duplicated, Lost, Refused, Sent
 from paxos_engine.roles.messages import (
@@ -124,6 +127,35 @@ class LogLine:
         return self.cached + self.fate
 
 
+class Exchange(Struct, frozen=True, gc=False):
+    """A message at one of its two ends.
+
+    Args:
+        seq: the entry by which the node sent or received it.
+        t: when that was.
+        sent_seq: the entry by which it was sent.
+        peer: the node at the other end.
+        body: the message.
+        previous: the last message of this type that the node had sent to that peer.
+    """
+
+    seq: int
+    t: float
+    sent_seq: int
+    peer: str
+    body: Message
+    previous: Message | None = None
+
+    @property
+    def is_sent(self) -> bool:
+        """Whether the node is the sender."""
+        return self.seq == self.sent_seq
+
+
+_Channel = tuple[bool, str, type]
+"""Whether the node sends, the peer, and the type of the message."""
+
+
 def _reported(reports: Sequence[AcceptedReport]) -> str:
     """Summarise the votes in a promise: the first value, and the number of others."""
     if not reports:
@@ -154,6 +186,8 @@ class MessageLog:
         self.version = 0
         self._max_lines = most
         self._by_id: dict[str, LogLine] = {}
+        # By node. A load evicts the lines of a node that is cut off, but not these.
+        self._latest: defaultdict[str, dict[_Channel, Exchange]] = defaultdict(dict)
         self._shared_up_to = -1  # lines up to this `seq` may be shared with a copy
 
     def sent(self, seq: int, t: float, node: str, event: Sent) -> None:
@@ -166,6 +200,30 @@ class MessageLog:
         if len(self.lines) > self._max_lines:
             self._by_id.pop(self.lines.popleft().message, None)
         self.version += 1
+        latest = self._latest[node]
+        channel = (True, event.to, type(event.body))
+        before = latest.get(channel)
+        previous = None if before is None else before.body
+        latest[channel] = Exchange(seq, t, seq, event.to, event.body, previous)
+
+    def delivered(self, seq: int, t: float, event: Delivered) -> Message | None:
+        """Record that a message has arrived, and return it; None if it is not in the log."""
+        line = self._by_id.get(event.message)
+        if line is None:
+            return None
+        self.fate(event)
+        arrival = Exchange(seq, t, line.seq, line.from_, line.body)
+        self._latest[line.to][False, line.from_, type(line.body)] = arrival
+        return line.body
+
+    def latest(self, node: str) -> list[Exchange]:
+        """Return a node's last message of each type to and from each peer, the newest first."""
+        exchanges = self._latest.get(node, {}).values()
+        return sorted(exchanges, key=attrgetter("seq"), reverse=True)
+
+    def forget_latest(self, node: str) -> None:
+        """Forget which messages of a node were the last, because it crashed or was not seen."""
+        self._latest.pop(node, None)
 
     def body_of(self, message: str) -> Message | None:
         """Return the message with this id; None if it is not in the log."""
@@ -206,6 +264,8 @@ class MessageLog:
         clone.version = self.version
         clone.lines = self.lines.copy()
         clone._by_id = self._by_id.copy()
+        for node, latest in self._latest.items():
+            clone._latest[node] = latest.copy()
         if self.lines:
             self._shared_up_to = self.lines[-1].seq
             clone._shared_up_to = self._shared_up_to
@@ -224,4 +284,5 @@ class MessageLog:
         """Remove all lines."""
         self.lines.clear()
         self._by_id.clear()
+        self._latest.clear()
         self.version += 1

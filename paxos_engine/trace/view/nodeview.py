@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Accepted
 from paxos_engine.roles.values import ProposalNumber
 
 ANY_NODE_EVENTS: Final = frozenset((
@@ -68,6 +69,15 @@ class NodeView:
     admitted: ev.Entry | None = None  # the `Admitted` entry of that disk
     admission_seen: bool = True  # False while missing events may have changed `is_joining`
     heard_at: dict[str, float] = field(default_factory=dict)  # `heartbeat_at` for each sender
+    answered_at: dict[str, float] = field(default_factory=dict)  # leader: the last message of each
+    voters: dict[int, tuple[str, ...]] = field(default_factory=dict)  # heard, by open proposal
+    number_seen: bool = True  # False while missing events may have changed an acceptor's `number`
+    synced_number: ProposalNumber | None = None  # `number` at the last sync
+    synced_applied: int = 0  # `applied_up_to` at the last sync
+    synced_compacted: int = 0  # `compacted` at the last sync
+    installed_mark: int = 0  # the mark of the last snapshot that came from a peer
+    rolled_back_to: int | None = None  # what a power cut has left of `applied_up_to`
+    forgotten: frozenset[int] = frozenset()  # its votes that a wrong rule has lost in a restart
 
     def __post_init__(self) -> None:
         # In the first release `lacks_keys` had the position of `changed`.
@@ -86,7 +96,55 @@ class NodeView:
             counters=counters,
             items=self.items.copy(),
             heard_at=self.heard_at.copy(),
+            answered_at=self.answered_at.copy(),
+            voters=self.voters.copy(),
         )
+
+    def note_durable(self) -> None:
+        """Remember the present state as the one that a power cut leaves."""
+        self.synced_number = self.number
+        self.synced_applied = self.applied_up_to
+        self.synced_compacted = self.compacted
+
+    def lose_unsynced(self) -> None:
+        """Go back to what is durable, after a power cut."""
+        if self.unsynced and self.role == "acceptor":
+            self.number = self.synced_number
+        elif self.unsynced:
+            self.rolled_back_to = self.synced_applied
+        self.compacted = self.synced_compacted
+        self.written = self.synced
+
+    def lose_disk(self) -> None:
+        """Forget everything that was on the disk, after a wipe."""
+        self.once_applied = max(self.once_applied, self.applied_up_to)
+        self.written = 0
+        self.synced = 0
+        self.disk_bytes = 0
+        self.counters["accepted"] = 0
+        self.number = None
+        self.number_seen = True
+        self.applied_up_to = 0
+        self.chosen_up_to = 0
+        self.state_hash = ""
+        self.snapshot = 0
+        self.compacted = 0
+        self.admitted = None
+        self.installed_mark = 0
+        self.rolled_back_to = None
+        self.note_durable()
+
+    def hear_votes(self, acceptor: str, votes: Accepted) -> None:
+        """Count the votes that have reached this leader, for its own open proposals."""
+        if votes.number != self.number:
+            return
+        voters = self.voters
+        for first, last in votes.intervals:
+            is_short = last - first < len(voters)
+            for instance in range(first, last + 1) if is_short else voters:
+                heard = voters.get(instance)
+                if heard is not None and first <= instance <= last and acceptor not in heard:
+                    voters[instance] = (*heard, acceptor)
 
     def beat(self, t: float, sender: str, sent_at: float | None = None) -> None:
         """Record a heartbeat that the node received or sent.
@@ -166,6 +224,11 @@ class NodeView:
     def unsynced(self) -> int:
         """Records written and not durable yet."""
         return max(0, self.written - self.synced)
+
+    @property
+    def is_number_unsynced(self) -> bool:
+        """Whether a power cut would take the node's promise, or a leader's number."""
+        return self.unsynced > 0 and self.number_seen and self.number != self.synced_number
 
     @property
     def backlog(self) -> int:

@@ -7,7 +7,7 @@ checkpoint for seeking. Few instances change between copies.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from itertools import chain
+from itertools import chain, repeat
 from typing import Final, TypeVar
 
 T = TypeVar("T")
@@ -50,6 +50,16 @@ class PagedMap(Mapping[int, T]):
         """Return the value for `instance`, or `default`."""
         page = self._pages.get(instance >> PAGE_BITS)
         return default if page is None else page.get(instance, default)
+
+    def descending(self, first: int, last: int, default: T) -> Iterator[T]:
+        """Return the value of each instance from `last` down to `first`, much faster than `get`."""
+        indexes = range(last >> PAGE_BITS, (first >> PAGE_BITS) - 1, -1)
+        return chain.from_iterable(self._on_page(index, first, last, default) for index in indexes)
+
+    def _on_page(self, index: int, first: int, last: int, default: T) -> Iterator[T]:
+        start = index << PAGE_BITS
+        instances = range(min(last, start + (1 << PAGE_BITS) - 1), max(first, start) - 1, -1)
+        return map(self._pages.get(index, {}).get, instances, repeat(default))
 
     def put(self, instance: int, value: T) -> None:
         """Set the value for `instance`."""

@@ -11,7 +11,7 @@ from typing import Final
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.view.nodeview import NodeView
 
@@ -34,7 +34,10 @@ def invalidate(node: NodeView) -> None:
     node.admitted_at = None
     node.heartbeats.clear()  # or those that were not seen would look missed
     node.counters["addressed"] -= node.backlog
+    node.number_seen = node.role != "acceptor"
     if node.role == "leader":
+        node.voters.clear()
+        node.answered_at.clear()
         node.is_primary = False
         node.phase = UNSEEN
         node.role_seen = False
@@ -61,6 +64,8 @@ def resync(nodes: Mapping[str, NodeView], entry: ev.Entry, *, has_messages: bool
     match event:
         case ev.Sent(body=Heartbeat(number=number)) | ev.Proposed(number=number):
             _infer_primary(node, number)
+        case ev.Sent(body=HeartbeatReply(promised=promised)) if node.role == "acceptor":
+            _infer_promise(node, promised)
         case ev.HeartbeatHeard(number=number, from_=sender):
             if node.phase == UNSEEN:
                 node.phase = "following"
@@ -92,11 +97,20 @@ def _set_status(node: NodeView, status: str) -> None:
     node.changed = None
 
 
+def _infer_promise(node: NodeView, promised: ProposalNumber) -> None:
+    """Take the promise from an acceptor's answer, which leaves only when that is durable."""
+    if not node.number_seen or promised > (node.number or ZERO):
+        node.number = promised
+        node.synced_number = promised
+        node.number_seen = True
+
+
 def _infer_primary(node: NodeView, number: ProposalNumber) -> None:
     if not node.role_seen:
         node.is_primary = True
         node.phase = "primary"
         node.number = number
+        node.synced_number = number
         node.role_seen = True
         if not node.status_seen:
             _set_status(node, "up")
