@@ -19,6 +19,7 @@ from tests.virtual_time import on_virtual_time
 PICTURES: Final = Path(__file__).parents[1] / "pictures"
 
 FAILOVER_SIZE: Final = (110, 32)
+PANES_SIZE: Final = (110, 30)
 FRAME_SECONDS: Final = 0.5
 
 
@@ -73,9 +74,23 @@ async def film_failover() -> None:
         save("failover", console, frames, still=len(frames) - 1)
 
 
+async def photograph_panes() -> None:
+    """Save the README's second picture: what each node knows during a split."""
+    steps = (
+        tour.Step("", (tour.Answer("s", "set x 1"),), ("CHOSEN",)),
+        tour.Step("", ("x", tour.Answer("s", "set y 2")), ("L1 leads",), seconds=2.0),
+        tour.Step("", (tour.Answer("s", "set z 3"), "@"), ("2 of 3 votes",), seconds=6.0),
+    )
+    async with open_console(PANES_SIZE, tour.CONFIG) as console:
+        for step in steps:
+            await tour.play(console, step)
+        title = "@ shows what each node knows. In a split, only one leader hears a quorum"
+        save("panes", console, [capture(console, title)])
+
+
 def main() -> None:
     """Take all pictures."""
-    for take in (photograph_tour, film_failover):
+    for take in (photograph_tour, film_failover, photograph_panes):
         with on_virtual_time() as time, pytest.MonkeyPatch.context() as patch:
             time.turn_seconds = tour.TURN_SECONDS
             use_virtual_time(patch, time)

@@ -82,7 +82,8 @@ STEPS: Final = (
     ),
     Step("adopted", ("p", "T", ">", ">"), ("accept #2 set x 1  as reported",)),
     Step("split", ("Escape", "End", "w", "x"), ("≈", "cut off"), seconds=4.0),
-    Step("whole-run", ("h", "5"), ("▸", "were cut off for", "A5 fails"), seconds=3.0),
+    Step("nodes", ("@",), ("promised", "hears", "a quorum", "but needs 3", "■", "□"), seconds=1.0),
+    Step("whole-run", ("Escape", "h", "5"), ("▸", "were cut off for", "A5 fails"), seconds=3.0),
 )
 
 

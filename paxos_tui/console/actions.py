@@ -12,6 +12,7 @@ _LABELS: Final = {
     "plus": "+",
     "minus": "-",
     "slash": "/",
+    "at": "@",
     "backslash": "\\",
     "pageup": "pgup",
     "pagedown": "pgdn",
@@ -266,6 +267,12 @@ _DISPLAY: Final = (
     Action("look.clear", "c", "clear", "Clear the message log; escape shows all rows again"),
     Action(
         "look.zoom", "z", "zoom", "Enlarge the message log, or the list in use, to the whole screen"
+    ),
+    Action(
+        "look.node_panes",
+        "at",
+        "what each node knows",
+        "Show a pane for each node on the whole screen, with only what that node knows",
     ),
     Action("look.lists", "l", "lists", "Open any list with one more letter"),
     Action("look.next_node", "n", "next node", "Select the next node", (1,)),

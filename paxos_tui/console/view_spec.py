@@ -14,8 +14,11 @@ from paxos_tui.timeline.timeline import Timeline
 if TYPE_CHECKING:
     from paxos_tui.course.session import LessonTimeline
 
-SIDE: Final = ("node", "log", "gaps", "disks", "clients", "state", "hearts")
-"""The side panes. In a narrow terminal the active one replaces the ladder."""
+SIDE: Final = ("nodes", "node", "log", "gaps", "disks", "clients", "state", "hearts")
+"""The side panes. In a narrow terminal the active one replaces the ladder.
+
+The first two share a tab: the panes of all nodes, and the full list of one.
+"""
 
 LAB_SIDE: Final = ("branches", *SIDE)
 CODE_SIDE: Final = ("code", *LAB_SIDE)

@@ -69,28 +69,35 @@ class ActivityStripPicture:
         self.axis = TimeAxis(window, self._cells, mark_pitch=2)
 
     def lines(self, height: int, key: str) -> list[list[Part]]:
-        """Return three lines, or four with a title; `key` enlarges the chart."""
+        """Return three lines, or from four on a title and ever higher bars; `key` enlarges."""
         window = self._window
         signs = signs_for(self._glyphs)
-        title, answers, waits, marks = (Canvas(self._width) for _ in range(4))
+        bar_rows = max(1, (height - 2) // 2)
+        title = Canvas(self._width)
+        marks = Canvas(self._width)
+        answers = [Canvas(self._width) for _ in range(bar_rows)]  # from the bottom up
+        waits = [Canvas(self._width) for _ in range(bar_rows)]
+        steps = bar_rows * len(signs.bars)
         rates = [interval.rate for interval in window.intervals]
         full = max(rates, default=0.0) / RATE_HEADROOM
         for x, at in enumerate(self.axis.indexes):
             if at is None:
-                answers.put(x, signs.idle, "dim")
-                waits.put(x, signs.idle, "dim")
+                answers[0].put(x, signs.idle, "dim")
+                waits[0].put(x, signs.idle, "dim")
                 continue
             interval = window.intervals[at]
-            answer = baseline_sign(interval, signs) or Part(
-                signs.bars[math.ceil(rates[at] / full * len(signs.bars)) - 1],
-                primary_paint(interval.primary, window.leaders),
-            )
+            if baseline := baseline_sign(interval, signs):
+                answer = [baseline]
+            else:
+                paint = primary_paint(interval.primary, window.leaders)
+                answer = _bar(math.ceil(rates[at] / full * steps), signs, paint)
             is_later = self._cursor is not None and at > self._cursor
-            for canvas, part in ((answers, answer), (waits, _wait_bar(interval, signs))):
-                canvas.put(x, part.text, "dim" if is_later else part.paint)
+            for rows, bar in ((answers, answer), (waits, _wait_bar(interval, signs, bar_rows))):
+                for canvas, part in zip(rows, bar, strict=False):
+                    canvas.put(x, part.text, "dim" if is_later else part.paint)
         for x, part in self.axis.marks(self._glyphs, self._cursor).items():
             marks.put(x, *part)
-        self._write_values(answers, waits)
+        self._write_values(answers[0], waits[0])
         span = self._cells if window.is_recent else window.end_ms / 1000
         scope = f"{'last' if window.is_recent else 'all'} {format_duration(span)}"
         title.write(0, TITLE, "strong")
@@ -101,8 +108,8 @@ class ActivityStripPicture:
             label += f" {_short_span(span)}"
         marks.write(self._cells + 1, key, "key")
         marks.write(self._cells + 2 + len(key), label, "dim")
-        rows = (title, answers, waits, marks) if height > 3 else (answers, waits, marks)
-        return [row.parts() for row in rows]
+        lines = [*([title] if height > 3 else []), *reversed(answers), *reversed(waits), marks]
+        return [line.parts() for line in lines]
 
     def _write_values(self, answers: Canvas, waits: Canvas) -> None:
         window = self._window
@@ -132,11 +139,16 @@ def _short_span(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 999.5 else format_duration(seconds, minutes="m")
 
 
-def _wait_bar(interval: Interval, signs: ChartSigns) -> Part:
+def _wait_bar(interval: Interval, signs: ChartSigns, rows: int) -> list[Part]:
     if interval.is_incomplete:
-        return Part(signs.missing, "dim")
+        return [Part(signs.missing, "dim")]
     if interval.longest is None:
-        return Part(signs.idle, "dim")
-    return Part(
-        signs.bars[bisect_right(WAIT_STEPS, interval.longest)], wait_paint(interval.longest)
-    )
+        return [Part(signs.idle, "dim")]
+    level = 1 + bisect_right(WAIT_STEPS, interval.longest)
+    return _bar(level * rows, signs, wait_paint(interval.longest))
+
+
+def _bar(steps: int, signs: ChartSigns, paint: str) -> list[Part]:
+    """Return the cells of a bar from the bottom up. A cell has a step for each of `signs.bars`."""
+    full_cells, rest = divmod(steps - 1, len(signs.bars))
+    return [*[Part(signs.bars[-1], paint)] * full_cells, Part(signs.bars[rest], paint)]

@@ -12,6 +12,7 @@ from paxos_tui.text import Quoted
 ASCII_REPLACEMENTS: Final = {
     **dict(zip(GLYPHS, ASCII, strict=True)),
     "→": ">",
+    "←": "<",
     "»": "+",
     "✓": "+",
     "‖": "=",

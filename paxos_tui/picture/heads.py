@@ -130,7 +130,7 @@ def _states(view: ClusterView, columns: Columns, *, elections: bool, phases: boo
     is_quorum_lost = any(it.kind is IncidentKind.NO_QUORUM for it in view.incidents.current)
     cells: dict[int, Labels] = {}
     for x, node in _servers(view, columns).items():
-        cells[x] = _status_labels(node, elections, phases)
+        cells[x] = status_labels(node, elections, phases)
         if sides and node.takes_part and node.status_seen and node.admission_seen:
             if node.name not in with_quorum:
                 cells[x] = CUT_OFF
@@ -254,7 +254,8 @@ def _write_title(line: Canvas, titles: Sequence[str], before: int) -> None:
     line.write(min(1, before - len(title) - 1), title, "dim")
 
 
-def _status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple[str, ...], str]:
+def status_labels(node: NodeView, elections: bool, phases: bool) -> tuple[tuple[str, ...], str]:
+    """Return the words for a node's status, the longest first, and their style."""
     if not node.status_seen:
         return ("not seen", "?"), "dim"
     if node.status != "up":

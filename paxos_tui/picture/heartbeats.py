@@ -86,7 +86,11 @@ def heartbeat_step(view: ClusterView) -> object:
 
 
 def heartbeat_strip(
-    node: NodeView, clock: HeartbeatClock | None, width: int, glyphs: Glyphs = GLYPHS
+    node: NodeView,
+    clock: HeartbeatClock | None,
+    width: int,
+    glyphs: Glyphs = GLYPHS,
+    paint: str = "primary",
 ) -> list[Part]:
     """Return the node's latest beats in `width` cells, the newest on the right.
 
@@ -94,7 +98,7 @@ def heartbeat_strip(
     """
     marks = list(islice(_marks(node, clock, glyphs), width)) if clock is not None else []
     marks += [" "] * (width - len(marks))
-    heard = "primary" if node.status == "up" else "dim"
+    heard = paint if node.status == "up" else "dim"
     missed = "fault" if node.status == "up" else "down"
     return [
         Part("".join(run), missed if is_missed else heard)

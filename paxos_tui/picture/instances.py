@@ -149,6 +149,11 @@ def cell_glyph(
         return glyphs.unsynced, "fault"
     if state in HOLDS and shown is not None and cell.value != shown:
         return glyphs.differs, "accepted"
+    return cell_sign(state, glyphs, is_leader=is_leader)
+
+
+def cell_sign(state: CellState, glyphs: Glyphs, *, is_leader: bool) -> tuple[str, str]:
+    """Return the glyph and style name for the state of a cell."""
     match state:
         case CellState.CHOSEN | CellState.NOOP:
             return glyphs.knows if is_leader else glyphs.accepted, "chosen"

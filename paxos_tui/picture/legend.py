@@ -49,6 +49,8 @@ NOTATION: Final = {
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
     "#43…": "a stretch: all instances from #43 up to the next row of the instance table",
     "63%": "a node has this share of what is chosen in a stretch; with ?, a part was not seen",
+    "2 of 3 votes": "in a leader's pane: two votes have reached it, and it needs three",
+    "not synced": "in a node's pane: this record is not on disk yet, so a power cut would take it",
     "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",
     "no-op": "a value that does nothing, and fills a gap",
     "open session": (
@@ -128,6 +130,7 @@ AREAS: Final = {
     ),
     "instances": ("knows", "accepted", "differs", "unsynced", "proposed", "gap", "compacted"),
     "heads": ("leads", "focus"),
+    "nodes": ("leads", "knows", "accepted", "unsynced", "proposed"),
 }  # fmt: skip
 """The glyphs that an explanation defines, by area: in ASCII, one character has several uses."""
 
@@ -142,6 +145,10 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
             "A leader's proposal number, or the highest that an acceptor has promised."
             ' A " repeats the one to its left.'
         ),
+    },
+    "nodes": {
+        "a pane": "Has only what its node knows. This explanation also knows the other nodes.",
+        "→ ←": "The last message of each kind that the node has sent or received.",
     },
     "node": {
         "instance": "A slot in the history: #4 is the fourth.",

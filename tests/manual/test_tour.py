@@ -67,7 +67,7 @@ async def test_the_keys_lead_to_what_the_page_points_out(
 def test_the_pictures_are_those_of_the_tour_and_the_readme_and_are_small() -> None:
     sizes = {file.stem: file.stat().st_size for file in (DOCS / "pictures").iterdir()}
     assert sizes.pop("failover") < 1_000_000
-    assert sizes.keys() == {step.picture for step in tour.STEPS}
+    assert sizes.keys() == {"panes", *(step.picture for step in tour.STEPS)}
     assert max(sizes.values()) < 50_000
 
 

@@ -12,9 +12,10 @@ from textual.containers import Horizontal, Vertical
 from paxos_tui.console.containers.lab import LabPanes
 from paxos_tui.console.containers.lesson import LessonPanes
 from paxos_tui.console.containers.playback import PlaybackPanes
+from paxos_tui.console.heights import USUAL_TABLE_ROWS, Heights, max_heights
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.activity_strip import ActivityStrip
-from paxos_tui.console.widgets.gap_summary import GapSummary
+from paxos_tui.console.widgets.gap_summary import GapSummary, gap_rows
 from paxos_tui.console.widgets.heads import Heads
 from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.console.widgets.ladder import LadderPane
@@ -75,6 +76,8 @@ class Picture(Vertical):
         self._playback = playback
         self._glyphs = glyphs
         self._table_height: int | None = None  # the limit for a scenario's instance table
+        self._heights: Heights | None = None
+        self._wanted_rows = (0, 0)  # by the instance table and the gaps
 
     def compose(self) -> ComposeResult:
         """Stack the panes; the stylesheet hides those that a view does not have."""
@@ -137,10 +140,29 @@ class Picture(Vertical):
         is_selecting = spec.marks_selection or selected_node != "L1"
         marked_node = selected_node if is_selecting else ""
         self.heads.show(timeline.view, columns, marked_node, self._glyphs, spec)
+        self._share_height(timeline, spec)
         self._activity.show(timeline)
         self._gap_summary.show(timeline)
         self.instances.columns = columns
         self.instances.set_run(timeline)
+
+    def _share_height(self, timeline: Timeline, spec: ViewSpec) -> None:
+        """Give each pane the rows that it can fill. Nothing grows while the user reads."""
+        is_reading = (timeline.is_live and not timeline.follows) or not self.instances.follow
+        if not is_reading or self._heights is None:
+            # The whole run counts, so that the log does not move while the cursor does.
+            self._wanted_rows = timeline.latest.highest_instance, gap_rows(timeline.latest)
+        instances, gaps = self._wanted_rows
+        limits = max_heights(self.screen.size.height)
+        table = 0 if spec.mode is Mode.LAB else min(instances, limits.table)
+        heights = Heights(max(table, USUAL_TABLE_ROWS), min(gaps, limits.gaps), limits.bars)
+        if heights == self._heights:  # setting a style lays the screen out again
+            return
+        self._heights = heights
+        is_taller = heights.table > USUAL_TABLE_ROWS
+        self.instances.styles.min_height = 1 + heights.table if is_taller else None
+        self._gap_summary.styles.max_height = 1 + heights.gaps
+        self._activity.styles.height = 2 + 2 * heights.bars if heights.bars > 1 else None
 
     def fit_instance_table(self, timeline: Timeline, *, is_active: bool) -> None:
         """Give a scenario's table the rows of its story's instances, and the log all others."""

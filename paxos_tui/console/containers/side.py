@@ -18,21 +18,19 @@ from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instances import NodeTable
 from paxos_tui.console.widgets.lab_panes import BranchPane
 from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.console.widgets.node_panes import NodePanes
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.timeline.lab import LabTimeline
 
-SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs"}
+SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs", "nodes": "nodes"}
 """Short tab titles for narrow terminals, in the order in which they replace the long ones."""
-
-PINNED: Final = ("hearts",)
-"""The side panes that stay visible below the others in a large terminal."""
 
 
 class SidePanes(Vertical):
-    """Tables of which one is in front, below a line of tabs."""
+    """The panes of the nodes and some tables, of which one is in front, below a line of tabs."""
 
     def __init__(self, glyphs: Glyphs) -> None:
         super().__init__(id="side")
@@ -40,8 +38,11 @@ class SidePanes(Vertical):
         self.code = CodePane("code")
         self.branches = BranchPane("branches")
         self.messages = SingleMessagesPane("log")
-        self.node_table = NodeTable("node").add_class("-front")
+        self.node_table = NodeTable("node")
         self.node_table.glyphs = glyphs
+        self.nodes = NodePanes(glyphs).add_class("-front")
+        self.front = "nodes"
+        self.is_wide = False  # whether it stands beside the ladder
         self.tables: dict[str, LineTable] = {
             "code": self.code,
             "branches": self.branches,
@@ -53,37 +54,45 @@ class SidePanes(Vertical):
             "state": StatePane("state"),
             "hearts": HeartbeatPane("hearts"),
         }
-        self._offered: tuple[str, ...] = SIDE
+        self._spec = ViewSpec()
 
     def compose(self) -> ComposeResult:
-        """Put the tabs first, and the pinned panes last."""
+        """Put the tabs first. The nodes come last, because a lab shows them below its branches."""
         yield self.tabs
-        for name in sorted(self.tables, key=lambda name: name in PINNED):
-            yield self.tables[name]
+        yield from self.tables.values()
+        yield self.nodes
 
-    def on_mount(self) -> None:
-        """Give the pinned panes a title, since the marked tab may be that of another."""
-        for name in PINNED:
-            self.tables[name].add_class("-pinned").set_titles(TITLES[name], "")
+    @property
+    def tabless(self) -> str:
+        """Which of the two panes that share a tab has none now."""
+        return "node" if self.is_wide and self.front != "node" else "nodes"
 
     def is_set_up_for(self, spec: ViewSpec, lab: LabTimeline | None) -> bool:
         """Return whether the panes are those of `spec`, and belong to `lab`."""
-        return lab is self.branches.timeline and spec.side == self._offered
+        return lab is self.branches.timeline and spec.side == self._spec.side
 
     def set_up(self, spec: ViewSpec, lab: LabTimeline | None) -> None:
         """Offer the side panes of `spec`, with the first one in front."""
-        self._offered = spec.side
+        self._spec = spec
         self.branches.timeline = lab
         self.code.timeline = lab
-        taught = (name for name in spec.side if name not in spec.untaught_panes)
-        self.tabs.set_names({name: TITLES[name] for name in taught})
         self.bring_to_front(spec.side[0])
 
     def bring_to_front(self, name: str) -> None:
         """Show the pane `name`, and mark its tab."""
-        for other, table in self.tables.items():
-            table.set_class(other == name, "-front")
+        self.front = name
+        for pane in (*self.tables.values(), self.nodes):
+            pane.set_class(pane.id == name, "-front")
+        self.set_class(name == "branches", "-branches")
+        hidden = {*self._spec.untaught_panes, self.tabless}
+        self.tabs.set_names({it: TITLES[it] for it in self._spec.side if it not in hidden})
         self.tabs.show(name)
+
+    def set_wide(self, *, is_wide: bool) -> None:
+        """Note whether the terminal has room for the side, which decides on the tabs."""
+        if is_wide != self.is_wide:
+            self.is_wide = is_wide
+            self.bring_to_front(self.front)
 
     def show_titles(self, view: ClusterView, selected_node: str, active_pane: str) -> None:
         """Update the tabs, and the titles of the node pane."""

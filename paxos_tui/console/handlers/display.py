@@ -70,6 +70,11 @@ class DisplayHandler(Handler):
         """Maximise the active pane, or restore the layout."""
         self.main.zoom()
 
+    def node_panes(self) -> None:
+        """Show the panes of all nodes on the whole screen, or leave them."""
+        self.main.close_explanation()
+        self.main.toggle_node_panes()
+
     def show_pane(self, name: str) -> None:
         """Show the pane `name`, and give it the arrow keys."""
         self.main.close_explanation()
@@ -136,6 +141,8 @@ class DisplayHandler(Handler):
 
     def _row_text(self) -> str:
         """Return the row under the cursor, or "" if there is none."""
+        if self.main.active == "nodes":
+            return text_of(list(self.main.side.nodes.line_at_cursor.parts)).strip()
         if (table := self.main.table()) is not None:
             parts = table.row(table.cursor, EXPORT_WIDTH) if table.row_count() else []
             return text_of(parts).rstrip()

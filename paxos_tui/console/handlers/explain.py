@@ -29,6 +29,7 @@ from paxos_tui.console.widgets.gap_pane import GapPane
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
+from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.folding.fold import IncidentFold
@@ -54,12 +55,18 @@ class ExplainHandler(Handler):
         if main.why.has_focus:
             if main.why.event:
                 self._seek.event(main.why.event)
-            return
-        table = main.table()
-        in_focus = main.selected_node
-        if table is None:
+        elif main.active == "nodes":
+            self._pane_line(main.selected_node)
+        elif (table := main.table()) is not None:
+            self._table_row(table)
+        else:
             self._row()
-        elif isinstance(table, Instances) and (stretch := table.stretch_at_cursor):
+
+    def _table_row(self, table: LineTable) -> None:
+        """Explain the row at the cursor of a list."""
+        main = self.main
+        in_focus = main.selected_node
+        if isinstance(table, Instances) and (stretch := table.stretch_at_cursor):
             if not table.open_stretch():
                 self._stretch(stretch)
         elif isinstance(table, InstanceTable) and table.instance_at_cursor:
@@ -124,6 +131,20 @@ class ExplainHandler(Handler):
             )
         else:
             self._seek.read(self._event(row.sent or row.seq))
+
+    def _pane_line(self, node: str) -> None:
+        """Explain the line at the cursor in the pane of `node`."""
+        line = self.main.side.nodes.line_at_cursor
+        if line.sent_seq:
+            self._seek.read(self._event(line.sent_seq))
+        elif len(line.instances) > 1:
+            self._stretch(line.instances)
+        elif line.instances:
+            self._seek.read(self._instance(line.instances.start, node))
+        elif line.gap:
+            self._seek.read(self._instance(line.gap))
+        else:
+            self._seek.read(self._node(node))
 
     def _node(self, name: str, headings: str = "") -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()

@@ -24,6 +24,7 @@ _PANE_CONTENTS: Final = {
     "ladder": "The messages between the nodes, round by round",
     "code": "Your code: the lines that just ran, and the attributes of all nodes",
     "branches": "The branches of the lab, and where they differ",
+    "nodes": "A pane for each node: its promise, its instances and its last messages",
     "node": "The instances of the selected node",
     "log": "One line for each message, with its fate",
     "gaps": "Each gap, who found it and what filled it",

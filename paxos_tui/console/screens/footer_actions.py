@@ -25,6 +25,7 @@ _CLUSTER: Final = {
     "1": "fail acceptor",
     "p": "primary",
     "a": "adversary",
+    "@": "nodes",
     "G": "gap",
     "x": "partition",
     "r": "recover all",
@@ -41,6 +42,7 @@ _RECORDING: Final = {
     "R": "other rules",
     "enter": "explain",
     "O": "lab",
+    "@": "nodes",
     "#": "go to",
     "o": "scenarios",
     "i": "about",
@@ -59,6 +61,7 @@ _LAB: Final = {
     "p": "fail primary",
     "S": "save",
     "enter": "explain",
+    "@": "nodes",
     "*": "duplicate",
     "R": "other rules",
 }

@@ -34,6 +34,7 @@ INTRO: Final = (
 MAX_MAIN_KEYS: Final = 13
 
 _LOOKING: Final = {
+    "@": "Show what each node knows",
     CHART.key_label: "Enlarge the activity chart: what did each fault cost?",
     "enter": "Explain what is under the cursor",
     "tab": "Go to the next list; l picks one, escape returns to the log",
@@ -81,6 +82,7 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "B": "Choose a wrong rule, and search for a violation",
         "S": "Save this branch as a scenario",
         "enter": "Explain the selected message",
+        "@": _LOOKING["@"],
         "escape": "Leave the lab",
         ":": _LOOKING[":"],
     },

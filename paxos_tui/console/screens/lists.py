@@ -17,6 +17,7 @@ ENTRIES: Final = {
     "gaps": ("g", "gap filling", "every gap, and what filled it"),
     "ladder": ("l", "message log", "one row for each round of messages"),
     "log": ("m", "single messages", "each message, and what became of it"),
+    "nodes": ("a", "all nodes", "what each node knows, side by side"),
     "node": ("n", "node", "the instances of the selected node"),
     "disks": ("d", "disks", "what is written, and what is synced"),
     "clients": ("c", "clients", "commands, retries and latency"),

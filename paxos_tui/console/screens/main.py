@@ -18,12 +18,13 @@ from paxos_tui.console.containers.lesson import LessonPanes
 from paxos_tui.console.containers.picture import LOWEST, Picture
 from paxos_tui.console.containers.playback import PlaybackPanes
 from paxos_tui.console.containers.side import SidePanes
+from paxos_tui.console.heights import HIGH, TALL
 from paxos_tui.console.screens.footer_actions import footer_actions
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.view_spec import Mode, ViewSpec, view_spec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.footer import KeyLine
-from paxos_tui.console.widgets.heads import Heads
+from paxos_tui.console.widgets.heads import NodeChosen
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
@@ -76,6 +77,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.is_explaining = False  # the explanation pane is open
         self.zoomed = False  # the user has maximised the active pane
         self.active = "ladder"  # the name of the active pane
+        self._zoomed_from: bool | None = None  # `zoomed` before a node's pane was enlarged
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
@@ -129,7 +131,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         return self.active == "ladder" and not self.why.has_focus
 
     def table(self) -> LineTable | None:
-        """Return the active table, or None if the ladder is active."""
+        """Return the active table, or None if the ladder or the nodes' panes are active."""
         table = self._lists.get(self.active)
         if table is not None and table.view is None and self._timeline is not None:
             table.load(self._timeline.view)  # a key may reach it before its first paint
@@ -189,7 +191,14 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     def show_heartbeats(self, view: ClusterView) -> None:
         """Update only the heartbeat strips, because nothing else has changed."""
-        self.picture.heads.show_heartbeats(view, self.glyphs)
+        if self._fills_screen_with_nodes:
+            self.side.nodes.show(view, self.selected_node, self.spec, is_whole=True)
+        else:
+            self.picture.heads.show_heartbeats(view, self.glyphs)
+
+    @property
+    def _fills_screen_with_nodes(self) -> bool:
+        return self.active == "nodes" and (self.zoomed or not self.side.is_wide)
 
     def start_with(self, timeline: Timeline) -> None:
         """Prepare for `timeline` before mounting, which saves restyling and an empty frame."""
@@ -234,7 +243,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 table.show(view)
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
-        self.side.show_titles(view, self.selected_node, self.active)
+        if self.side.is_on_screen and self.side.size:
+            is_whole = self._fills_screen_with_nodes
+            self.side.nodes.show(view, self.selected_node, self.spec, is_whole=is_whole)
+            self.side.show_titles(view, self.selected_node, self.active)
 
     def redraw(self) -> None:
         """Repaint at the same cursor position, after a display setting has changed."""
@@ -259,6 +271,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         width, height = event.size
         self.is_too_small = width < MIN_SIZE[0] or height < MIN_SIZE[1]
         self.ladder.is_low = height < LOW
+        self.side.set_wide(is_wide=width >= WIDE)
         self.lab.choices.is_low = self.ladder.is_low
         self.update_classes(
             {
@@ -266,7 +279,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 "-wide": width >= WIDE,
                 "-lowest": height < LOWEST,
                 "-low": height < LOW,
-                "-high": height >= 45,
+                "-high": height >= HIGH,
+                "-tall": height >= TALL,
             }
         )
         text = f"The terminal is {width}x{height}.\npaxos-tui needs {MIN_SIZE[0]}x{MIN_SIZE[1]}."
@@ -282,17 +296,36 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.redraw()
 
     def zoom(self) -> None:
-        """Maximise the active pane, or restore the layout."""
-        self.zoomed = not self.zoomed
-        self.ladder.is_zoomed = self.zoomed
-        self.set_class(self.zoomed, "-zoomed")
+        """Maximise the active pane, or restore the layout. A node's pane becomes its full list."""
+        was_zoomed = self.zoomed
+        if self.active == "nodes":
+            self.activate("node")
+            self._zoomed_from = was_zoomed
+            self._set_zoomed(is_zoomed=True)
+        elif self._zoomed_from is not None:
+            self._set_zoomed(is_zoomed=self._zoomed_from)
+            self.activate("nodes")
+        else:
+            self._set_zoomed(is_zoomed=not was_zoomed)
+
+    def toggle_node_panes(self) -> None:
+        """Give the whole screen to the panes of the nodes, or return from them to the ladder."""
+        is_leaving = self._fills_screen_with_nodes
+        self._set_zoomed(is_zoomed=not is_leaving)
+        self.activate("ladder" if is_leaving else "nodes")
+
+    def _set_zoomed(self, *, is_zoomed: bool) -> None:
+        self.zoomed = is_zoomed
+        self.ladder.is_zoomed = is_zoomed
+        self.set_class(is_zoomed, "-zoomed")
         self.call_after_refresh(self.redraw)
 
     # --- moving between lists --------------------------------------------------------------
 
     def action_pane(self, step: int) -> None:
         """Activate the next or previous pane."""
-        panes = self.spec.panes
+        tabless = {"nodes": "node", "node": "nodes"}.get(self.active, self.side.tabless)
+        panes = tuple(name for name in self.spec.panes if name != tabless)
         untaught = self.spec.untaught_panes
         if self.active not in untaught:
             panes = tuple(name for name in panes if name not in untaught)
@@ -305,21 +338,26 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.call_after_refresh(self.redraw)
 
     def _focus_active(self) -> None:
-        (self.table() or self.ladder).focus()
+        (self.side.nodes if self.active == "nodes" else self.table() or self.ladder).focus()
 
     def _mark_active(self, name: str) -> None:
         self.active = name
+        self._zoomed_from = None
         for other, table in self._lists.items():
             table.set_active(other == name)
-        if name in self.side.tables:
+        is_aside = name == "nodes" or name in self.side.tables
+        if is_aside:
             self.side.bring_to_front(name)
-        self.set_class(name in self.side.tables, "-aside")
+        elif self.side.front == "node":
+            self.side.bring_to_front("nodes")
+        self.set_class(is_aside, "-aside")
+        self.set_class(name == "nodes", "-nodes")
         self.set_class(name == "instances", "-instances")
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Track the active pane, however it got the focus."""
         name = event.widget.id
-        if name is not None and name in ("ladder", *self._lists) and name != self.active:
+        if name is not None and name in ("ladder", "nodes", *self._lists) and name != self.active:
             self._mark_active(name)
             self.call_after_refresh(self.redraw)
 
@@ -327,8 +365,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _pick(self, event: PaneTabs.Picked) -> None:
         self.activate(event.name)
 
-    @on(Heads.Chosen)
-    def _choose(self, event: Heads.Chosen) -> None:
+    @on(NodeChosen)
+    def _choose(self, event: NodeChosen) -> None:
         self.select_node(event.node)
 
     # --- the explanation -----------------------------------------------------------------
@@ -351,6 +389,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
         picture = self.picture
         drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
         area = "heads" if headings == "heads" else "ladder" if self.table() is None else "instances"
+        if headings == "nodes":
+            drawn = "".join(part.text for part in self.side.nodes.line_at_cursor.parts)
+            area = "nodes"
         glyphs = [*glyphs_in(drawn, self.glyphs, area), *HEADINGS.get(headings, {}).items()]
         has_load = self._timeline is not None and self._timeline.log.is_folded
         self.set_class(has_load and self.active == "instances", "-why-table")
@@ -404,6 +445,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
             self._close_filter()
         elif self.active == "ladder" and log and log.opened:
             self.post_message(Do("time.close_fold"))
+        elif self._fills_screen_with_nodes:
+            self.toggle_node_panes()
         elif self.zoomed:
             self.zoom()
         elif self.active != "ladder":

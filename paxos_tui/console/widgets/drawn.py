@@ -27,6 +27,7 @@ class DrawnLine(NamedTuple):
 
     parts: tuple[Part, ...] = ()
     under_cursor: bool = False
+    cursor_parts: range = range(0)  # the indexes of those under a cursor that is narrower
 
 
 class _Look(NamedTuple):
@@ -78,14 +79,15 @@ class _StripRenderer:
 
     def _render(self, line: DrawnLine) -> Strip:
         look = self.look
-        (parts, under_cursor) = line
+        (parts, under_cursor, cursor_parts) = line
         base = look.cursor if under_cursor else look.base
         segments = []
-        for text, name in parts:
-            style = self._styles.get((name, under_cursor))
+        for index, (text, name) in enumerate(parts):
+            is_marked = under_cursor or index in cursor_parts
+            style = self._styles.get((name, is_marked))
             if style is None:
-                style = base + self._paint(name)
-                self._styles[name, under_cursor] = style
+                style = (look.cursor if is_marked else look.base) + self._paint(name)
+                self._styles[name, is_marked] = style
             segments.append(Segment(text, style))
         free = self.width - sum([cell_len(part.text) for part in parts])
         if free < 0:

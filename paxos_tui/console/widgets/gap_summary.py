@@ -12,9 +12,6 @@ from paxos_tui.timeline.timeline import Timeline
 
 MAKE_GAP = "network.make_gap"
 
-MAX_ROWS = 3
-"""The most gaps that the style sheet has room for."""
-
 
 def make_gap_key(timeline: Timeline) -> str:
     """Return the label of the key that makes a gap, or "" if `timeline` cannot make one."""
@@ -23,11 +20,11 @@ def make_gap_key(timeline: Timeline) -> str:
     return next((action.key_label for action in ACTIONS if action.name == MAKE_GAP), "")
 
 
-def _row_count(view: ClusterView) -> int:
+def gap_rows(view: ClusterView) -> int:
     """Return the rows that the pane needs. Gaps that may yet join a range get none of their own."""
     gaps = view.gap_ranges
     lasting = sum(not (gap.is_missed and gap.outcome == "open") for gap in gaps)
-    return min(max(lasting, 1), MAX_ROWS) if gaps else 0
+    return max(lasting, 1) if gaps else 0
 
 
 class GapSummary(DrawnLines):
@@ -38,9 +35,7 @@ class GapSummary(DrawnLines):
         self._source: tuple[ClusterView, str] | None = None  # and the key that makes a gap
 
     def show(self, timeline: Timeline) -> None:
-        """Update the pane for the cursor position, and leave empty rows to the message log."""
-        # Count the gaps of the whole run, so that the log does not move while the cursor does.
-        self.styles.max_height = 1 + _row_count(timeline.latest)
+        """Update the pane for the cursor position."""
         self._source = timeline.view, make_gap_key(timeline)
         self._update_lines()
 

@@ -13,15 +13,16 @@ from paxos_tui.picture.heads import HEARTBEAT_LINE, heads, heartbeat_line
 from paxos_tui.picture.parts import Glyphs
 
 
+class NodeChosen(Message):
+    """The user has selected a node."""
+
+    def __init__(self, node: str) -> None:
+        super().__init__()
+        self.node = node
+
+
 class Heads(DrawnLines):
     """Shows each node's name, status and heartbeats above its column."""
-
-    class Chosen(Message):
-        """A node was clicked."""
-
-        def __init__(self, node: str) -> None:
-            super().__init__()
-            self.node = node
 
     _columns: Columns | None = None
 
@@ -61,5 +62,5 @@ class Heads(DrawnLines):
         if self._columns is not None:
             for node, x in self._columns.positions.items():
                 if abs(event.x - x) <= self._columns.step // 2:
-                    self.post_message(self.Chosen(node))
+                    self.post_message(NodeChosen(node))
                     return

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import ClassVar, Final, Self
 
+from rich.cells import cell_len
 from textual import events
 
 from paxos_engine import CellState, ClusterView, Value, words
 from paxos_engine.trace.view.coverage import NO_OP
+from paxos_engine.trace.view.holdings import Run, own_cell, runs_of
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.instance_rows import InstanceRow, InstanceRows
 from paxos_tui.console.widgets.line_table import STOPPED, LineTable, column
@@ -20,7 +23,7 @@ from paxos_tui.picture.instances import (
     GONE,
     NOT_SEEN,
     SHARE,
-    cell_glyph,
+    cell_sign,
     instance_legend,
     instance_row,
     row_glyphs,
@@ -389,13 +392,19 @@ class Instances(InstanceTable):
 
 
 class NodeTable(InstanceTable):
-    """A table of each instance's state on one node, with the node's counters."""
+    """A table of what one node knows of each instance, with the node's counters."""
 
     node = "L1"
+    _runs: Sequence[Run] = ()
+
+    def load(self, view: ClusterView) -> None:
+        """Read what the node has, once for all rows."""
+        super().load(view)
+        self._runs = runs_of(view, view.nodes[self.node]) if self.node in view.nodes else ()
 
     def fingerprint(self, view: ClusterView) -> object:
         """Return a value that changes with the instances and the selected node."""
-        return (view.matrix.version, self.node)
+        return (view.matrix.version, self.node, self._runs)
 
     def focus_on(self, node: str) -> None:
         """Show another node."""
@@ -409,19 +418,26 @@ class NodeTable(InstanceTable):
         """Return the row of one instance on this node."""
         assert self.view is not None
         instance = self.instance_of_row(number)
-        cell = self.view.cell(self.node, instance)
         name = column(f"#{instance}", 8, "strong")
         if instance > self.view.before_trace and not self.view.is_kept(instance):
             return [name, Part(GONE, "dim")]
-        glyph, paint = cell_glyph(self.view, self.node, instance, self.glyphs)
-        free = max(1, width - 33)
+        node = self.view.nodes[self.node]
+        cell = own_cell(self.view, node, self._runs, instance)
+        is_unsynced = instance in self.view.matrix.unsynced_values(self.node)
+        glyph, paint = cell_sign(cell.state, self.glyphs, is_leader=node.role == "leader")
+        if is_unsynced and node.role == "acceptor":
+            glyph = self.glyphs.unsynced
+            paint = "fault"
+        remark = "  not synced" if is_unsynced else ""
+        free = max(1, width - 33 - len(remark))
         is_older = cell.state is CellState.UNSEEN and instance <= self.view.before_trace
         text = NOT_SEEN if is_older else value_text(cell.value, free)
         return [
             name,
             column(f"{glyph} {cell.state.value}", 11, paint),
             column(str(cell.number or ""), 8, "plain"),
-            Part(fit(text, free), paint),
+            Part(fit(text, min(free, cell_len(text))), paint),
+            Part(remark, "dim"),
         ]
 
     def counters(self) -> str:

@@ -145,7 +145,9 @@ class LadderPane(Drawn, can_focus=True):
         if self._painted is None:
             return
         timeline, columns = self._painted
-        timeline.log.resize(self._height, keeps_lines=not is_new_frame)
+        # Another layout would have other folds than those that the user has opened.
+        keeps_lines = not is_new_frame or bool(timeline.log.opened)
+        timeline.log.resize(self._height, keeps_lines=keeps_lines)
         self._painted_key = ()
         self.show(timeline, columns)
 

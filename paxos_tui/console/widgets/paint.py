@@ -22,6 +22,7 @@ COLOURS: Final = {
     "down": "down",
     "primary": "the primary, clients, what is selected",
     "other-primary": "in the activity chart: the answers of another primary",
+    "this-primary": "in a node's pane, each leader's numbers and heartbeats have one colour",
     "delayed": "a message that was delayed or duplicated",
     "lost": "a message that was lost or refused",
     "fault": "look here: a fault is on, a command waits, or something is wrong",

@@ -54,7 +54,8 @@ def test_each_action_is_a_method_of_a_part_of_the_console() -> None:
 async def test_tab_goes_through_every_list_and_escape_returns_to_the_messages() -> None:
     async with open_trace("durable", size=(80, 24)) as console:
         main = console.app.main
-        for name in (*ViewSpec().panes[1:], *ViewSpec().panes[:2]):
+        panes = [name for name in ViewSpec().panes if name != "nodes"]  # `@` opens those
+        for name in (*panes[1:], *panes[:2]):
             await console.press("tab")
             assert main.active == name
             used = main.ladder if name == "ladder" else console.pane(name)
@@ -98,8 +99,9 @@ async def test_a_node_is_put_into_focus_and_told_about_in_its_list() -> None:
             await console.press(key)
             assert f"▸{node}" in console.screen()
             assert str(console.pane("node").border_title).startswith(f" {node}  port ")
+        await console.press("l", "n")
         assert "accepted 14" in str(console.pane("node").border_subtitle)
-        assert "□ chosen     2.L1      left open 5" in console.rows("node")[0]
+        assert "□ accepted   2.L1      left open 5" in console.rows("node")[0]
 
 
 async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(

@@ -33,9 +33,9 @@ async def test_of_a_million_instances_only_the_rows_that_are_seen_are_made() -> 
             return row(number, width)
 
         instances.row = counted  # type: ignore[method-assign]
-        assert instances.row_count() == node.row_count() == MILLION
-        await console.press("tab", "pageup", "pagedown")
-        for table in (instances, node):
+        for table, keys in ((node, ("l", "n")), (instances, ("l", "i", "pageup", "pagedown"))):
+            await console.press(*keys)
+            assert table.row_count() == MILLION
             assert lines_of(table)[-1].split()[0] == f"#{MILLION}", "the newest stands at the foot"
         instances.scroll_home(animate=False, immediate=True)
         await console.pilot.pause()

@@ -1,0 +1,1 @@
+"""A pane for each node, which shows only what that node knows."""
