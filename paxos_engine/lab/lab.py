@@ -16,7 +16,7 @@ from paxos_engine.lab.acceptor_state import AcceptorState, acceptor_states
 from paxos_engine.lab.branches import Branch, Branches, branch_name
 from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
-from paxos_engine.lab.playthrough import Playthrough
+from paxos_engine.lab.playthrough import Playthrough, VariantRaised
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
@@ -445,6 +445,8 @@ class Lab:
         for position, move in enumerate(moves):
             try:
                 self._move(move, by_content=True)
+            except VariantRaised:
+                raise
             except LabError:
                 skipped.append(position)
         return skipped

@@ -8,20 +8,27 @@ from typing import Final
 
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.linearization_search import NotDecided
+from paxos_engine.lab.acceptor_state import acceptor_states
 from paxos_engine.lab.choices import Choice, list_choices
 from paxos_engine.lab.moves import actions_of, match_by_content, parse_line
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Duplicated, Entry, Sent, Violation
 from paxos_engine.scenarios.actions import Action, NodeAction, PassTime
 from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, LabWorld
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.past_cut import Progress
+from paxos_engine.simulation.variant_errors import describe_error
 from paxos_engine.trace.wording import counted
 
 SNAPSHOT_SPACING: Final = 2_000
 """Events between two snapshots of the `LabWorld`; an undo replays at most this many."""
 
 MAX_SNAPSHOTS: Final = 8
+
+
+class VariantRaised(LabError):
+    """The code of a variant raised an exception during a move."""
 
 
 class Playthrough:
@@ -91,6 +98,9 @@ class Playthrough:
                 ):
                     self.restore(len(self.moves))
                 raise LabError(error)
+        if error := self._variant_error():
+            self.restore(len(self.moves))
+            raise VariantRaised(error)
         self.moves += ("\n".join(lines),)
         self.offsets.append(len(self.entries))
         self._choices = None
@@ -99,6 +109,17 @@ class Playthrough:
             self._snapshots[len(self.moves)] = self.world.copy()
             if len(self._snapshots) > MAX_SNAPSHOTS:
                 del self._snapshots[min(self._snapshots)]
+
+    def _variant_error(self) -> str:
+        """Return the exception of a variant, unless it may follow from harm already done."""
+        cluster = self.world.cluster
+        if not isinstance(variant := cluster.shape.rules, Variant):
+            return ""
+        try:
+            acceptor_states(cluster, 1)  # this restores the crashed ones, as the screen will
+        except Exception as error:
+            return describe_error(variant, error)
+        return "" if self.world.checker.violations else next(iter(cluster.defects.values()), "")
 
     def _execute(self, action: Action, progress: Progress | None) -> str:
         world = self.world

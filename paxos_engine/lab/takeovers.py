@@ -8,7 +8,6 @@ between, and undelivered messages may arrive much later. Each branch uses only s
 
 from __future__ import annotations
 
-import contextlib
 import random
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
@@ -17,6 +16,7 @@ from typing import Final, TypeAlias
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
+from paxos_engine.lab.playthrough import VariantRaised
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.leader import PaxosLeader
@@ -60,8 +60,12 @@ def play_random_branch(
     verbs = {move.split()[0] for move in like}
     branch = _NewDiskBranch if new_disk else _RandomBranch
     for move in branch(lab, rng, verbs).moves():
-        with contextlib.suppress(LabError):
+        try:
             lab.do(move)
+        except VariantRaised:
+            raise  # or the search would find nothing, for the wrong reason
+        except LabError:
+            pass
         if stop(lab):
             return
 

@@ -253,7 +253,10 @@ class LabWorld(ScriptedWorld):
             is_known = isinstance(error, AssertionError | RoleFailure)  # a wrong rule's records
             if not (is_known or self.rules.is_variant):
                 raise
-            node.break_down(describe_defect(error, self.cluster.shape.rules))
+            defect = describe_defect(error, self.cluster.shape.rules)
+            node.break_down(defect)
+            if self.rules.is_variant:
+                self.cluster.defects[name] = defect
         return ""
 
     # --- time ----------------------------------------------------------------------------

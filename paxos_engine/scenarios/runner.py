@@ -339,9 +339,9 @@ class _ScenarioRunner:
         stopped = stopped or self._play_steps()
         if self._is_too_long:
             stopped = f"the scenario was ended after {self._max_entries:,} events"
-        if not self._rules.name:
-            stopped = describe_defects(self._world) or stopped
         assert self._checker is not None, "a trace begins with its header"
+        if not self._rules.name or (self._rules.is_variant and not self._checker.violations):
+            stopped = describe_defects(self._world) or stopped
         violations, undecided = self._violations(self._checker)
         stopped = stopped or undecided
         entries = tuple(self._entries)

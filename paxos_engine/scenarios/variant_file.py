@@ -12,7 +12,7 @@ from dataclasses import fields
 from pathlib import Path
 from types import ModuleType
 
-from paxos_engine.roles.assembly.config import RIGHT, Rules
+from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.simulation.variant_errors import VariantError, describe_error
@@ -35,6 +35,7 @@ def load_variant(file: Path | str) -> RuleSet:
         raise VariantError(f"cannot read {file}: {error.strerror or error}") from error
     module = _run_module(path, source)
     variant = _variant_of(module, path)
+    _make_roles(variant)
     summary, _, _ = (module.__doc__ or "").strip().partition("\n")
     return RuleSet(
         variant.name, summary.removesuffix(".") or f"changes {changes_of(variant)}", variant
@@ -92,6 +93,18 @@ def _variant_of(module: ModuleType, path: Path) -> Variant:
                 " is the name of a method misspelt?"
             )
     return Variant(**classes, name=path.name, path=str(path))
+
+
+def _make_roles(variant: Variant) -> None:
+    """Raise `VariantError` now if a constructor fails, which no driver expects."""
+    config = ProtocolConfig(rules=variant)
+    try:
+        for name in ("L1", "A1", "C1"):
+            config.make(name, 1)
+        variant.acceptor_protocol(1)
+        variant.recall()
+    except Exception as error:
+        raise VariantError(describe_error(variant, error)) from error
 
 
 def changes_of(variant: Rules) -> str:

@@ -37,6 +37,7 @@ def test_a_departure_is_only_a_lead_until_it_does_harm(tmp_path: Path) -> None:
     assert lab.violations
 
 
+@pytest.mark.slow
 def test_the_search_of_the_lab_goes_on_to_the_harm(tmp_path: Path) -> None:
     *_, result = break_it(Lab(write_variant(tmp_path, "leader_protocol", OWN_VALUE)))
     assert result.first.violation.kind in ("two values", "learned another")
@@ -70,6 +71,29 @@ def test_a_majority_chooses_nothing_if_the_variant_needs_all_votes(tmp_path: Pat
     lab.do("deliver promise A3->L2", "deliver accept L2->A1,A2,A3")
     assert {str(state.value.value) for state in lab.acceptors()} == {"Y"}
     assert not lab.violations
+
+
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize(
+    ("field", "body", "move"),
+    [
+        ("acceptor_protocol", "def may_accept(self, number): typo", "deliver accept L1->A1"),
+        ("acceptor", "def restore(self, records, mark): typo", "crash A1"),
+        ("leader", "def restore(self, records, mark): typo", "crash L2\nrestart L2"),
+    ],
+)
+def test_a_move_in_which_a_variant_raises_is_refused(field, body, move, tmp_path: Path) -> None:
+    lab = Lab(write_variant(tmp_path, field, body))
+    with pytest.raises(LabError, match=r"^mine\.py:4: NameError: name 'typo' is not defined$"):
+        lab.do(move)
+    assert not lab.entries
+    with pytest.raises(LabError, match=r"mine\.py:4: NameError"):
+        list(break_it(lab))
+
+
+def test_a_constructor_that_raises_is_found_before_the_lab_opens(tmp_path: Path) -> None:
+    with pytest.raises(LabError, match=r"mine\.py:4: NameError"):
+        Lab(write_variant(tmp_path, "acceptor", "def __init__(self, *_, **__): typo"))
 
 
 def test_the_lab_refuses_a_grid(tmp_path: Path) -> None:
