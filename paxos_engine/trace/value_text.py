@@ -61,6 +61,11 @@ def without_ids(stored: str) -> str:
     return re.sub(_COMMAND_ID, "", stored)
 
 
+def with_session_names(text: str) -> str:
+    """Name the commands that open sessions after their clients, since their contents are equal."""
+    return re.sub(r"(C\d+)#0 'open session'", r"the session of \1", text)
+
+
 def split_contents(stored: str, *, with_ids: bool = True) -> list[str]:
     """Divide such a value into what surrounds its quoted contents and those contents, by turns."""
     pieces = QUOTED_VALUE.split(stored)

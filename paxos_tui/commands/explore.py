@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import click
 
 from paxos_engine.roles.assembly.rule_set import is_variant_name
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_tui.commands.shared.cluster import command_line, make_config
 from paxos_tui.commands.shared.errors import fail
@@ -88,6 +90,9 @@ def _judge_variant(
     if options["shrunk"] and runs != 1:
         fail("--shrunk is about a single run: add --runs 1")
     variant = load_rule(rule).classes
+    assert isinstance(variant, Variant)
+    if fixed is not None:
+        variant = replace(variant, min_acceptors=len(fixed.acceptors))
     max_states = search.pop("max_states")
     if exhaustive or any(map(_is_given, search)):
         searches = [chosen_search(variant, quorums, **search)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from paxos_engine.roles.assembly.config import Rules
+from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 
 
 @dataclass(frozen=True, slots=True)
@@ -14,7 +14,14 @@ class Variant(Rules):
     Args:
         name: the file's name, by which recordings and saved branches refer to it.
         path: its absolute path.
+        min_acceptors: the acceptors that shrinking leaves; it may be written for one cluster.
     """
 
     name: str = ""
     path: str = ""
+    min_acceptors: int = 1
+
+
+def is_too_small(config: ProtocolConfig) -> bool:
+    """Return whether a cluster has fewer acceptors than its variant is meant for."""
+    return isinstance(config.rules, Variant) and config.acceptors < config.rules.min_acceptors

@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT
+from paxos_engine.roles.assembly.variant import is_too_small
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.trial import run_plan
 
@@ -68,7 +69,7 @@ class _PlanShrinker:
 
     def try_plan(self, plan: SimulationPlan) -> bool:
         """Run `plan` and adopt it if it gets stuck; return whether it was adopted."""
-        if self._runs_left <= 0 or hash(plan) in self._tried:
+        if self._runs_left <= 0 or hash(plan) in self._tried or is_too_small(plan.shape):
             return False
         self._runs_left -= 1
         self._tried.add(hash(plan))

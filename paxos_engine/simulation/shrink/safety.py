@@ -16,6 +16,7 @@ from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.node.inputs import Input
 from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.assembly.variant import is_too_small
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleReplayer, ScheduleStep
@@ -171,7 +172,7 @@ class _Shrinker:
     def _replay(self, steps: Sequence[ScheduleStep], config: ProtocolConfig) -> Shrunk | None:
         """Replay a candidate; return None if it passes or was tried before."""
         key = hash((config, tuple(steps)))
-        if key in self._tried:
+        if key in self._tried or is_too_small(config):
             return None
         self._tried.add(key)
         found = replay_steps(replace(self.best.plan, shape=config), steps)

@@ -11,7 +11,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, Value, commands_of
 from paxos_engine.simulation import Stuck
 from paxos_engine.trace.event_text import tell
-from paxos_engine.trace.value_text import format_instance_range
+from paxos_engine.trace.value_text import format_instance_range, with_session_names
 
 LAST_STEPS: Final = 6
 """The turns at the end of a stuck run that are told: enough for one attempt of a leader."""
@@ -64,11 +64,7 @@ def _step(event: ev.Event) -> str:
 
 def _value(value: Value) -> str:
     """Name a value so that different ones read differently."""
-    commands = [
-        f"the session of {command.client}" if command.opens_session else str(command)
-        for command in commands_of(value)
-    ]
-    return " + ".join(commands) or "the no-op"
+    return with_session_names(" + ".join(map(str, commands_of(value)))) or "the no-op"
 
 
 def tell_plan(run: Stuck, entries: Iterable[ev.Entry], *, is_right_stuck: bool) -> list[str]:

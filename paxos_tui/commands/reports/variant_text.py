@@ -9,6 +9,7 @@ from typing import Final
 from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
+from paxos_engine.trace.value_text import with_session_names
 from paxos_tui.commands.reports.explore_text import wrapped
 from paxos_tui.commands.reports.variant_report import Finding, VariantReport
 from paxos_tui.text import counted, visible
@@ -117,11 +118,13 @@ def _leads(report: VariantReport) -> Iterator[str]:
         where = f"in {counted(lead.runs, 'run')}" if lead.runs else "in the story"
         yield from _labelled("lead", f'it departs from "{lead.rule}" {where}')
         seed = f"seed {lead.seeds[0]}: " if lead.seeds else ""
-        yield from _labelled("", f"{seed}{lead.text}")
+        yield from _labelled("", f"{seed}{with_session_names(lead.text)}")
 
 
 def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
-    yield from _labelled("verdict", f"{finding.verdict.upper()}: {finding.text}")
+    yield from _labelled(
+        "verdict", f"{finding.verdict.upper()}: {with_session_names(finding.text)}"
+    )
     if finding.story:
         yield ""
         yield f"{finding.heading}:"

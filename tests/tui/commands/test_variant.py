@@ -89,16 +89,18 @@ def test_an_unsafe_variant_gets_a_story_that_ends_in_the_harm(tmp_path: Path) ->
     assert call("check", finding["file"]).returncode == 1
 
 
+@pytest.mark.slow
 def test_harm_beyond_one_instance_is_found_and_told_from_a_random_run(tmp_path: Path) -> None:
     body = """
         def value_to_propose(self, own):
             return type(own)("C1", 99, "invented") if self.instance == 2 else own
     """
     file = write_variant(tmp_path, "leader_protocol", body)
-    code, report = judge(file, "--runs", "1", "--seed", "3", "--acceptors", "1")
+    code, report = judge(file, "--runs", "1", "--seed", "3", "--acceptors", "2")
     finding = report["finding"]
     assert (code, finding["broken"]) == (1, "what is chosen was submitted")
-    assert finding["story"][-1].startswith("A1 accepts C1#99 'invented' for #2")
+    assert "accepts C1#99 'invented' for #2" in finding["story"][-1]
+    assert len(next(iter(read_trace(finding["file"]))).event.acceptors) == 2, "as was asked for"
     assert not any("open session" in step for step in finding["story"])
 
 
@@ -124,6 +126,7 @@ def test_a_stall_is_shrunk_and_compared_with_the_built_in_rules() -> None:
     assert end.endswith("has no answer. The built-in rules finish this run")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", [ALL_PROMISE_ONE_VOTES, ONE_PROMISES_ALL_VOTE])
 def test_votes_are_counted_by_the_quorums_of_the_variant(body: str, tmp_path: Path) -> None:
     judge(write_variant(tmp_path, "leader", body), "--runs=1", "--acceptors=3", "--record=r.jsonl")
@@ -146,6 +149,7 @@ def test_votes_are_counted_by_the_quorums_of_the_variant(body: str, tmp_path: Pa
         ("acceptor", "def start(self, now): typo", "mine.py:4: NameError: "),
     ],
 )
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("how", [("--exhaustive", "--rounds", "1"), ("--runs", "1")])
 def test_what_cannot_be_judged_gets_one_line(field, body, said, how, tmp_path: Path) -> None:
     file = write_variant(tmp_path, field, body)
