@@ -19,13 +19,14 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def trace_argument(*, required: bool = True) -> Callable[[F], F]:
-    """Return the argument for a recording, or for the files of its processes."""
+    """Return the argument for a recording, or for the files of its processes, as `files`."""
     return click.argument(
-        "files",
+        "file",  # the released name
+        expose_value=False,
         nargs=-1,
         metavar="FILE..." if required else "[FILE]...",
         type=click.Path(dir_okay=False, allow_dash=True),
-        callback=lambda context, parameter, names: _sources(names),
+        callback=lambda context, parameter, names: context.params.update(files=_sources(names)),
         required=required,
     )
 
