@@ -83,6 +83,14 @@ class Layout:
         commands = self._key_rows(Importance.COMMAND, fold.first, starts[-1], MAX_OPENED_LINES)
         return [*self._sentences(starts, commands), *rows]
 
+    def incident_lines(self, following: Row) -> list[IncidentFold]:
+        """Return a line for each incident before a row, for the filter and the export."""
+        if not self._outline.lines:
+            return []
+        starts = self._section_starts(self._outline.lines[0].row, following, len(self._incidents))
+        lines = self._sentences([*starts, following], ())
+        return [line for line in lines if isinstance(line, IncidentFold) and line.incident_count]
+
     def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
         return Detail(self._outline.excerpt(first, following, max_each), following)
 

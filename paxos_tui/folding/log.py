@@ -18,7 +18,6 @@ from paxos_tui.folding.layout import MIN_EARLIER_LINES, Layout
 from paxos_tui.folding.lines import SEQ, Line, merge, row_at, shown
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.folding.outline import Outline, RunOutline
-from paxos_tui.folding.sentences import SentenceLayout
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows are never folded. They get about a quarter of the pane, up to this many."""
@@ -159,16 +158,16 @@ class FoldedLog:
         """
         record = self._outline.incidents
         if record.version != self._sentences[0]:
-            layout = SentenceLayout(self._outline.whole(), self._latest_headlines.read(record))
-            self._sentences = record.version, layout.sentences(self._latest.end_marker())
+            layout = Layout(self._outline.whole(), self._latest_headlines.read(record))
+            self._sentences = record.version, layout.incident_lines(self._latest.end_marker())
         return self._sentences[1]
 
     def sentences_until(
         self, seq: int, near: Ladder, incidents: IncidentRecord
     ) -> list[IncidentFold]:
         """Return a line for every incident, from the rows around entry `seq` and its record."""
-        layout = SentenceLayout(self._outline.until(seq), HeadlineCache().read(incidents))
-        return layout.sentences(_row_after(near, seq))
+        layout = Layout(self._outline.until(seq), HeadlineCache().read(incidents))
+        return layout.incident_lines(_row_after(near, seq))
 
     def page_top(self, lines: Sequence[RowOrFold]) -> int:
         """Return where in `lines` the page begins that ends at the anchor when no fold is open."""

@@ -9,13 +9,12 @@ from typing import NamedTuple
 from paxos_engine import ClusterView, Entry, explain_wait
 from paxos_engine.trace.view.stretch import count_stretch
 from paxos_engine.why.stretch import explain_stretch
-from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.picture.folds import fold_text
 from paxos_tui.picture.stretch_layout import divide
 from paxos_tui.picture.stretch_remarks import stretch_remarks
 from tests.trace.causes.experiments import Fault
 from tests.tui.activity_runs import series_of
-from tests.tui.folding.runs import indexed, page
+from tests.tui.folding.runs import indexed
 
 _BE = r"(?: was| were| is| are| has been| have been)?"
 _WORDS = {
@@ -98,9 +97,7 @@ def _in_remark(text: str, faults: Sequence[Fault]) -> Iterator[Claim]:
 def _log_sentences(entries: Sequence[Entry]) -> set[str]:
     timeline = indexed(entries)
     timeline.cursor.follow()
-    timeline.log.open_fold(page(timeline, 5)[0])
-    lines = [*timeline.log.lines(), *page(timeline, 9)]
-    return {fold_text(line) for line in lines if isinstance(line, IncidentFold)}
+    return {fold_text(line) for line in timeline.log.incident_lines()}
 
 
 def _rows(view: ClusterView) -> set[range]:

@@ -91,7 +91,6 @@ def run(seed: int, faults: tuple[Fault, ...]) -> Outcome:
     while len(answers := _events(entries, ev.Answered)) < ticks:
         assert world.now < 60, (seed, faults)
         world.run(world.now + 1)
-    _slow_disks(world, 0.001, ())  # the log has sentences for all but the newest fault
     waits = {answer.event.sequence - 1: answer.event.seconds for answer in answers}
     takeovers = [(entry.t - ZERO) / TICK for entry in _events(entries, ev.BecamePrimary)]
     return Outcome(waits, takeovers, entries)
