@@ -210,7 +210,9 @@ def check_a_dropped_subscription_ends(cluster: LocalCluster) -> None:
         before = set(threading.enumerate())
         subscription = program.subscribe()
         assert subscription.get(TIMEOUT) is not None
-        (thread,) = set(threading.enumerate()) - before
+        started = set(threading.enumerate()) - before
+        # The supervisor runs in this process too, and starts threads for its disks.
+        (thread,) = (thread for thread in started if thread.name != "paxos-disk")
         del subscription
         wait_for(lambda: not thread.is_alive())
 
