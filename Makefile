@@ -26,7 +26,7 @@ export NODE_EXTRA_CA_CERTS := $(CA_FILE)
 endif
 
 .PHONY: run quick test test-slow test-all pytest lint lint-python lint-js format soak mutants
-.PHONY: setup bench site model picture reference snapshots clean
+.PHONY: setup bytecode bench site model picture reference snapshots clean
 .DEFAULT_GOAL := run
 
 setup:
@@ -46,10 +46,15 @@ run: $(if $(filter serve,$(firstword $(ARGS))),setup-web,setup)
 quick: setup-test
 	@$(BIN)/python -m tests.quick $(ARGS)
 
-# The linters run beside the tests, because they use only one core.
-test: setup-test
-	@$(MAKE) --no-print-directory --jobs 2 --keep-going pytest lint-python lint-js
+# The set-up and the linters use only one core each. So what needs no .venv runs beside the set-up,
+# and the linters of Python run beside the tests.
+test:
+	@$(MAKE) --no-print-directory --jobs 2 --keep-going pytest bytecode lint-js lint-python
 	$(LEFT_OUT)
+
+# Otherwise each worker of pytest compiles the program. The tests report what does not compile.
+bytecode:
+	@$(RUN_PYTHON) -E -m compileall -qq paxos_engine paxos_tui benchmarks || true
 
 test-slow: setup-dev $(if $(HAS_NODE),$(NODE_MODULES))
 	$(PYTEST) -m 'slow and not soak' $(ARGS)
