@@ -186,7 +186,9 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 
 
 # These have the format of 4062804.
-@each_release_with("nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4"), soak=("b7d54aa",))
+@each_release_with(
+    "nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8"), soak=("b7d54aa",)
+)
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
@@ -267,13 +269,13 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 
 
 # These are the file of 4062804.
-@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4"))
+@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8"))
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4"))
+@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8"))
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],
