@@ -18,7 +18,7 @@ from paxos_engine.node.inputs import Call
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, Entry
 from paxos_engine.roles.leading.election import Timing
-from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
+from paxos_engine.simulation.plan import LATENCY, PlannedCommand, SimulationPlan
 from paxos_engine.simulation.uplinks import BYTES_PER_MBIT, Bandwidth
 from paxos_engine.simulation.world import World
 
@@ -52,11 +52,18 @@ NO_REPEATS: Final = _PatientTiming(retransmit_after=10 * TIMEOUT, catch_up_after
 class NarrowWorld(World):
     """A cluster that has answered a few short commands, and whose hosts send `mbit` Mbit/s."""
 
-    def __init__(self, mbit: float, config: ProtocolConfig = THREE_HOSTS) -> None:
+    def __init__(
+        self,
+        mbit: float,
+        config: ProtocolConfig = THREE_HOSTS,
+        latency: tuple[float, float] = LATENCY,
+    ) -> None:
         self.waits: list[float] = []
         warm_up = tuple(PlannedCommand(1 + n / 20, "C1", "incr n") for n in range(10))
         bandwidth = Bandwidth(mbit * BYTES_PER_MBIT)
-        plan = SimulationPlan(config.seed, config, asks=warm_up, bandwidth=bandwidth)
+        plan = SimulationPlan(
+            config.seed, config, asks=warm_up, latency=latency, bandwidth=bandwidth
+        )
         super().__init__(plan, (self.observe,))
         self.run(2.0)
         self.waits.clear()
@@ -127,11 +134,12 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
             bursts[f"{mbit} Mbit/s, {count:,} x {size:,} B"] = burst(mbit, size, count)
         for size in (10_000, 40_000):
             recoveries[f"{mbit} Mbit/s, {size:,} B"] = recovery(mbit, size)
-    yield _table(BYTES_TITLE, bursts, BYTES)
-    yield _table(WAITS_TITLE, recoveries, WAITS)
+    yield table_with_worst(BYTES_TITLE, bursts, BYTES)
+    yield table_with_worst(WAITS_TITLE, recoveries, WAITS)
 
 
-def _table(title: str, cases: dict[str, dict[str, float]], unit: str) -> Table:
+def table_with_worst(title: str, cases: dict[str, dict[str, float]], unit: str) -> Table:
+    """Return a row for each case, and again the one with the highest figure in `unit`."""
     results = {name: [figures] for name, figures in cases.items()}
     results[WORST] = [max(cases.values(), key=lambda figures: figures[unit])]
     return Table(title, make_rows(results, []))

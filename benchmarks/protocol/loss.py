@@ -10,6 +10,7 @@ from typing import Final, TypeAlias
 
 from benchmarks.measuring.harness import Progress, Table, make_rows
 from benchmarks.measuring.scale import Scale
+from benchmarks.protocol import wide_links
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, Entry
@@ -114,7 +115,7 @@ FIGURES: Final[dict[str, Measure]] = {
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Return a table for each figure."""
+    """Return a table for each figure, and one for large values."""
     for figure, simulate in FIGURES.items():
         seeds = DEMO_SEEDS if simulate is demo else SEEDS
         if scale.is_quick:
@@ -124,3 +125,4 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
             progress(f"{figure}, {network}")
             results[network] = [{figure: simulate(network, seed)} for seed in seeds]
         yield Table(f"{figure}, in simulated time", make_rows(results, ["calm"]))
+    yield from wide_links.measure(scale, progress)

@@ -1,7 +1,7 @@
 """Earlier revisions of the protocol. A recording is replayed under the revision that wrote it.
 
 Like a wrong rule, each is a subclass of the roles. It undoes the changes of the next revision.
-Revisions 3 and 4 need none, because they differ only in the parameters that `EarlierConfig` sets.
+Revision 3 needs none: with the parameters of `EarlierConfig`, every timeout repeats everything.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from msgspec import structs
 
+from paxos_engine.journal.revision4.roles import Revision4Client, Revision4Leader, Revision4PhaseOne
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.events import Admitted
@@ -78,7 +79,9 @@ class Revision1Leader(Revision2Leader):
         ]
 
 
-LEADERS: Final = {1: Revision1Leader, 2: Revision2Leader}
+LEADERS: Final = {1: Revision1Leader, 2: Revision2Leader, 4: Revision4Leader}
+CLIENTS: Final = {4: Revision4Client}
+PHASE_ONES: Final = {4: Revision4PhaseOne}
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +94,7 @@ class EarlierConfig(ProtocolConfig):
     polls_peers: bool = field(default=False, kw_only=True)
     final_veto: bool = field(default=False, kw_only=True)
     # The behaviour up to revision 4.
+    asks_all_leaders: bool = field(default=False, kw_only=True)
     strict_elections: bool = field(default=False, kw_only=True)
 
     @property
@@ -101,7 +105,13 @@ class EarlierConfig(ProtocolConfig):
 
 @cache
 def _revised(rules: Rules, revision: int) -> Rules:
-    if revision not in LEADERS:
-        return rules
-    leader = type(rules.leader.__name__, (LEADERS[revision], rules.leader), {})
-    return replace(rules, leader=leader)
+    return replace(
+        rules,
+        leader=_overridden(rules.leader, LEADERS.get(revision)),
+        client=_overridden(rules.client, CLIENTS.get(revision)),
+        phase_one=_overridden(rules.phase_one, PHASE_ONES.get(revision)),
+    )
+
+
+def _overridden(role: type[Any], earlier: type[Any] | None) -> type[Any]:
+    return role if earlier is None else type(role.__name__, (earlier, role), {})

@@ -312,7 +312,7 @@ class PaxosLeader(Role):
         self._heartbeats.on_response(envelope, self.number, now)
         if type(message) is Accepted or type(message) is Decision:
             self._proposals.on_response(envelope, now)
-            if decided := self.learner.on_votes(envelope, message, now, effects):
+            if decided := self.learner.receive_votes(envelope, message, now, effects):
                 self.election.on_progress(message.number, now)
                 self._phase_two.on_decided(decided, effects)
         elif type(message) is Request or type(message) is Requests:

@@ -33,8 +33,9 @@ from paxos_engine.roles.events import (
     SnapshotMade,
 )
 from paxos_engine.roles.history.catch_up import (
-    MAX_INSTANCES_AHEAD,
+    MAX_PAGE_LENGTH,
     entry_size,
+    last_worth_asking,
     missing_pages,
     page_length,
 )
@@ -63,7 +64,7 @@ from paxos_engine.roles.messages import (
     SnapshotRequest,
 )
 from paxos_engine.roles.network.coalesce import decisions
-from paxos_engine.roles.network.resend import PageTimer
+from paxos_engine.roles.network.transfer_time import PageTimer
 from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
@@ -80,6 +81,13 @@ class _LogSource(NamedTuple):
 
     peer: str
     until: float
+
+
+class _Tally(NamedTuple):
+    """The instances that votes have decided, and the last one whose value is missing, or 0."""
+
+    decided: list[int]
+    chosen_without_value: int
 
 
 class Learner:
@@ -111,6 +119,7 @@ class Learner:
         self._fetch: SnapshotFetch | None = None
         self._log_source: _LogSource | None = None
         self._pages: RequestWindow | None = None  # of a catch-up with large values
+        self._eager_bytes = config.eager_bytes
         self._page_timer = PageTimer(config.eager_bytes)
         self.poll = PeerPoll(peers if config.polls_peers else (), config.timing)
         self._sender = SnapshotSender()
@@ -149,22 +158,7 @@ class Learner:
         """Make `instance` plausible at once, for a new disk that has nothing to compare it with."""
         self._instances.raise_to(instance)
 
-    def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
-        """Handle a peer's accept or catch-up message; return the newly decided instances."""
-        sender = envelope.sender
-        match envelope.message:
-            case Accept() | Accepts() as accepts:
-                return self._on_accepts(accepts, now, effects)
-            case CatchUpReply() as reply:
-                return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
-            case CatchUpRequest() as request:
-                self._sender.on_catch_up_request(sender, request.first, now)
-                self._on_catch_up_request(sender, request, effects)
-            case SnapshotRequest() as request:
-                self._send_snapshot(sender, request, now, effects)
-        return []
-
-    def _on_accepts(self, accepts: Accept | Accepts, now: float, effects: Effects) -> list[int]:
+    def _on_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
         """Record proposed values, which votes do not carry; return the newly decided instances."""
         new: list[int] = []
         for accept in accepts.each():
@@ -173,16 +167,10 @@ class Learner:
             proposal = self.record(accept.instance).proposal(accept.number)
             if proposal.transition(AcceptSeen(accept.value)) is CHOSEN:
                 new += self._chosen(proposal, effects)
-        if type(accepts) is Accept:  # the next value may be as large, and take as long
-            self._page_timer.expected_bytes = entry_size(accepts.value)
-        if new:
-            self.poll.postpone(now)
         return new
 
-    def on_votes(
-        self, envelope: Envelope, votes: Accepted | Decision, now: float, effects: Effects
-    ) -> list[int]:
-        """Count an acceptor's votes or a leader's decision; return the newly decided instances.
+    def on_votes(self, envelope: Envelope, votes: Accepted | Decision, effects: Effects) -> _Tally:
+        """Count an acceptor's votes or a leader's decision.
 
         A value is chosen once a quorum has voted for the same proposal (paper 2.3). Both messages
         may cover many instances.
@@ -193,27 +181,15 @@ class Learner:
         else:
             received = DecisionReceived(envelope.sender, envelope.id)
         new: list[int] = []
-        chosen_without_value = 0  # the last such instance
+        chosen_without_value = 0
         for proposal in self._open_proposals(votes):
             if proposal.transition(received) is CHOSEN:
                 new += self._chosen(proposal, effects)
             elif proposal.value is None and self._has_quorum(proposal):
                 chosen_without_value = proposal.instance
-        if new:
-            self.poll.postpone(now)
-        # Votes carry no value, so if the accept was lost, a peer has to supply it. A leader that
-        # is cut off from the primary alone has no other sign that it is behind.
-        if chosen_without_value:
-            self.on_peer_progress(chosen_without_value, now)
-        if type(votes) is Decision:
-            self._catch_up_with(votes, now)
-        elif new and self._distinguished:
+        if new and self._distinguished and type(votes) is Accepted:
             self._announce_decisions(votes.number, new, effects)
-        return new
-
-    def _catch_up_with(self, decision: Decision, now: float) -> None:
-        last_decided = max((high for _, high in decision.intervals), default=0)
-        self.on_peer_progress(last_decided, now)
+        return _Tally(new, chosen_without_value)
 
     def _announce_decisions(
         self, number: ProposalNumber, instances: list[int], effects: Effects
@@ -414,13 +390,67 @@ class Learner:
         size = len(snapshot.body)
         effects.emit(SnapshotMade(kind, snapshot.applied, snapshot.state, size, mark))
 
+    # --- messages, and the timers that they set ------------------------------------------
+
+    def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
+        """Handle a peer's accept or catch-up message; return the newly decided instances."""
+        sender = envelope.sender
+        match envelope.message:
+            case Accept() | Accepts() as accepts:
+                return self._receive_accepts(accepts, now, effects)
+            case CatchUpReply() as reply:
+                return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
+            case CatchUpRequest() as request:
+                self._sender.on_catch_up_request(sender, request.first, now)
+                self._on_catch_up_request(sender, request, effects)
+            case SnapshotRequest() as request:
+                self._send_snapshot(sender, request, now, effects)
+        return []
+
+    def _receive_accepts(
+        self, accepts: Accept | Accepts, now: float, effects: Effects
+    ) -> list[int]:
+        new = self._on_accepts(accepts, effects)
+        if type(accepts) is Accept:  # the next value may be as large, and take as long
+            self._page_timer.expected_bytes = entry_size(accepts.value)
+        if new:
+            self.poll.postpone(now)
+        return new
+
+    def receive_votes(
+        self, envelope: Envelope, votes: Accepted | Decision, now: float, effects: Effects
+    ) -> list[int]:
+        """Handle votes or a decision; return the newly decided instances."""
+        new, chosen_without_value = self.on_votes(envelope, votes, effects)
+        if new:
+            self.poll.postpone(now)
+        # Votes carry no value, so if the accept was lost, a peer has to supply it. A leader that
+        # is cut off from the primary alone has no other sign that it is behind.
+        if chosen_without_value:
+            self._raise_target(chosen_without_value, now)
+        if type(votes) is Decision:
+            last_decided = max((high for _, high in votes.intervals), default=0)
+            self.on_peer_progress(last_decided, now)
+        return new
+
     # --- catching up ---------------------------------------------------------------------
 
     def on_peer_progress(self, chosen_up_to: int, now: float) -> None:
-        """Record that instances up to `chosen_up_to` are chosen; schedule a catch-up if needed."""
+        """Record that a peer knows the instances up to `chosen_up_to`; catch up if needed."""
+        self._raise_target(chosen_up_to, now)
+        if chosen_up_to > self.log.chosen_up_to:
+            self._stop_waiting_for_accepts(now)
+
+    def _raise_target(self, chosen_up_to: int, now: float) -> None:
         self._instances.raise_to(self.log.chosen_up_to)
         self._target = max(self._target, self._instances.advance(chosen_up_to))
         self.check_lag(now)
+
+    def _stop_waiting_for_accepts(self, now: float) -> None:
+        """Allow large accepts no more time: unlike votes, a primary's news travels behind them."""
+        is_fetching = self._fetch is not None or self._page_timer.is_under_way(now)
+        if self.ask_at is not None and not is_fetching:
+            self.ask_at = min(self.ask_at, now + self._timing.catch_up_after)
 
     def check_lag(self, now: float) -> None:
         """Schedule a catch-up if the log lags or has a hole, unless one is scheduled."""
@@ -520,7 +550,7 @@ class Learner:
         length = page_length(reply)
         last = min(reply.chosen_up_to, self._last_missing)
         if self._pages is None:
-            two_pages_fit = 2 * length <= MAX_INSTANCES_AHEAD
+            two_pages_fit = length <= MAX_PAGE_LENGTH
             needs_several_pages = last - self.log.chosen_up_to > length
             if self._window <= 1 or not (two_pages_fit and needs_several_pages):
                 self._request_catch_up(peer, effects)
@@ -561,9 +591,13 @@ class Learner:
 
     def _request_catch_up(self, peer: str, effects: Effects) -> None:
         first = self.log.chosen_up_to + 1
-        last = min(self._last_missing, first + CATCH_UP_SPAN - 1)
+        last = self._end_of_request(min(self._last_missing, first + CATCH_UP_SPAN - 1))
         assert first <= last, "only a leader that is behind asks"
         for hole in self._holes():
             effects.emit(GapFound(hole, "missed"))
         effects.emit(CatchUpAsked(peer, first, last))
         effects.send(peer, CatchUpRequest(first, last))
+
+    def _end_of_request(self, last: int) -> int:
+        """Return `last`, or less to leave out known values, if a window can fetch what follows."""
+        return last_worth_asking(self.log, last, self._eager_bytes) if self._window > 1 else last

@@ -19,7 +19,8 @@ from paxos_engine.roles.events import PromiseDropped
 from paxos_engine.roles.leader_protocol import PromiseReceived
 from paxos_engine.roles.leading.election import Timing
 from paxos_engine.roles.messages import AcceptedReport, Prepare, Promise
-from paxos_engine.roles.network.resend import EAGER_BYTES, PageTimer
+from paxos_engine.roles.network.resend import EAGER_BYTES
+from paxos_engine.roles.network.transfer_time import PageTimer
 from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP
 from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
@@ -71,7 +72,7 @@ class PhaseOne:
         self.disks = admits  # merged with the tables of all promises so far
         self.attempts = 0
         self.retransmit_at = 0.0
-        self._page_timers = {name: PageTimer(eager_bytes) for name in quorums.acceptors}
+        self._page_timers = {name: self._make_page_timer(eager_bytes) for name in quorums.acceptors}
         self._quorums = quorums
         self.needed = quorums.admission if admits else quorums.phase1
         self._cursor = dict.fromkeys(quorums.acceptors, first)
@@ -82,6 +83,9 @@ class PhaseOne:
         self._complete: list[str] = []  # the acceptors whose last page has arrived
         self.compacted = 0  # the highest compaction point among the complete promises
         self._default_promises: _DefaultPromises | None = None
+
+    def _make_page_timer(self, eager_bytes: int) -> PageTimer:
+        return PageTimer(eager_bytes)
 
     @property
     def is_complete(self) -> bool:

@@ -324,6 +324,7 @@ def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
         eager_bytes=ALWAYS_EAGER,
         polls_peers=False,
         final_veto=False,
+        asks_all_leaders=False,
         strict_elections=False,
         leaders=start.leaders,
         acceptors=start.acceptors,

@@ -94,8 +94,8 @@ def test_client_breaks_a_redirect_loop_and_retries_later() -> None:
 
 
 def test_a_timeout_resends_to_the_same_leader_and_tries_the_others() -> None:
-    # The answer may be lost, or the leader, or the link to it: then others can say who leads. They
-    # are asked twice each, since a follower helps who asks it a second time.
+    # The answer may be lost, or the leader, or the link to it: then others can say who leads. The
+    # first of them may be away too, so later retries go to all.
     client = new_client()
     client.submit("x", 0.0)
     order = []
@@ -107,7 +107,7 @@ def test_a_timeout_resends_to_the_same_leader_and_tries_the_others() -> None:
         waits.append(due - now)
         now = due
         order.append("+".join(leader for leader, _ in requests_sent(client.tick(now))))
-    assert order == ["L3+L1", "L3+L1", "L3+L2", "L3+L2", "L3+L1"]
+    assert order == ["L3+L1", *["L3+L1+L2"] * 4]
     assert waits[0] < waits[1] < waits[2], "nobody is heard"
     assert max(waits) <= 1.25
 

@@ -10,7 +10,6 @@ import pytest
 from benchmarks.protocol import congestion
 from benchmarks.protocol.congestion import BYTES, THREE_HOSTS, WAITS, NarrowWorld, write_of
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.journal.revisions import EarlierConfig
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, Sent
 from paxos_engine.roles.messages import (
@@ -23,9 +22,9 @@ from paxos_engine.roles.messages import (
 )
 from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.trial import run_plan
+from tests.simulation.earlier_revisions import REVISION_3, REVISION_4
 
 LARGE = write_of(40_000)
-REVISION_3 = EarlierConfig(leaders=3, acceptors=3, revision=3)
 
 
 class CountingWorld(NarrowWorld):
@@ -158,11 +157,12 @@ def test_a_whole_burst_that_is_lost_is_repeated_soon(node) -> None:
     assert max(world.waits) < 0.7
 
 
+@pytest.mark.parametrize("earlier", [REVISION_3, REVISION_4])
 @pytest.mark.parametrize("old", [("C1",), ("L3",), ("L1", "L2")])
-def test_nodes_of_revision_3_work_with_the_others_through_loss_and_a_failover(old) -> None:
+def test_older_nodes_work_with_the_others_through_loss_and_a_failover(old, earlier) -> None:
     class Mixed(ProtocolConfig):
         def make(self, name, *arguments):
-            return (REVISION_3 if name in old else THREE_HOSTS).make(name, *arguments)
+            return (earlier if name in old else THREE_HOSTS).make(name, *arguments)
 
     plan = SimulationPlan(
         seed=1,

@@ -107,6 +107,7 @@ class ProtocolConfig(Parameters):
                 room=self.room,
                 client=client,
                 eager_bytes=self.eager_bytes,
+                asks_all_leaders=self.asks_all_leaders,
             )
         leader = rules.leader(
             name,

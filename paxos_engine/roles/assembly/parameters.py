@@ -36,6 +36,7 @@ class Parameters:
         eager_bytes: the most bytes that are sent again without evidence of their loss.
         polls_peers: whether a leader that hears no primary asks its peers what is chosen.
         final_veto: whether a veto calls off an overdue claim even without `strict_elections`.
+        asks_all_leaders: whether a client's second retry goes to every leader.
         strict_elections: whether only fresh news, from enough acceptors for both phases, decides
             who leads.
     """
@@ -59,6 +60,7 @@ class Parameters:
     eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
     polls_peers: bool = field(default=True, kw_only=True)
     final_veto: bool = field(default=True, kw_only=True)
+    asks_all_leaders: bool = field(default=True, kw_only=True)
     strict_elections: bool = field(default=True, kw_only=True)
 
     @property

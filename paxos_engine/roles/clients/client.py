@@ -17,7 +17,7 @@ from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES, MAX_WINDOW, Flo
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, Refused, Retried, SessionOpened, Submitted
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
-from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector, Transmission
+from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector, Reason, Transmission
 from paxos_engine.roles.network.rtt import MIN_JITTER_FACTOR, NEARLY_DUE_FRACTION, jittered
 from paxos_engine.roles.values import MAX_COMMAND_BYTES, Command, utf8_size
 
@@ -37,7 +37,7 @@ REQUEST_OVERHEAD: Final = 32
 """About the bytes of a request besides its value."""
 
 
-class _Outstanding(Struct, gc=False):  # never part of a reference cycle
+class Outstanding(Struct, gc=False):  # never part of a reference cycle
     """A command that has no answer yet, and the history of its transmissions."""
 
     command: Command
@@ -71,6 +71,7 @@ class PaxosClient(Role):
         client: the client id in commands; defaults to `name`. Each new client of an existing log
             needs a fresh id, because its sequence numbers start at 1 again.
         eager_bytes: see `Parameters`.
+        asks_all_leaders: see `Parameters`.
     """
 
     def __init__(
@@ -86,22 +87,24 @@ class PaxosClient(Role):
         session: int = 0,
         client: str = "",
         eager_bytes: int = EAGER_BYTES,
+        asks_all_leaders: bool = True,
     ) -> None:
         self.name = name
         self.client = client or name
         self.leaders = tuple(leaders)
         self._rng = rng
+        self._asks_all_leaders = asks_all_leaders
         self.flow = FlowControl(retry_after, max_backoff, window, room)
         # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
-        self._losses = LossDetector(eager_bytes, probes_early=True)
+        self._losses = LossDetector(eager_bytes, early_probes=max(1, len(self.leaders) - 1))
+        self._probe_count = 0
         self._sent_count = 0
         self._has_unreviewed = False  # whether commands were held since `_review_held`
-        self._last_reply_ended_probe = False
         self._sequence = 0
         self._session = session  # the instance of the command that opened it; 0 while there is none
         self._primary = self.leaders[-1]
-        self._waiting: deque[_Outstanding] = deque()
-        self._in_flight: dict[int, _Outstanding] = {}
+        self._waiting: deque[Outstanding] = deque()
+        self._in_flight: dict[int, Outstanding] = {}
         self._in_flight_bytes = 0  # the sum of their costs
         self._highest_sent = 0  # the highest sequence that was ever sent
         self._oldest = 1  # no lower sequence number is in flight
@@ -159,7 +162,7 @@ class PaxosClient(Role):
         for sequence, value in enumerate(values, first):
             command = Command(self.client, sequence, value)
             effects.emit(Submitted(self.client, sequence, command))
-            self._waiting.append(_Outstanding(command, now))
+            self._waiting.append(Outstanding(command, now))
         self._send_more(now, effects)
         return range(first, first + len(values)), effects
 
@@ -211,76 +214,64 @@ class PaxosClient(Role):
         return effects
 
     def tick(self, now: float) -> Effects:
-        """Retransmit the timed-out commands: all if they are small, or else the lost ones."""
+        """Retransmit the timed-out commands, unless they may only be waiting in a queue."""
         effects = Effects()
         if len(self._retry_heap) > MAX_STALE_TIMERS + 2 * len(self._in_flight):
             self._prune_timers()
-        if not (late := self._pop_timed_out(now)):
-            return effects
-        under_way = {key: self._transmission(pending) for key, pending in self._in_flight.items()}
-        if self._losses.try_repeat_all(under_way.values(), now):
-            self.flow.back_off()
-            for pending in late:
-                self._retry_at_two_leaders(pending, now, effects)
-        else:
-            self._retry_lost(late, under_way, now, effects)
+        if late := self._pop_timed_out(now):
+            self._retry_late(late, now, effects)
         return effects
 
-    def _retry_lost(
-        self,
-        late: list[_Outstanding],
-        under_way: dict[int, Transmission],
-        now: float,
-        effects: Effects,
-    ) -> None:
-        """Repeat what is lost or went to a former primary, or else probe (`resend.py`)."""
+    def _retry_late(self, late: list[Outstanding], now: float, effects: Effects) -> None:
+        """Repeat those of the `late` commands that `LossDetector` selects, and hold the others."""
+        under_way = {key: self._transmission(pending) for key, pending in self._in_flight.items()}
         sequences = dict.fromkeys(pending.command.sequence for pending in late)
         unsent = {key for key in sequences if self._in_flight[key].sent_to != self._primary}
+        wait = MIN_JITTER_FACTOR * self.flow.timeout
+        selection = self._losses.select(sequences, under_way, unsent, wait, now)
+        if selection.reason is Reason.FEW_BYTES:
+            self.flow.back_off()
+        if selection.reason in (Reason.FEW_BYTES, Reason.IDLE_LINK):
+            for pending in late:
+                self._retry_with_others(pending, now, effects)
+            return
         for pending in late:
             pending.is_held = True
             pending.was_held = True
-        lost = self._losses.take_lost(sequences, under_way, unsent)
-        if lost:
-            self._losses.expect_loss()
-            for sequence in lost:
-                self._retry(self._in_flight[sequence], now, effects)
-        else:
-            self._probe(under_way, now, effects)
+        for sequence in selection.keys:
+            self._retry(self._in_flight[sequence], now, effects)
+        if selection.keys and selection.reason is Reason.PROBE:
+            self._probe_other_leader(effects)
         self._has_unreviewed = True
         self._reschedule_held(late, now + NEARLY_DUE_FRACTION * self.flow.timeout)
 
-    def _probe(self, under_way: dict[int, Transmission], now: float, effects: Effects) -> None:
-        """Repeat one command, if the leaders have been silent for too long.
+    def _probe_other_leader(self, effects: Effects) -> None:
+        """Send the oldest command to the other leaders in turn, in case the primary has failed.
 
-        That is the oldest, so that a new primary gets the commands in order. If only the probe
-        was answered, the next one is the last that was sent, which shows the loss of the others.
+        A new primary then gets the commands in order.
         """
-        if self._last_reply_ended_probe:
-            sequence = self._losses.last_sent(under_way)
-        else:
-            sequence = min(under_way)
-        wait = MIN_JITTER_FACTOR * self.flow.timeout  # one command needs no backoff
-        if self._losses.try_probe(under_way[sequence], under_way.values(), wait, now):
-            self._retry_at_two_leaders(self._in_flight[sequence], now, effects)
+        if others := self._other_leaders():
+            oldest = self._in_flight[min(self._in_flight)]
+            effects.send(others[self._probe_count % len(others)], Request(oldest.command))
+            self._probe_count += 1
 
-    def _reschedule_held(self, commands: Iterable[_Outstanding], due: float) -> None:
+    def _reschedule_held(self, commands: Iterable[Outstanding], due: float) -> None:
         for pending in commands:
             if pending.is_held:
                 pending.transmissions += 1  # cancels its timer
                 timer = (due, pending.command.sequence, pending.transmissions)
                 heapq.heappush(self._retry_heap, timer)
 
-    def _retry(self, pending: _Outstanding, now: float, effects: Effects) -> None:
+    def _retry(self, pending: Outstanding, now: float, effects: Effects) -> None:
         pending.timeouts += 1
         pending.redirects = 0
         self._retransmit(pending, now, effects, redirected=False)
 
-    def _retry_at_two_leaders(self, pending: _Outstanding, now: float, effects: Effects) -> None:
+    def _retry_with_others(self, pending: Outstanding, now: float, effects: Effects) -> None:
         self._retry(pending, now, effects)
-        if (other := self._fallback_leader(pending.timeouts)) != self._primary:
-            effects.send(other, Request(pending.command))
+        effects.send_all(self._fallback_leaders(pending.timeouts), Request(pending.command))
 
-    def _transmission(self, pending: _Outstanding) -> Transmission:
+    def _transmission(self, pending: Outstanding) -> Transmission:
         size = self.flow.payload(utf8_size(pending.command.value)) + REQUEST_OVERHEAD
         return Transmission(pending.order, pending.sent_at, size)
 
@@ -306,9 +297,9 @@ class PaxosClient(Role):
     def _own_replies(self, replies: Iterable[Reply]) -> list[Reply]:
         return [reply for reply in replies if reply.client == self.client]
 
-    def _pop_timed_out(self, now: float) -> list[_Outstanding]:
+    def _pop_timed_out(self, now: float) -> list[Outstanding]:
         """Pop the commands that have timed out and, if any have, those that are about to."""
-        late: list[_Outstanding] = []
+        late: list[Outstanding] = []
         until = now
         while self._retry_heap:
             due, sequence, transmissions = self._retry_heap[0]
@@ -337,9 +328,7 @@ class PaxosClient(Role):
         else:
             rtt = now - pending.sent_at
         self.flow.on_reply(rtt, utf8_size(reply.result))
-        self._last_reply_ended_probe = self._losses.on_answer(self._transmission(pending), now)
-        if self._last_reply_ended_probe or not pending.was_held:
-            self._review_held(now)
+        self._note_answer(pending, now)
         if pending.command.opens_session:
             self._session = reply.instance
             effects.emit(SessionOpened(self.client, reply.instance))
@@ -348,8 +337,13 @@ class PaxosClient(Role):
             if reply.outcome == "unknown" and pending.command.session == self._session:
                 self._session = 0  # expired: queued commands will use a new session
 
+    def _note_answer(self, pending: Outstanding, now: float) -> None:
+        ends_probe = self._losses.on_answer(self._transmission(pending), now)
+        if ends_probe or not pending.was_held:
+            self._review_held(now)
+
     def _answered(
-        self, pending: _Outstanding, instance: int, result: str, outcome: str, now: float
+        self, pending: Outstanding, instance: int, result: str, outcome: str, now: float
     ) -> Event:
         seconds = now - pending.submitted_at
         return Answered(self.client, pending.command.sequence, instance, result, outcome, seconds)
@@ -407,13 +401,13 @@ class PaxosClient(Role):
     def _open_session(self, now: float, effects: Effects) -> None:
         """Request a new session, unless such a request is already in flight."""
         if 0 not in self._in_flight:
-            pending = _Outstanding(Command(self.client, 0, "open session"), now)
+            pending = Outstanding(Command(self.client, 0, "open session"), now)
             self._in_flight[0] = pending
             effects.emit(Submitted(self.client, 0, pending.command))
             self._send(pending, now, self.flow.timeout, effects)
 
     def _retransmit(
-        self, pending: _Outstanding, now: float, effects: Effects, *, redirected: bool
+        self, pending: Outstanding, now: float, effects: Effects, *, redirected: bool
     ) -> None:
         sequence = pending.command.sequence
         to = self._primary
@@ -421,7 +415,7 @@ class PaxosClient(Role):
         effects.emit(Retried(self.client, sequence, to, reason, redirected))
         self._send(pending, now, self.flow.timeout, effects)
 
-    def _send(self, pending: _Outstanding, now: float, timeout: float, effects: Effects) -> None:
+    def _send(self, pending: Outstanding, now: float, timeout: float, effects: Effects) -> None:
         if not pending.transmissions:
             pending.first_sent = now
         if pending.sent_to != self._primary:
@@ -434,7 +428,7 @@ class PaxosClient(Role):
         effects.send(self._primary, Request(pending.command))
         self._schedule_retry(pending, now, timeout)
 
-    def _schedule_retry(self, pending: _Outstanding, now: float, timeout: float) -> None:
+    def _schedule_retry(self, pending: Outstanding, now: float, timeout: float) -> None:
         due = now + jittered(timeout, self._rng)
         heapq.heappush(self._retry_heap, (due, pending.command.sequence, pending.transmissions))
 
@@ -450,16 +444,21 @@ class PaxosClient(Role):
         heapq.heapify(live_timers)
         self._retry_heap = live_timers
 
-    def _fallback_leader(self, timeouts: int) -> str:
-        """Return the leader to try besides the primary: round robin, each leader twice.
+    def _fallback_leaders(self, timeouts: int) -> list[str]:
+        """Return the leaders to try besides the primary: the next one, and later all.
 
         A follower forwards a request to the primary on receiving it a second time (see
-        `Forwarder`).
+        `Forwarder`). So without `asks_all_leaders`, each is tried twice in turn.
         """
-        other_leaders = max(1, len(self.leaders) - 1)
-        offset = 1 + (timeouts - 1) // 2 % other_leaders
-        position = self.leaders.index(self._primary) + offset
-        return self.leaders[position % len(self.leaders)]
+        others = self._other_leaders()
+        if not others or (self._asks_all_leaders and timeouts > 1):
+            return others
+        return [others[(timeouts - 1) // 2 % len(others)]]
+
+    def _other_leaders(self) -> list[str]:
+        """Return all leaders but the primary, beginning with the one after it."""
+        position = self.leaders.index(self._primary)
+        return [*self.leaders[position + 1 :], *self.leaders[:position]]
 
 
 def check_value(value: str | bytes) -> None:

@@ -18,6 +18,9 @@ from paxos_engine.roles.values import Value, value_size
 MAX_INSTANCES_AHEAD: Final = 512
 """How far the requests reach beyond the chosen prefix. Heartbeats wait behind that many entries."""
 
+MAX_PAGE_LENGTH: Final = MAX_INSTANCES_AHEAD // 2
+"""The most entries per page with which several pages can be in flight."""
+
 
 def entry_size(value: Value) -> int:
     """Return the bytes that an entry takes in a page."""
@@ -28,6 +31,29 @@ def page_length(reply: CatchUpReply) -> int:
     """Return how many entries of the average size in `reply` fit a page; `reply` is not empty."""
     size = sum(entry_size(value) for _, value in reply.entries)
     return max(1, PAGE_BYTES * len(reply.entries) // size)
+
+
+def last_worth_asking(log: ReplicatedLog, last: int, eager_bytes: int) -> int:
+    """Return `last`, or an earlier end for a request that would mostly fetch known values.
+
+    Up to `eager_bytes` of them cost less than another round trip. Small values do not count: no
+    window fetches them, so each hole among them would take a round trip.
+    """
+    first = log.chosen_up_to + 1
+    last_missing = first
+    known_count = 0
+    known_bytes = 0
+    for instance in range(first, min(last, log.highest_chosen) + 1):
+        chosen = log.chosen(instance)
+        if chosen is None:
+            last_missing = instance
+        elif (size := entry_size(chosen.value)) * MAX_PAGE_LENGTH >= PAGE_BYTES:
+            known_count += 1
+            known_bytes += size
+            is_mostly_known = 2 * known_count > instance - first
+            if is_mostly_known and known_bytes > eager_bytes:
+                return last_missing
+    return last
 
 
 def missing_pages(

@@ -12,8 +12,8 @@ from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.leader_protocol import PREPARING, PaxosLeaderProtocol
 from paxos_engine.roles.leading.retransmit import RetransmitTimer
-from paxos_engine.roles.messages import Accept, Accepted, Envelope, Prepare
-from paxos_engine.roles.network.resend import Transmission
+from paxos_engine.roles.messages import Accept, Accepted, Envelope, HeartbeatReply, Prepare
+from paxos_engine.roles.network.resend import Reason, Transmission
 from paxos_engine.roles.network.rtt import NEARLY_DUE_FRACTION
 from paxos_engine.roles.values import (
     MAX_COMMAND_BYTES,
@@ -168,6 +168,8 @@ class Proposals:
             sent = self._first_sent[instance] if ours else None
             timer.on_vote(envelope.id, message.intervals, sent, now)
             self.on_answer(envelope.sender, instance if ours else 0, now)
+        elif type(message) is HeartbeatReply and self.in_flight:
+            self._on_heartbeat_reply(envelope.sender, now)
         if timer.reset_backoff():
             self._next_check_at = min(self._next_check_at, now)
 
@@ -176,6 +178,14 @@ class Proposals:
         timer = self.retransmit_timers[acceptor]
         ends_probe = timer.losses.on_answer(self._transmissions.get(instance), now)
         if ends_probe:
+            timer.expire()
+            self._next_check_at = min(self._next_check_at, now)
+
+    def _on_heartbeat_reply(self, acceptor: str, now: float) -> None:
+        """Look at once at the proposals that a heartbeat has overtaken."""
+        timer = self.retransmit_timers[acceptor]
+        under_way = [self._transmissions[instance] for instance in self._unanswered(acceptor)]
+        if timer.losses.on_heartbeat_reply(under_way, timer.base_timeout, now):
             timer.expire()
             self._next_check_at = min(self._next_check_at, now)
 
@@ -224,21 +234,16 @@ class Proposals:
     ) -> list[int]:
         """Return those of the `late` instances that `acceptor` is sent again (`resend.py`)."""
         timer = self.retransmit_timers[acceptor]
-        losses = timer.losses
         under_way = {instance: self._transmissions[instance] for instance in unanswered}
         unsent = {instance for instance in late if acceptor in self._skipped.get(instance, ())}
         for instance in unsent:
             self._skipped[instance].remove(acceptor)
-        if losses.try_repeat_all(under_way.values(), now):
-            return late
-        if lost := losses.take_lost(late, under_way, unsent):
-            if not unsent.issuperset(lost):
-                for other in self.retransmit_timers.values():  # they share the network
-                    other.losses.expect_loss()
-            return lost
-        probe = losses.last_sent({instance: under_way[instance] for instance in late})
         wait = NEARLY_DUE_FRACTION * timer.timeout
-        return [probe] if losses.try_probe(under_way[probe], under_way.values(), wait, now) else []
+        selection = timer.losses.select(late, under_way, unsent, wait, now)
+        if selection.reason is Reason.LOST and not unsent.issuperset(selection.keys):
+            for other in self.retransmit_timers.values():  # they share the network
+                other.losses.expect_loss(now)
+        return selection.keys
 
     def _unanswered(self, acceptor: str) -> list[int]:
         return [

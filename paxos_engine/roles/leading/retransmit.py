@@ -55,6 +55,11 @@ class RetransmitTimer:
         self._first_vote: _TimedVote | None = None  # for the probe
         self.timeout = jittered(self._rtt.timeout, rng)
 
+    @property
+    def base_timeout(self) -> float:
+        """The timeout without backoff and jitter, which is longer than a round trip."""
+        return self._rtt.base_timeout
+
     def due(self, sent: float) -> float:
         """Return when to retransmit an unanswered proposal that was first sent at `sent`."""
         return self._last_sent(sent) + self.timeout

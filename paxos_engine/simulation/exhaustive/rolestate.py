@@ -47,7 +47,7 @@ TIMER_FIELDS: Final[dict[type, set[str]]] = {
         "_transmissions",
     },
     PhaseOne: {"attempts", "retransmit_at", "_page_timers"},
-    PaxosClient: {"_has_unreviewed", "_losses", "_last_reply_ended_probe", "_sent_count"},
+    PaxosClient: {"_has_unreviewed", "_losses", "_probe_count", "_sent_count"},
     RequestHandler: {"_under_way"},
 }
 """Timer state, ignored because the search lets any timer fire at any time."""
@@ -55,10 +55,10 @@ TIMER_FIELDS: Final[dict[type, set[str]]] = {
 CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"peers", "quorums", "timing", "_admissions", "_disk", "_eager_bytes", "_rng"},
     PaxosAcceptor: {"leaders", "disks", "is_joining"},
-    PaxosClient: {"leaders", "_rng"},
+    PaxosClient: {"leaders", "_asks_all_leaders", "_rng"},
     PaxosLeaderProtocol: {"quorums"},
     Election: {"timing", "_rng"},
-    Learner: {"_max_held", "_quorums", "_timing", "_window"},
+    Learner: {"_eager_bytes", "_max_held", "_quorums", "_timing", "_window"},
     InstanceRecord: {"_quorums"},
     PhaseTwo: {"_quorums"},
     PhaseOne: {"admits", "disks", "needed", "_quorums"},
