@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -47,9 +47,10 @@ class RecordingChecker(SafetyChecker):
     Args:
         header: the first line of the trace.
         reread: returns the trace from its start, to look for the slip behind a violation.
+            None for a pipe, whose violations are then taken as they are.
     """
 
-    def __init__(self, header: Header, reread: Callable[[], Iterable[Entry]]) -> None:
+    def __init__(self, header: Header, reread: Callable[[], Iterable[Entry]] | None) -> None:
         quorums = ConfiguredQuorums(header.acceptors, *header.quorum)
         super().__init__(quorums, TraceLevel(header.level))
         self.slip: Slip | None = None  # the first
@@ -101,6 +102,14 @@ class RecordingChecker(SafetyChecker):
         if reader.skip:
             self.miss(reader.gap)
 
+    def entries_of(self, reader: EntryReader) -> Iterator[Entry]:
+        """Yield what the caller is to `observe`, with a `Skipped` for each hole; then `finish`."""
+        for entry in reader.with_skips():
+            if reader.slip:
+                self.note(reader.slip)
+            yield entry
+        self.finish(reader)
+
     def note(self, slip: Slip) -> None:
         """Take note of a slip; from here on, only agreement is checked."""
         self._are_votes_sound &= slip.spares_votes
@@ -129,7 +138,7 @@ class RecordingChecker(SafetyChecker):
 
     def locate_slip(self) -> None:
         """Give `slip` the file and line in place of its `seq`, if the trace is read from files."""
-        if self.slip is None or self.slip.place:
+        if self.slip is None or self.slip.place or self._reread is None:
             return
         seq = self.slip.seq
         entries = self._reread()
@@ -143,7 +152,8 @@ class RecordingChecker(SafetyChecker):
         self._observers = self._dispatch_table()
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
-        if not self.violations and self.agreement.checked and self._is_earned(violation):
+        is_doubtful = not self.violations and self.agreement.checked and self._is_earned(violation)
+        if is_doubtful and self._reread is not None:
             involved = [*self.recent.find(violation.evidence), entry]
             header = self._header
             suspect = Suspect(violation, entry, involved, header, self._reread, self._is_merged)

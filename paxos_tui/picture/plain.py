@@ -19,13 +19,15 @@ BUFFERED_ROWS: Final = 1_000
 """A row is considered final once this many newer rows exist."""
 
 
-def rows_of(entries: Iterable[Entry]) -> Iterator[Row]:
-    """Stream the ladder rows of a run of any length, marking invariant violations."""
+def rows_of(entries: Iterable[Entry], checker: SafetyChecker | None = None) -> Iterator[Row]:
+    """Stream the ladder rows of a run of any length, marking the violations that `checker` finds.
+
+    By default, the header decides which checker that is.
+    """
     ladder = Ladder(2 * BUFFERED_ROWS)
-    checker: SafetyChecker | None = None
     for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
         ladder.apply(entry)
-        if type(entry.event) is Header:
+        if checker is None and type(entry.event) is Header:
             checker = SafetyChecker.of(entry.event)
         if checker is not None and (found := checker.observe(entry)) is not None:
             ladder.mark(entry, found)

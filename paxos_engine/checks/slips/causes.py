@@ -300,6 +300,16 @@ def _repeated_proposal(suspect: Suspect) -> str:
 # --- fields that mean something else ---------------------------------------------------------
 
 
+def _unlisted_acceptor(suspect: Suspect) -> str:
+    for entry, _ in suspect.events(ev.Promised):
+        if entry.node not in suspect.header.acceptors:
+            return (
+                f"{entry.node!r:.60} promises, but is not among the header's acceptors: list it"
+                ' there with all others, as in "acceptors": ["A1", "A2", "A3"]'
+            )
+    return ""
+
+
 def _unmatched_delivery(suspect: Suspect) -> str:
     delivered = suspect.entry.event
     assert isinstance(delivered, ev.Delivered)
@@ -484,6 +494,7 @@ _CAUSES: Final = (
     _Cause(_unwritten_news, (*_UNCHOSEN, "answer unapplied")),
     _Cause(_repeated_line, ("prepared twice", "instance prepared twice")),
     _Cause(_repeated_proposal, ("proposed twice",)),
+    _Cause(_unlisted_acceptor, ("disjoint quorums",), spares_votes=False),
     _Cause(_unmatched_delivery, ("not sent",)),
     _Cause(_unknown_receiver, ("misdelivered",)),
     _Cause(_unnamed_voters, ("too few voters",)),

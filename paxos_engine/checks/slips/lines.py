@@ -172,7 +172,7 @@ def _stranger(entry: ev.Entry, role: str, names: tuple[str, ...]) -> Slip:
         f"`{entry.event.name}` is written by {entry.node!r:.60}, which is not among the header's"
         f" {role}: {advice}list it there"
     )
-    return Slip(entry.seq, text, taints_earlier=True)  # a short list makes the quorums look wrong
+    return Slip(entry.seq, text)
 
 
 def _instance(entry: ev.Entry, instance: int) -> Slip | None:

@@ -135,7 +135,10 @@ class LogMerge(CausalMerge):
         message = f"{delivered.message!r:.60} from {delivered.from_!r:.60}"
         file = self._file_of.get(delivered.from_)
         if file is None:
-            return f"{message} arrives, but no file has a line of that node: is one missing?"
+            return (
+                f"{message} arrives, but no file has a line of that node: is one missing? If not,"
+                ' call each node by one name, as in "node": "A1" and "from": "A1"'
+            )
         cause = f"is {file} cut short? If not, " if self._has_ended(self._streams[file]) else ""
         return (
             f"{message} arrives without a `sent` before it: {cause}the sender should write `sent`"

@@ -19,6 +19,7 @@ SENTENCES: Final = {
     "promises unseen": "{node} votes. Its latest promise was not seen.",
     "takeover unseen": "{leader} asked for promises under {number}. Part of that was not seen.",
     "cause unseen": "What it waits for was not seen.",
+    "blame unseen": "A rule seems broken, but that may be a fault of the log. Mend the log first.",
 }
 
 IN_SHORT: Final = {"cause unseen": "cause not seen"}

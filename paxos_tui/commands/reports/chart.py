@@ -58,7 +58,7 @@ def show_chart(files: Sequence[Path], *, as_json: bool, width: int | None, plain
     width = min(max(width, MIN_WIDTH), MAX_WIDTH)
     count = MAX_JSON_INTERVALS if as_json else plot_cells(width)
     window = ActivityWindow.whole_run(series, series.end, count)
-    is_complete = not (recording.damage or window.total.is_incomplete)
+    is_complete = not (recording.damage or recording.slip or window.total.is_incomplete)
     if as_json:
         click.echo(json.dumps(_to_json(window, is_complete=is_complete)))
     else:

@@ -29,7 +29,8 @@ from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
-from paxos_engine.why.sentences import unseen
+from paxos_engine.why.reason import because
+from paxos_engine.why.sentences import breaches, unseen
 from paxos_tui.commands.shared import traces
 from paxos_tui.text import visible
 
@@ -137,13 +138,10 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
         if is_wrong is None:  # only a violation can tell, and another program may have slips
-            read = _checked(read, checker, recording)
+            read = _checked(recording, checker)
         entries, reached = _read_window(view, read, question)
-        checker.locate_slip()
     name = traces.trace_name(paths)
-    notes = [f"{name} {omission}." for omission in recording.omissions]
-    if checker.slip and checker.slip != recording.slip:
-        notes.append(f"{name} departs from the format at {checker.slip}.")
+    notes = [f"{name} {omission}." for omission in traces.omissions(recording, checker)]
     if question.event is not None and (not entries or entries[-1].seq != question.event):
         causes = "".join(f"; the file {omission}" for omission in recording.omissions)
         raise click.ClickException(f"there is no event {question.event}{causes}")
@@ -153,6 +151,9 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         view.matrix.complete_from = NO_INSTANCE
     has_wrong_rule = bool(is_wrong or checker.violations)
     found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), question)
+    is_doubtful = bool(checker.slip or checker.unordered) and not checker.violations
+    if is_doubtful and any(reason.kind in breaches.SENTENCES for reason in found.lines):
+        found = Explanation(because("blame unseen"))
     is_unseen = found.title.kind in unseen.SENTENCES or (
         view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
     )
@@ -213,15 +214,10 @@ def _names_a_wrong_rule(files: traces.Files) -> bool | None:
     return None
 
 
-def _checked(
-    entries: Iterable[Entry], checker: RecordingChecker, recording: Recording
-) -> Iterator[Entry]:
-    for entry in entries:
-        if recording.slip:
-            checker.note(recording.slip)
+def _checked(recording: Recording, checker: RecordingChecker) -> Iterator[Entry]:
+    for entry in checker.entries_of(recording):
         checker.observe(entry)
         yield entry
-    checker.finish(recording)
 
 
 def _read_window(

@@ -6,15 +6,17 @@ import shutil
 import sys
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import click
 
 from paxos_engine import Header, Recording
+from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.ladder.rows import Row
+from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.files import INCOMPLETE
-from paxos_tui.commands.shared.traces import read_with_progress, trace_name
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
@@ -52,7 +54,7 @@ def show(
         OSError: it cannot be read.
         click.UsageError: no row is selected.
     """
-    name = trace_name(files)
+    name = traces.trace_name(files)
     has_hole = False
 
     def note_hole(row: Row) -> Row:
@@ -61,8 +63,15 @@ def show(
         return row
 
     with ExitStack() as progress:
-        recording = progress.enter_context(read_with_progress(files))
-        rows = map(note_hole, _selected_rows(name, recording, instances, events))
+        is_pipe = not all(file.is_file() for file in files)  # it is printed as it comes
+        pinned = {} if is_pipe else traces.pin(files)
+        recording = progress.enter_context(traces.read_with_progress(pinned or files))
+        reread = None if is_pipe else partial(traces.read, pinned)
+        checker = RecordingChecker(recording.header, reread)
+        rows = rows_of(checker.entries_of(recording), checker)
+        if instances or events:
+            rows = iter(_select_rows(rows, name, recording, instances, events))
+        rows = map(note_hole, rows)
         if mermaid:
             text = "\n".join(diagram(recording.header, list(rows))) + "\n"
             progress.close()
@@ -77,18 +86,19 @@ def show(
                 if not to_file:
                     progress.close()  # the rows or a pager need the terminal now
                 click.echo(line)
-    for omission in recording.omissions:
+    for omission in traces.omissions(recording, checker):
         click.echo(f"paxos-tui: {name} {omission}", err=True)
-    if recording.damage or has_hole:
+    if recording.damage or has_hole or checker.slip:
         sys.exit(INCOMPLETE)
 
 
-def _selected_rows(
-    name: str, recording: Recording, instances: Span | None, events: Span | None
+def _select_rows(
+    rows: Iterable[Row],
+    name: str,
+    recording: Recording,
+    instances: Span | None,
+    events: Span | None,
 ) -> Iterable[Row]:
-    rows = rows_of(recording)
-    if not (instances or events):
-        return rows
     rows = select_events(rows, events) if events else rows
     selected = select_instances(rows, instances) if instances else list(rows)
     if not selected:

@@ -10,6 +10,7 @@ from itertools import islice
 from pathlib import Path
 
 from paxos_engine import Recording, TraceFile
+from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.distributed.events.process_logs import MergedRecording
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
@@ -57,6 +58,14 @@ def read_with_progress(files: Files | Sequence[Path]) -> Iterator[Recording]:
                 yield line
 
         yield _open({str(path): lines(file) for path, file in sources.items()})
+
+
+def omissions(recording: Recording, checker: RecordingChecker) -> list[str]:
+    """Return what a trace lacks or gets wrong so far, as phrases that follow its name."""
+    checker.locate_slip()
+    if checker.slip in (None, recording.slip):
+        return recording.omissions
+    return [*recording.omissions, f"departs from the format at {checker.slip}"]
 
 
 def merged_file(paths: Sequence[Path]) -> TraceFile:

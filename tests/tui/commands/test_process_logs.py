@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -18,12 +19,14 @@ from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_tui.commands.replay import open_timeline
-from tests.checks.slipped_logs import everywhere, setting, without
+from tests.checks.slipped_logs import AT_ANY_LEVEL, WITH_MESSAGES, everywhere, setting, without
 from tests.layers import ROOT
 from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
+from tests.work_budget import one_in
 
 EXAMPLE = ROOT / "examples/three_processes.py"
+SLIPS = AT_ANY_LEVEL | WITH_MESSAGES
 
 
 def words(done):
@@ -150,3 +153,13 @@ def test_a_wrong_rule_that_never_syncs_is_no_slip(tmp_path):
     turns = TurnsTaken(b"", {"wrong_rules": ["answer-first"]})
     write_trace(tmp_path / "run.jsonl", [*entries, Entry(entries[-1].seq + 1, 9.0, "L1", turns)])
     assert call("check", str(tmp_path / "run.jsonl")).returncode == 1
+
+
+@pytest.mark.parametrize("name", one_in(14, SLIPS))
+def test_no_command_blames_a_node_for_a_slip(tmp_path, name):
+    (log,) = saved(tmp_path, {"one.jsonl": SLIPS[name][0](run(commands=2))})
+    for command in (["explain", log, "--instance", "1"], ["replay", log, "--ladder"]):
+        done = call(*command)
+        assert done.returncode == 3
+        assert not re.search("WRONG|RULE BROKEN", done.stdout)
+        assert SLIPS[name][1] in words(done)
