@@ -211,7 +211,11 @@ class ClusterView(HistoryView):
     @property
     def filled_gap_count(self) -> int:
         """How many gaps were filled, including those that `gaps` no longer has."""
-        return self._gaps.filled
+        return self._gaps.outcomes.total()
+
+    def count_filled_gaps(self, outcomes: Iterable[str]) -> int:
+        """Return how many gaps were filled with one of `outcomes`, such as "no-op"."""
+        return sum(self._gaps.outcomes[outcome] for outcome in outcomes)
 
     @property
     def log(self) -> deque[LogLine]:

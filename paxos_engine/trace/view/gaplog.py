@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import OrderedDict, deque
+from collections import Counter, OrderedDict, deque
 from dataclasses import dataclass, replace
 from operator import attrgetter
 from typing import Final
@@ -49,7 +49,7 @@ class GapLog:
         self._closed: OrderedDict[tuple[str, int], GapLine] = OrderedDict()
         self.unlisted: dict[str, Spans] = {}  # by leader
         self._unlisted_at: dict[str, float] = {}  # when each last asked for them
-        self.filled = 0
+        self.outcomes: Counter[str] = Counter()  # of the filled gaps
         self._closed_ranges = GapRanges()
 
     def copy(self) -> GapLog:
@@ -63,7 +63,7 @@ class GapLog:
         clone._closed = OrderedDict((key, copies[id(line)]) for key, line in self._closed.items())
         clone.unlisted = self.unlisted.copy()
         clone._unlisted_at = self._unlisted_at.copy()
-        clone.filled = self.filled
+        clone.outcomes = self.outcomes.copy()
         clone._closed_ranges = self._closed_ranges.copy()
         return clone
 
@@ -147,13 +147,15 @@ class GapLog:
         if closed:
             self._closed_ranges.add(self._unlisted_range(node, closed, outcome))
         if outcome in FILLED:
-            self.filled += count_instances(closed)
+            self.outcomes[outcome] += count_instances(closed)
         else:
             self._closed_ranges.seal(node)
 
     def _set_outcome(self, line: GapLine, outcome: str) -> None:
-        if outcome in FILLED and line.outcome not in FILLED:
-            self.filled += 1
+        if line.outcome in FILLED:
+            self.outcomes[line.outcome] -= 1
+        if outcome in FILLED:
+            self.outcomes[outcome] += 1
         line.outcome = outcome
         self._closed_ranges.add(_as_range(line))
 
