@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.view.incidents.incident import IncidentKind
+from paxos_engine.trace.view.incidents.kinds import IncidentKind
 from paxos_engine.trace.view.reachability import Reachability, required_quorum
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.heartbeats import heartbeat_clock, labelled_strip

@@ -148,6 +148,26 @@ def test_of_two_delays_only_those_are_a_cause_that_the_wait_needs(sync, wait, ex
     assert told(run.entries) == expected
 
 
+@pytest.mark.parametrize(
+    ("evidence", "effect"),
+    [
+        (ev.Delayed("m", "L2", ev.QUEUED, 0.8), ": commands waited 2.0 s"),
+        (ev.Lost("m", "L2", ev.QUEUE_FULL), ": commands waited 2.0 s"),
+        (ev.Delayed("m", "L2", ev.QUEUED, 0.02), ""),
+        (ev.Delayed("m", "L2", "delay", 0.8), ""),
+    ],
+)
+def test_a_limit_on_the_links_is_a_cause_only_if_messages_queue(evidence, effect) -> None:
+    limit = {"bytes_per_second": 250_000}
+    run = led().plan(1, bandwidth=limit).command(2, 2).add(3, "A1", evidence)
+    assert told(run.entries) == [f"the links are limited to 2 Mbit/s{effect}"]
+
+
+def test_a_client_that_is_cut_off_does_not_hold_up_another() -> None:
+    run = led().plan(1, groups=[["C2"]]).command(2, 2)
+    assert told(run.entries) == ["C2 is cut off"]
+
+
 def test_a_leader_that_reads_old_promises_has_not_taken_over() -> None:
     old = ProposalNumber(2, 1)
     new = ProposalNumber(3, 2)

@@ -156,6 +156,7 @@ CASES = [
     ),
     Case("lossy", ("calm",), lambda cluster: cluster.network(loss=0.9)),
     Case("slow network", ("calm",), lambda cluster: cluster.network(delay=5.0)),
+    Case("narrow links", ("widen",), flood_narrow_links),
     Case("open gap", ("fill gaps",), lose("L2", "A1 A2 A3 L1"), NO_RETRANSMIT),
     Case("unknown gap", ("fill gaps",), lose("A1 A2 A3", "L1 L2"), NO_RETRANSMIT),
 ]
@@ -296,7 +297,7 @@ def test_a_client_that_is_down_is_the_cause_of_its_own_waits() -> None:
 
 
 def test_every_cause_is_tried_here() -> None:
-    tried_apart = {"claim", "lost", "duel", "no admitted leader", "client down", "narrow links"}
+    tried_apart = {"claim", "lost", "duel", "no admitted leader", "client down"}
     assert {case.kind for case in (*CASES, *TRANSIENT)} | tried_apart == {*CAUSES}
 
 

@@ -302,6 +302,8 @@ class ClusterView(HistoryView):
         if node is not None:
             node.counters[event.name] += 1
         self.messages.fate(event)
+        if self.fault_rules.bandwidth and isinstance(event, ev.Delayed | ev.Lost):
+            self.incidents.note_delay(entry, event, self)
 
     def _delivered(self, entry: ev.Entry, event: ev.Delivered) -> None:
         body = self.messages.delivered(entry.seq, entry.t, event)
@@ -438,7 +440,7 @@ class ClusterView(HistoryView):
     def _answered(self, entry: ev.Entry, event: ev.Answered) -> None:
         command = self.pending.on_answered(event)
         if command is not None:
-            self.incidents.note_wait(command.since, entry.t, event.instance)
+            self.incidents.note_wait(command.since, entry.t, event.instance, command.node)
         if event.outcome == "chosen":
             self.answered += 1
             self.latencies.append(event.seconds)

@@ -67,6 +67,7 @@ def draw(seed: int) -> tuple[ProtocolConfig, tuple[Fault, ...]]:
     targets += [("cut", (rng.choice(leaders), *some_acceptors(1, count - 1)))] * 2
     targets += [("slow disk", rng.choice([(), tuple(some_acceptors(1, 2)), (leaders[-2],)]))] * 2
     targets += [(rng.choice(["jittery", "lossy", "hostile"]), ())] * 2
+    targets += [("narrow", ())]
     chosen = dict.fromkeys(rng.sample(targets, 4))
     starts = rng.sample(range(10, LAST_START + 1, 10), len(chosen))
     faults = [

@@ -9,9 +9,9 @@ from paxos_engine.trace.view.incidents.kinds import (
     LOSSY_KINDS,
     TRAITS,
     Condition,
+    IncidentKind,
     Traits,
 )
-from paxos_engine.trace.view.incidents.kinds import IncidentKind as IncidentKind  # noqa: PLC0414
 
 MIN_NOTABLE_WAIT: Final = 0.25
 

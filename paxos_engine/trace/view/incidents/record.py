@@ -126,7 +126,7 @@ class IncidentRecord:
         if oldest := self._oldest_waiting(view):
             horizon = min(horizon, oldest.since)
             if type(entry.event) is not ev.Skipped:
-                self.note_wait(oldest.since, entry.t, client=oldest.node)
+                self.note_wait(oldest.since, entry.t, 0, oldest.node)
         self.holdups = self.holdups.since(horizon)
 
     def apply(self, entry: ev.Entry, view: ClusterState) -> None:
@@ -149,8 +149,8 @@ class IncidentRecord:
                 self.primary = ""
         self._review(entry, view)
 
-    def note_wait(self, since: float, now: float, instance: int = 0, client: str = "") -> None:
-        """Credit a command's wait to the causes that have held it up, and to its instance."""
+    def note_wait(self, since: float, now: float, instance: int, client: str) -> None:
+        """Credit a command's wait to its causes, and to its instance unless that is 0."""
         if not self.holdups.recent or now - since < MIN_CREDITED_WAIT:
             return
         outage_starts: dict[int, float] = {}
