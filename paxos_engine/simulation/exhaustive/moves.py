@@ -139,7 +139,10 @@ class Moves:
         self.acceptor_steps = self._steps(config.acceptor_names[0])
         # Use the leaders' quorums, which a wrong rule may have changed.
         self._quorums = _leader(self.leader_steps[0], self.leader_steps[0].start).quorums
-        self._may_forget_rounds = bounds.rules.leader is not PaxosLeader  # old replies may matter
+        # Other classes may use a number again, or count a promise for an old one.
+        rules = bounds.rules
+        leading = (rules.leader, rules.election, rules.phase_one)
+        self._may_forget_rounds = leading != (RIGHT.leader, RIGHT.election, RIGHT.phase_one)
         self._node_states = Interner[NodeState]()
         self._leaders = Interner[tuple[int, ...]]()
         self._acceptor_turns: dict[tuple[int, int], list[int]] = {}

@@ -9,14 +9,17 @@ from __future__ import annotations
 
 import json
 import signal
+import sys
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import BrokenExecutor
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 import click
+from rich.console import Console
 
 from paxos_engine import RIGHT, RecorderError, Rules, read_trace, write_trace
 from paxos_engine.roles.quorum import Quorums
@@ -198,7 +201,8 @@ class VariantJudge:
                     )
                     if report.tally.failed or report.error or stop():
                         break
-            self._take_failures(workers, stop)
+            with _spinner("shrinking the failing runs"):
+                self._take_failures(workers, stop)
             report.signal = stop.number
 
     def _take_failures(self, workers: Players, stop: explore.StopSignal) -> None:
@@ -250,6 +254,11 @@ class VariantJudge:
             else:
                 verdict = "stuck" if rule == LIVENESS else "unsafe"
                 self.report.finding = Finding(verdict, rule, failure.text, file=str(self._record))
+
+
+def _spinner(text: str) -> AbstractContextManager[object]:
+    """Show `text` on a terminal while the context lasts."""
+    return Console(stderr=True).status(text) if sys.stderr.isatty() else nullcontext()
 
 
 def _stages(seeds: range) -> Iterator[range]:

@@ -141,19 +141,21 @@ def test_workers_play_the_same_campaign_and_make_the_same_failure_small(
 
 VARIANT = """
 from dataclasses import replace
-from paxos_engine import RIGHT
+from paxos_engine import RIGHT, Command
 import helper
 
-class Mine(RIGHT.log):
-    def is_done(self, command, session):
-        return helper.deduplicates() and super().is_done(command, session)
+class Mine(RIGHT.leader_protocol):
+    def value_to_propose(self, own):
+        if self.instance == 2 and not helper.is_honest():
+            return Command("C1", 99, "invented")
+        return super().value_to_propose(own)
 
-RULES = replace(RIGHT, log=Mine)
+RULES = replace(RIGHT, leader_protocol=Mine)
 """
 
 
 def judge(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-    asked = ("explore", "--rule", "my variant.py", "--rounds", "1", "--runs", "30", "--json")
+    asked = ("explore", "--rule", "my variant.py", "--acceptors", "1", "--runs", "3", "--json")
     command = [sys.executable, "-B", "-m", "paxos_tui", *asked, *arguments]
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
 
@@ -161,17 +163,17 @@ def judge(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 def test_a_variant_and_its_edits_reach_workers_that_lack_it(workers: str, tmp_path: Path) -> None:
     (tmp_path / "my variant.py").write_text(VARIANT)
     helper = tmp_path / "helper.py"
-    helper.write_text("def deduplicates(): return False")
+    helper.write_text("def is_honest(): return False")
     there = json.loads(judge(tmp_path, "--scheduler", workers).stdout)
     here = json.loads(judge(tmp_path, "--jobs", "2").stdout)
     assert there["players"] == f"2 Dask workers of {workers}"
     assert there["verdict"] == "unsafe"
     assert there["finding"] == here["finding"]
 
-    helper.write_text("def deduplicates(): return True")
+    helper.write_text("def is_honest(): return True")
     assert judge(tmp_path, "--scheduler", workers).returncode == 0
 
-    helper.write_text("import threading\nlock = threading.Lock()\ndef deduplicates(): return lock")
+    helper.write_text("import threading\nlock = threading.Lock()\ndef is_honest(): return lock")
     refused = judge(tmp_path, "--scheduler", workers)
     assert refused.returncode == 2
     assert "a worker cannot import" in refused.stderr
