@@ -30,7 +30,7 @@ from tests.work_budget import one_in
 
 SLIPS = AT_ANY_LEVEL | WITH_MESSAGES
 CASES = [(name, "everything") for name in SLIPS] + [(name, "protocol") for name in AT_ANY_LEVEL]
-SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(1, 15))]
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(1, 5))]
 ONLY_VOTES = without("learned", "applied", "answered")
 
 

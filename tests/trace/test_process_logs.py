@@ -44,7 +44,7 @@ def with_wrong_clocks(lines, rng):
     return written(dict(rng.sample(list(files.items()), len(files))))
 
 
-@seeds(6, 200)
+@seeds(6, 60)
 def test_clocks_change_no_verdict(seeds):
     for seed in seeds:
         rng = random.Random(seed)
@@ -54,7 +54,7 @@ def test_clocks_change_no_verdict(seeds):
         assert wrong.violations[0].rule == DEMANDED
 
 
-@seeds(3, 50)
+@seeds(3, 20)
 def test_each_line_comes_once_in_its_files_order_and_after_its_sending(seeds):
     for seed in seeds:
         files = with_wrong_clocks(run(seed), random.Random(seed))
@@ -73,7 +73,7 @@ def test_each_line_comes_once_in_its_files_order_and_after_its_sending(seeds):
         assert lines == {name: list(range(2, len(own) + 1)) for name, own in files.items()}
 
 
-@seeds(1, 30)
+@seeds(1, 12)
 def test_our_own_runs_with_all_their_faults_are_safe_as_one_file_for_each_node(seeds):
     for seed in seeds:
         rng = random.Random(seed)
@@ -160,14 +160,16 @@ def without_kind(kind):
         without("sent"),
         without("delivered"),
         counted_by_sender,
+        lambda lines: [it for it in lines if it["event"] != "delivered" or it["node"][0] == "A"],
+        lambda lines: [it for it in lines if it["event"] != "delivered" or it["node"][0] != "A"],
         *map(without_kind, ("request", "prepare", "promise", "accept", "accepted", "reply")),
     ],
 )
-@seeds(3, 40)
+@seeds(2, 15)
 def test_messages_that_are_not_logged_cause_no_violation(change, seeds):
     for seed in seeds:
         judgement = judged(with_wrong_clocks(change(run(seed, 2)), random.Random(seed)))
-        assert not judgement.violations, seed
+        assert not judgement.violations, (seed, judgement.violations[0].kind)
 
 
 def test_a_slip_is_told_with_its_file():

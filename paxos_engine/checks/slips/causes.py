@@ -120,10 +120,10 @@ def _unwritten_news(suspect: Suspect) -> str:
             carriers = (msg.Decision, msg.CatchUpReply)
         case _:
             carriers = (msg.Accepted,)
-    if not suspect.is_merged or suspect.has_message(*carriers):
+    if not suspect.is_merged or suspect.has_arrival(*carriers):
         return ""
     kind = msg.KINDS[carriers[0]]
-    return f'no message has "kind": "{kind}", so the order of this line is open: {_MESSAGE_ADVICE}'
+    return f'no message of "kind": "{kind}" arrives, so its order is open: {_MESSAGE_ADVICE}'
 
 
 def _absent_client(suspect: Suspect) -> str:

@@ -60,6 +60,17 @@ class Suspect:
         """Return whether any message of these kinds is sent."""
         return any(type(sent.body) in kinds for _, sent in self.events(ev.Sent))
 
+    def has_arrival(self, *kinds: type[Message]) -> bool:
+        """Return whether any message of these kinds is delivered after it is sent."""
+        ids = set()
+        for entry in self.entries():
+            event = entry.event
+            if type(event) is ev.Sent and type(event.body) in kinds:
+                ids.add(event.message)
+            elif type(event) is ev.Delivered and event.message in ids:
+                return True
+        return False
+
     def has_node(self, node: str) -> bool:
         """Return whether any line is written by `node`."""
         return any(entry.node == node for entry in self.entries())
