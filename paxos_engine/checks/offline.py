@@ -18,7 +18,7 @@ from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.reader import Damage, Recording, place_text
+from paxos_engine.trace.recording.reader import SEQ_RULE, Damage, Recording, place_text
 
 MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""
@@ -126,9 +126,11 @@ def judge_recording(
     clients = ClientHistory()
     judgement = Judgement(recording.header, checker.rules)
     claims: list[Violation] = []
+    first_gap = ""
     for entry in recording:
         if recording.skip or recording.slip:
             checker.follow(recording)
+            first_gap = first_gap or recording.gap
         checker.observe(entry)
         clients.observe(entry)
         judgement.entries += 1
@@ -142,6 +144,8 @@ def judge_recording(
     judgement.damage = recording.damage
     judgement.slip = str(checker.slip or "")
     judgement.why_unchecked = _why_unchecked(checker, recording)
+    if first_gap and judgement.why_unchecked == first_gap:
+        judgement.why_unchecked += f" ({SEQ_RULE})"
     judgement.violations = checker.violations
     judgement.leads = checker.leads
     judgement.omitted_violations = checker.omitted_violations

@@ -43,7 +43,7 @@ def judged(lines):
 @pytest.mark.parametrize(("name", "level"), CASES)
 def test_a_slip_in_a_correct_run_is_told_with_its_line_and_the_right_form(name, level, seed):
     change, advice = SLIPS[name]
-    judgement = judged(change(run(seed, level=level)))
+    judgement = judged(change(run(seed, commands=2, level=level)))
     assert judgement.verdict == "not checked", judgement.violations
     assert re.search(r"line \d+: ", judgement.why_unchecked)
     assert advice in judgement.why_unchecked
@@ -52,7 +52,7 @@ def test_a_slip_in_a_correct_run_is_told_with_its_line_and_the_right_form(name, 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", AT_ANY_LEVEL)
 def test_no_slip_makes_two_chosen_values_safe(name, seed):
-    lines = ONLY_VOTES(run(seed, bug="ignores reports", level="protocol"))
+    lines = ONLY_VOTES(run(seed, 2, "ignores reports", "protocol"))
     assert judged(lines).violations[0].rule == ONE_VALUE
     assert judged(SLIPS[name][0](lines)).verdict != "safe"
 
@@ -161,3 +161,8 @@ def test_proposals_are_checked_if_each_instance_counts_its_own_rounds():
     assert program.lines[last]["number"] == [1, "L1"]
     early = [*program.lines[: last - 1], program.lines[last]]  # before its second promise arrives
     assert judged(early).violations[0].rule == QUORUM_PROMISED
+
+
+def test_a_seq_that_jumps_is_told_with_how_it_should_count():
+    lines = [line | {"seq": 2 * at} for at, line in enumerate(run(commands=1))]
+    assert "should be one more than the last" in judged(lines).why_unchecked

@@ -133,7 +133,7 @@ def test_a_cut_file_is_never_a_violation_and_safe_only_if_nobody_heard_of_the_re
 def test_a_hole_in_one_file_is_named():
     files = written(by_process(run()))
     del files["p2.jsonl"][20]
-    assert judged(files).why_unchecked == "in p2.jsonl, 1 entry is missing before line 21"
+    assert judged(files).why_unchecked.startswith("in p2.jsonl, 1 entry is missing before line 21")
 
 
 def test_files_without_messages_are_checked_only_for_what_needs_no_order():

@@ -17,6 +17,7 @@ from paxos_engine.trace.recording.files import DamagedFile
 from paxos_engine.trace.recording.json_codec import TraceFormatError, to_json, to_line
 from paxos_engine.trace.recording.reader import (
     MERGE_NODE,
+    SEQ_RULE,
     TRUNCATED,
     Damage,
     Recording,
@@ -125,7 +126,7 @@ class MergedRecording(Recording):
                 self.slip = self.slip or slip
                 yield part.line, _hole(str(slip))
             if part.skip:
-                yield part.line, _hole(f"in {name}, {part.gap}")
+                yield part.line, _hole(f"in {name}, {part.gap} ({SEQ_RULE})")
             if entry is None:
                 break
             event = entry.event

@@ -29,10 +29,7 @@ RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
 
 NO_HEADER: Final = f"a recording begins with its header, such as {HEADER_EXAMPLE}"
 
-SEQ_RULE: Final = (
-    "each line's seq should be one more than the last, and a process that counts by itself needs"
-    " a file of its own"
-)
+SEQ_RULE: Final = "each line's seq should be one more than the last in its file"
 
 MERGE_NODE: Final = "merge"
 """The node of what a merge of files writes itself: the header, and at most one `Skipped`.
@@ -219,7 +216,8 @@ class EntryReader:
             self._note_slip(error)
         is_skip = False
         if seq <= self._seq:
-            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}")
+            advice = ", so a process that counts by itself needs its own file"
+            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}{advice}")
         if entry is not None and type(entry.event) is Skipped:
             is_skip = True
             self._skipped += entry.event.count
