@@ -177,6 +177,7 @@ class PaxosApp(PaintingApp, CrashReportingApp):
             call_later=self._call_after_others,
             call_after=self._call_after,
             has_queued_keys=lambda: self.keyboard.is_delivering,
+            submit_due=self._submit_due,
         )
         self.viewer.key_waits = lambda: self._scheduler.key_waits
         self._garbage = garbage.GarbageCollector(runner.clock, runner.heap_size)
@@ -350,6 +351,8 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Call the handler method `name`, or show why the action is unavailable."""
         if self.screen_stack[-1:] != [self.main] and name not in ON_ANY_SCREEN:
             return  # a late click must not change the run under a dialog that is about it
+        if self.submit is not None:
+            self.submit.submit_typed()  # keys take effect in the order in which they were typed
         group, method = resolve(name)
         if ignored := self._alt_keys.refusal(name):
             self.dialogs.warn(ignored)
@@ -432,11 +435,15 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         """Do the work of one frame, and repaint unconditionally."""
         if self._advance_frame():
             self.main.show(self.timeline, self._notes())
+            self._scheduler.on_frame_ended()
 
     def tick(self) -> None:
         """Do the work of one frame, and repaint if the frame rate limiter allows it."""
-        if not self._advance_frame():
-            return
+        if self._advance_frame():
+            self._repaint_if_due()
+            self._scheduler.on_frame_ended()
+
+    def _repaint_if_due(self) -> None:
         if not self.is_headless:
             self._garbage.poll(self.viewer.home.indexed_count, postpone=self._expects_key)
         notes = self._notes()
@@ -482,14 +489,13 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self._scheduler.on_key_read()
 
     def _advance_frame(self) -> bool:
-        """Advance workload, index and playback; return whether the main screen is mounted."""
+        """Advance the index and the playback; return whether the main screen is mounted."""
         now = self._clock()
         elapsed = min(now - self._last_frame, MAX_FRAME_SECONDS)
         self._last_frame = now
         if not self.main.is_fully_mounted:
             return False  # not composed yet, or being unmounted
         if self.submit is not None:
-            self.submit.submit_due()
             self.submit.show_replies()
         self._index_new_events()
         self.time.tick(elapsed)
@@ -498,6 +504,10 @@ class PaxosApp(PaintingApp, CrashReportingApp):
         self._watch_violation()
         self._scheduler.catch_up()
         return True
+
+    def _submit_due(self) -> None:
+        if self.submit is not None and self.main.is_fully_mounted:
+            self.submit.submit_due()
 
     def _index_new_events(self) -> None:
         """Index the live cluster's new events, even while a scenario is displayed."""

@@ -155,13 +155,15 @@ class FrameRateLimiter:
 
 
 class FrameScheduler:
-    """Decides who runs next. The order is: key, paint, frame, indexing.
+    """Decides who runs next. The order is: key, paint, frame, commands, indexing.
 
     1. A key goes first. From the moment it is read until its effect is painted, the nodes pause.
     2. A paint pauses the nodes too, until it has reached the terminal.
     3. A frame waits for a key, but only until the next frame is due. Each key is followed by a
        frame, so that slow work is done in the gap before the next key.
-    4. Indexing gets the time that is left, one slice at a time, and none during a key or a paint.
+    4. Commands are submitted after their frame is painted. Otherwise they would wait for that
+       paint, and a larger terminal would show a slower cluster.
+    5. Indexing gets the time that is left, one slice at a time, and none during a key or a paint.
        It pauses the nodes while the user presses keys, and while the screen lags noticeably.
 
     Args:
@@ -173,6 +175,7 @@ class FrameScheduler:
         call_later: runs a function after the messages that are already queued.
         call_after: runs a function after so many seconds.
         has_queued_keys: returns whether keys of a burst still wait for their turn.
+        submit_due: submits the commands that are due.
     """
 
     def __init__(
@@ -186,6 +189,7 @@ class FrameScheduler:
         call_later: Callable[[Callable[[], None]], object],
         call_after: Callable[[float, Callable[[], None]], object],
         has_queued_keys: Callable[[], bool] = lambda: False,
+        submit_due: Callable[[], None] = lambda: None,
     ) -> None:
         self._ui_priority = ui_priority
         self._run_frame = run_frame
@@ -195,6 +199,7 @@ class FrameScheduler:
         self._call_later = call_later
         self._call_after = call_after
         self._has_queued_keys = has_queued_keys
+        self._submit_due = submit_due
         # Each is written by one thread only.
         self.keys_read = 0
         self._keys_painted = 0
@@ -202,6 +207,7 @@ class FrameScheduler:
         self._frame_waits = False  # a frame was due while a key waited
         self._is_painting = False
         self._slice_queued = False
+        self._submit_waits = False  # for the end of the paint
 
     @property
     def key_waits(self) -> bool:
@@ -257,7 +263,15 @@ class FrameScheduler:
         """Resume the nodes and the indexing, unless a key waits."""
         self._is_painting = False
         self._resume_nodes()
+        if self._submit_waits:
+            self.on_frame_ended()
         self.catch_up()
+
+    def on_frame_ended(self) -> None:
+        """Submit the commands that are due. They wait for a paint, for at most one frame."""
+        self._submit_waits = self._is_painting and not self._submit_waits
+        if not self._submit_waits:
+            self._submit_due()
 
     def on_frame_timer(self) -> None:
         """Run a frame. It waits for a key to be painted, but only until the next is due."""

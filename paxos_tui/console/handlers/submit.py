@@ -58,6 +58,7 @@ class SubmitHandler(ClusterHandler):
         self._has_store = cluster.config.machine is KeyValueStore
         self._pending: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []
+        self._typed: deque[str] = deque()  # they wait until their prompt is off the screen
         self._pasted: deque[str] = deque()  # pasted commands not submitted yet
         self._burst_left = 0
         self._burst_number = 0
@@ -93,8 +94,14 @@ class SubmitHandler(ClusterHandler):
             limit=limit,
         )
 
+    def submit_typed(self) -> None:
+        """Submit the typed commands that still wait for the screen."""
+        while self._typed:
+            self._submit(self._typed.popleft())
+
     def submit_due(self) -> None:
-        """Submit the paste, burst and workload commands that are due, with backpressure."""
+        """Submit the typed commands, and with backpressure those of a paste, burst and workload."""
+        self.submit_typed()
         cluster = self.cluster
         capacity = 0 if self.is_held else max(0, MAX_PENDING - cluster.unanswered)
         for _ in range(min(len(self._pasted), BURST_CHUNK, capacity)):
@@ -187,7 +194,7 @@ class SubmitHandler(ClusterHandler):
             self.dialogs.warn("Nothing was submitted, because the value is empty.")
         elif len(commands) == 1:
             self.viewer.home.notable_commands.expect_typed(self._parse(commands[0]))
-            self._submit(commands[0])
+            self._typed.append(commands[0])
             if self._has_store and stores_comment(commands[0]):
                 self.dialogs.warn(COMMENT_WARNING)
         else:

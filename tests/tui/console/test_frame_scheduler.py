@@ -26,6 +26,7 @@ class Loop(UiPriority):
             index_lag=lambda: lag,
             call_later=self.queue.append,
             call_after=lambda seconds, callback: self.queue.append(callback),
+            submit_due=lambda: self.calls.append("submit"),
         )
 
     def take(self) -> None:
@@ -67,6 +68,27 @@ def test_nodes_resume_after_a_paint_unless_a_key_waits() -> None:
     loop.scheduler.on_key_read()
     loop.scheduler.on_paint_ended()
     assert loop.calls == ["pause", "pause"]
+
+
+def test_commands_are_submitted_after_the_paint_of_their_frame() -> None:
+    loop = Loop()
+    loop.scheduler.on_paint_started()
+    loop.scheduler.on_frame_ended()
+    assert loop.drain() == ["pause"]
+    loop.scheduler.on_paint_ended()
+    assert loop.drain() == ["pause", "resume", "submit"]
+    loop.calls.clear()
+    loop.scheduler.on_frame_ended()
+    assert loop.drain() == ["submit"], "a frame without a paint holds nothing back"
+
+
+def test_a_paint_that_never_ends_holds_commands_back_for_only_one_frame() -> None:
+    loop = Loop()
+    for _ in range(2):
+        loop.scheduler.on_frame_timer()
+        loop.scheduler.on_paint_started()
+        loop.scheduler.on_frame_ended()
+    assert "submit" in loop.drain()
 
 
 def test_one_slice_at_a_time_is_queued_until_the_index_has_caught_up() -> None:
