@@ -14,7 +14,7 @@ from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
 from benchmarks.protocol import congestion
 from benchmarks.report import Results, format_spread, markdown, number
-from benchmarks.ui import console, console_memory, jumps, keys, old_moments
+from benchmarks.ui import console, console_memory, jumps, keys, old_moments, sizes
 from paxos_tui.console.handlers.submit import MAX_RATE
 
 
@@ -84,6 +84,14 @@ def _left_alone(case: str, unit: str) -> Metric:
     return Metric(case, "console", console.CPU_TITLE, "ours", unit, case)
 
 
+def _waits(size: str, case: str, unit: str) -> Metric:
+    return Metric(f"waits at {size}, {case}", "console", sizes.WAITS_TITLE, size, unit, case)
+
+
+def _cpu_by_size(case: str) -> Metric:
+    return Metric(f"console at {case}", "console", sizes.CPU_TITLE, "ours", sizes.PERCENT, case)
+
+
 def _uptime(row: str, unit: str) -> Metric:
     return Metric(f"console, {row}", "uptime", console_memory.TITLE, row, unit)
 
@@ -147,6 +155,13 @@ AIMS: Final = (
     Aim(_left_alone(console.IDLE, console.PERCENT), "at most", 1, BASELINE),
     Aim(_left_alone(console.WORKLOAD, console.PERCENT), "at most", 1.1, BASELINE),
     Aim(_left_alone(console.WORKLOAD, "MiB"), "at most", 1.1, BASELINE),
+    *(Aim(_waits(size, sizes.LOAD, sizes.SPREAD), "at most", 2.5) for size in sizes.SIZES),
+    Aim(_waits(sizes.LARGE, sizes.TYPED, sizes.P90), "at most", 1.5, sizes.SMALL),
+    Aim(_waits(sizes.LARGE, sizes.BURST, sizes.P90), "at most", 1.5, sizes.SMALL),
+    *(
+        Aim(_cpu_by_size(case), "at most", 1 if size == sizes.SMALL else 1.2, BASELINE)
+        for case, (size, _) in sizes.CPU_CASES.items()
+    ),
     Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
     *(Aim(metric, "at least", 1, reference) for metric, reference in headline.IN_PROCESS),
     Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),

@@ -26,7 +26,7 @@ from benchmarks.protocol import (
     throughput,
 )
 from benchmarks.traces import checks, lab, past, recordings, replay, trace
-from benchmarks.ui import console, console_memory
+from benchmarks.ui import console, console_memory, sizes
 from paxos_engine import OutcomeUnknown
 
 
@@ -71,6 +71,7 @@ BENCHMARKS: Final[dict[str, Benchmark]] = {
     "rot": Benchmark("detection of flipped bits in the log", bit_rot.measure),
     "console": Benchmark("first paint, key to paint, CPU, against a bare app", console.measure),
     "jumps": Benchmark("the console's far jumps, with CPU and memory", console.measure_jumps),
+    "sizes": Benchmark("the console's waits and CPU, by the size of the terminal", sizes.measure),
     "uptime": Benchmark("a console for 30 minutes, and looking back", console_memory.measure),
     "heavy": Benchmark("memory at 200/s, attach, replay and lab", console_memory.measure_heavy),
 }

@@ -14,7 +14,7 @@ from typing import Final
 from benchmarks.measuring import versions
 from benchmarks.measuring.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.measuring.scale import Scale
-from benchmarks.ui import bare_app, frames, jumps, keys, terminal
+from benchmarks.ui import bare_app, frames, jumps, keys, sizes, terminal
 from benchmarks.ui.command_counter import CommandCounter, newest_command
 from paxos_tui.console.handlers.submit import DEFAULT_RATE, MAX_RATE, RATE_PROMPT
 
@@ -96,6 +96,7 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     yield Table("start to first paint", make_rows(results, ["bare app", versions.BASELINE]))
     seconds = 2.0 if scale.is_quick else 10.0
     yield _cpu_table(scale, seconds, progress)
+    yield from sizes.measure(scale, progress)
     yield from _key_tables(scale, progress)
     yield _swipe_table(scale, progress)
     yield _jump_table(scale, progress)

@@ -180,10 +180,12 @@ def rate_of_change(readings: Sequence[tuple[float, int]]) -> float:
 
 
 @contextmanager
-def started(command: Sequence[str], directory: Path | None = None) -> Iterator[Terminal]:
+def started(
+    command: Sequence[str], directory: Path | None = None, size: tuple[int, int] = SIZE
+) -> Iterator[Terminal]:
     """Run a program in a new pty, and terminate it on exit."""
     master, slave = pty.openpty()
-    fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *SIZE, 0, 0))
+    fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *size, 0, 0))
     environment = {**os.environ, "TERM": "xterm-256color", "COLORTERM": "truecolor"}
     environment["XDG_CONFIG_HOME"] = NO_SETTINGS
     program = subprocess.Popen(
