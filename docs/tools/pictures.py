@@ -19,7 +19,7 @@ from tests.virtual_time import on_virtual_time
 PICTURES: Final = Path(__file__).parents[1] / "pictures"
 
 FAILOVER_SIZE: Final = (110, 32)
-PANES_SIZE: Final = (110, 30)
+PANES_SIZE: Final = (110, 34)
 FRAME_SECONDS: Final = 0.5
 
 

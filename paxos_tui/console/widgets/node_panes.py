@@ -26,7 +26,7 @@ TITLE: Final = "what each node knows"
 
 HINTS: Final = ("click selects", "enter explains", "z enlarges", "escape closes")
 
-MIN_SPACED_HEIGHT: Final = 8
+MIN_SPACED_HEIGHT: Final = 7
 """From this height on, an empty line separates a pane from the one below."""
 
 
@@ -81,14 +81,8 @@ class NodePanes(Drawn, can_focus=True):
         if self._source is None or not (self.is_on_screen and self.size):
             return
         view, spec, is_whole = self._source
-        width, height = self.size
-        leaders = [node.name for node in view.leaders]
-        acceptors = [node.name for node in view.acceptors]
-        self._rows = lay_out_panes(leaders, acceptors, width, height - is_whole, self._selected)
+        self._lay_out(view, has_heading=is_whole)
         boxes = [box for row in self._rows for box in row]
-        shown = {box.name for box in boxes}
-        hidden = [name for name in (*leaders, *acceptors) if name not in shown]
-        self._heading = [_heading(width, hidden)] if is_whole else []
         painter = PanePainter(
             view,
             self._glyphs,
@@ -110,6 +104,18 @@ class NodePanes(Drawn, can_focus=True):
                 )
                 self._panes[box] = [*lines, PaneLine()] if is_spaced else lines
         self._compose_lines()
+
+    def _lay_out(self, view: ClusterView, *, has_heading: bool) -> None:
+        """Place the panes. If some are left out, a heading names them."""
+        width, height = self.size
+        leaders = [node.name for node in view.leaders]
+        acceptors = [node.name for node in view.acceptors]
+        self._rows = lay_out_panes(leaders, acceptors, width, height - has_heading, self._selected)
+        shown = {box.name for row in self._rows for box in row}
+        hidden = [name for name in (*leaders, *acceptors) if name not in shown]
+        self._heading = [_heading(width, hidden)] if has_heading else []
+        if hidden and not has_heading:
+            self._lay_out(view, has_heading=True)
 
     def _compose_lines(self) -> None:
         """Put the lines of the panes side by side."""

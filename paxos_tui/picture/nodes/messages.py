@@ -62,7 +62,10 @@ def _line(
     is_routine = not (is_again or isinstance(newest.body, msg.Nack))
     content = Part(f"{what} again" if is_again else what, "dim" if is_routine else "plain")
     ends = Part(f" {'to' if newest.is_sent else 'from'} {names}", "dim")
-    parts = first_fitting([(arrow, content, ends), (arrow, content)], width)
+    full = [arrow, content, ends]
+    if ROW_KINDS[type(newest.body)] in DESCRIBED_KINDS:  # a sentence, which "to L1" would garble
+        full = [arrow, Part(f"{ends.text.lstrip()}: ", "dim"), content]
+    parts = first_fitting([full, (arrow, content)], width)
     time = f"{newest.t:.2f}"
     free = width - width_of(parts) - len(time) - 1
     if has_times and free >= 2:
