@@ -49,6 +49,9 @@ TYPING_INTERVAL: Final = 1.0
 A repaint waits up to as long again for a frame right after a key.
 """
 
+MAX_HELD_FRAMES: Final = 2
+"""Frames that keep their commands back for a paint. A paint may begin just before a frame."""
+
 Clock = Callable[[], float]
 
 
@@ -207,7 +210,8 @@ class FrameScheduler:
         self._frame_waits = False  # a frame was due while a key waited
         self._is_painting = False
         self._slice_queued = False
-        self._submit_waits = False  # for the end of the paint
+        self._is_paint_open = False  # unlike `_is_painting`, it outlasts the next frame
+        self._held_frames = 0  # those whose commands wait for the end of that paint
 
     @property
     def key_waits(self) -> bool:
@@ -257,21 +261,26 @@ class FrameScheduler:
     def on_paint_started(self) -> None:
         """Pause the nodes and the indexing."""
         self._is_painting = True
+        self._is_paint_open = True
         self._pause_nodes()
 
     def on_paint_ended(self) -> None:
         """Resume the nodes and the indexing, unless a key waits."""
         self._is_painting = False
         self._resume_nodes()
-        if self._submit_waits:
+        self._is_paint_open = False
+        if self._held_frames:
             self.on_frame_ended()
         self.catch_up()
 
     def on_frame_ended(self) -> None:
-        """Submit the commands that are due. They wait for a paint, for at most one frame."""
-        self._submit_waits = self._is_painting and not self._submit_waits
-        if not self._submit_waits:
-            self._submit_due()
+        """Submit the commands that are due. They wait for a paint, but not for ever."""
+        if self._is_paint_open and self._held_frames < MAX_HELD_FRAMES:
+            self._held_frames += 1
+            return
+        self._is_paint_open = False
+        self._held_frames = 0
+        self._submit_due()
 
     def on_frame_timer(self) -> None:
         """Run a frame. It waits for a key to be painted, but only until the next is due."""

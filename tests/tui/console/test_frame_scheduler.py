@@ -82,13 +82,14 @@ def test_commands_are_submitted_after_the_paint_of_their_frame() -> None:
     assert loop.drain() == ["submit"], "a frame without a paint holds nothing back"
 
 
-def test_a_paint_that_never_ends_holds_commands_back_for_only_one_frame() -> None:
+def test_a_paint_that_never_ends_holds_commands_back_for_only_two_frames() -> None:
     loop = Loop()
-    for _ in range(2):
+    for _ in range(3):
         loop.scheduler.on_frame_timer()
         loop.scheduler.on_paint_started()
         loop.scheduler.on_frame_ended()
-    assert "submit" in loop.drain()
+    assert loop.drain()[-3:] == ["frame", "pause", "submit"]
+    assert loop.calls.count("submit") == 1
 
 
 def test_one_slice_at_a_time_is_queued_until_the_index_has_caught_up() -> None:

@@ -42,6 +42,7 @@ async def test_no_command_waits_for_a_paint(monkeypatch, virtual_time):
         await console.press("w")
         for _ in range(3):
             for key in ("s", *"get", "space", "x", "enter"):
+                console.app.acquire_ui_priority()  # as the terminal's driver does
                 await console.press(key)
         await console.press("b")
         await console.type("20")
