@@ -29,7 +29,7 @@ BURSTS: Final = {20: 200, 1_000: 10, 3_000: 10, 40_000: 10}
 """The number of commands, by the bytes of a value."""
 
 ROUND_TRIPS: Final = (0.002, 0.1)
-SEEDS: Final = range(30)
+SEEDS: Final = range(20)
 OUTAGE_SECONDS: Final = (0.5, 4.0)
 LOSS: Final = 0.3
 

@@ -38,6 +38,7 @@ from paxos_engine.roles.history.catch_up import (
     last_worth_asking,
     missing_pages,
     page_length,
+    page_size,
 )
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.peer_poll import PeerPoll
@@ -532,7 +533,7 @@ class Learner:
                 new.append(instance)
                 if instance in holes:
                     effects.emit(GapFilled(instance, "missed", "catch-up", value))
-        self._page_timer.on_page(sum(entry_size(value) for _, value in reply.entries), now)
+        self._time_page(reply, bool(new), now)
         self.on_peer_progress(reply.chosen_up_to, now)
         if self._pages is not None:
             self._pages.on_reply(reply.first, now)
@@ -542,6 +543,11 @@ class Learner:
             self.ask_at = None
         self.check_lag(now)
         return new
+
+    def _time_page(self, reply: CatchUpReply, is_new: bool, now: float) -> None:
+        """Time a page, unless it is a second copy: that does not answer the last request."""
+        if is_new or not reply.entries:
+            self._page_timer.on_page(page_size(reply), now)
 
     def _request_next_pages(
         self, peer: str, reply: CatchUpReply, now: float, effects: Effects

@@ -107,19 +107,19 @@ class Connection:
 class JudgedConnection(Connection):
     """Compares each selection with the copies, and checks what the detector's fields promise."""
 
-    has_repeated_needlessly = False
+    has_ambiguous_repeats = False
     answered_repeat = 0
 
     def check(self, late, selection):
         assert set(selection.keys) <= set(late)
         assert self._provably_lost(late) <= set(selection.keys)
-        waiting = {copy.key for copy in self.queue if not copy.is_probe}
+        waiting = [copy for copy in self.queue if copy.key in selection.keys]
+        if selection.reason is Reason.LOST and not self.has_ambiguous_repeats:
+            assert all(copy.is_probe for copy in waiting)
         if selection.reason is Reason.PROBE:
             assert len(selection.keys) <= 1
-        elif waiting.intersection(selection.keys):
-            # After a guess, an answer no longer tells which copy has arrived.
-            assert selection.reason is not Reason.LOST or self.has_repeated_needlessly
-            self.has_repeated_needlessly = True
+        elif waiting:  # from now on, an answer may be for the copy before a repeat
+            self.has_ambiguous_repeats = True
         self._check_fields()
 
     def _provably_lost(self, late):
@@ -249,3 +249,10 @@ def test_a_page_that_was_asked_for_twice_still_shows_that_a_link_is_wide() -> No
     timer.on_request(0.1)
     timer.on_page(40_000, 0.11)
     assert timer.timeout == pytest.approx(0.22)
+
+
+def test_one_quick_answer_does_not_make_a_narrow_link_wide() -> None:
+    estimator = TransferEstimator(EAGER_BYTES)
+    estimator.add_sample(40_000, 0.5)
+    estimator.add_bound(400_000, 0.001)
+    assert estimator.seconds(40_000) == pytest.approx(0.5)

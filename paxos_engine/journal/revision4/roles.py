@@ -7,8 +7,10 @@ from typing import Any, cast
 from paxos_engine.journal.revision4.resend import Revision4Detector, Revision4PageTimer
 from paxos_engine.roles.clients.client import Outstanding, PaxosClient
 from paxos_engine.roles.effects import Effects
+from paxos_engine.roles.history.catch_up import page_size
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.learner import Learner
+from paxos_engine.roles.messages import CatchUpReply
 from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector, Transmission
 from paxos_engine.roles.network.rtt import MIN_JITTER_FACTOR, NEARLY_DUE_FRACTION
 from paxos_engine.roles.network.transfer_time import PageTimer
@@ -24,6 +26,9 @@ class Revision4Learner(Learner):
 
     def _stop_waiting_for_accepts(self, now: float) -> None:
         """Keep waiting."""
+
+    def _time_page(self, reply: CatchUpReply, is_new: bool, now: float) -> None:
+        self._page_timer.on_page(page_size(reply), now)
 
     def _end_of_request(self, last: int) -> int:
         return last

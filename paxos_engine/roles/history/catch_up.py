@@ -27,10 +27,14 @@ def entry_size(value: Value) -> int:
     return value_size(value) + 16
 
 
+def page_size(reply: CatchUpReply) -> int:
+    """Return the bytes of the entries in `reply`."""
+    return sum(entry_size(value) for _, value in reply.entries)
+
+
 def page_length(reply: CatchUpReply) -> int:
     """Return how many entries of the average size in `reply` fit a page; `reply` is not empty."""
-    size = sum(entry_size(value) for _, value in reply.entries)
-    return max(1, PAGE_BYTES * len(reply.entries) // size)
+    return max(1, PAGE_BYTES * len(reply.entries) // page_size(reply))
 
 
 def last_worth_asking(log: ReplicatedLog, last: int, eager_bytes: int) -> int:

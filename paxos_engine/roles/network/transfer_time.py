@@ -44,20 +44,27 @@ class TransferEstimator:
         """Follow an answer that needed no repeat, and came `silence` seconds after the last one.
 
         Answers may come in clusters, and one may wait for the repeat of another. So a sample moves
-        the estimate only by a step, unless its whole round trip shows that it is too high.
+        a measured estimate only by a step.
         """
+        lowest = self._halved
         if size > self._eager_bytes:
             estimate = min(silence, round_trip) / size / RATE_MARGIN
             if self.is_measured:
                 estimate = max(estimate, ESTIMATE_DECAY * self._seconds_per_byte)
                 estimate = min(estimate, self._doubled)
             self._set(min(estimate, 1 / MIN_RATE))
-        self.add_bound(size, round_trip)
+        self._lower(size, round_trip, lowest)
 
     def add_bound(self, size: int, round_trip: float) -> None:
-        """Lower the estimate to what `round_trip` allows, which may include waits for repeats."""
+        """Lower the estimate to what `round_trip` allows, which may include waits for repeats.
+
+        It is at most halved, since an answer to an earlier copy makes a round trip look short.
+        """
+        self._lower(size, round_trip, self._halved)
+
+    def _lower(self, size: int, round_trip: float, lowest: float) -> None:
         if size > self._eager_bytes:
-            bound = self._max_seconds_per_byte(size, round_trip) / RATE_MARGIN
+            bound = max(lowest, self._max_seconds_per_byte(size, round_trip) / RATE_MARGIN)
             if bound < self._seconds_per_byte:
                 self._set(bound)
         if round_trip < self._quickest_trip:
@@ -80,6 +87,10 @@ class TransferEstimator:
         self._seconds_per_byte = seconds_per_byte
         self._before_backoff = seconds_per_byte
         self.is_measured = True
+
+    @property
+    def _halved(self) -> float:
+        return self._before_backoff / 2 if self.is_measured else 0.0
 
     @property
     def _doubled(self) -> float:
