@@ -39,15 +39,15 @@ def found(timeline, query) -> list:
     return timeline.log.shown_lines()
 
 
-@pytest.mark.parametrize(("width", "height"), [(60, 6), (80, 11), (200, 40)])
-def test_every_line_of_a_page_is_found_by_its_painted_words(width, height):
+def test_every_line_of_a_page_is_found_by_its_painted_words():
     timeline = at_end(six_faults())
-    lines = page(timeline, height)
-    assert any(isinstance(line, IncidentFold) for line in lines)
-    for line in lines:
-        query = " ".join(painted_words(line, timeline.header, width))
-        matches = [it for it in found(timeline, query) if type(it) is type(line)]
-        assert line.seq in [it.seq for it in matches], query
+    for width, height in ((60, 6), (80, 11), (200, 40)):
+        lines = page(timeline, height)
+        assert any(isinstance(line, IncidentFold) for line in lines)
+        for line in lines:
+            query = " ".join(painted_words(line, timeline.header, width))
+            matches = [it for it in found(timeline, query) if type(it) is type(line)]
+            assert line.seq in [it.seq for it in matches], query
 
 
 @pytest.mark.parametrize("trace", ["gap", "load"])

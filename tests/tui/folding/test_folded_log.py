@@ -35,7 +35,19 @@ def follow(entries, height):
 
 
 def last_lines(entries, height):
-    return list(follow(entries, height))[-1]
+    return page(at_end(entries), height)
+
+
+def at_end(entries):
+    timeline = indexed(entries)
+    timeline.cursor.follow()
+    assert timeline.log.is_folded
+    return timeline
+
+
+@cache
+def calm_takeover_at_end():
+    return at_end(calm_takeover())
 
 
 def labels(lines):
@@ -49,14 +61,15 @@ def summaries(lines):
 
 
 def test_rows_and_folds_add_up_to_the_whole_run():
-    lines = last_lines(hostile_takeover(), HIGH)
-    rows = indexed(hostile_takeover()).log.ladder().rows
+    timeline = at_end(hostile_takeover())
+    lines = page(timeline, HIGH)
+    rows = timeline.log.ladder().rows
     assert len(lines) < len(rows) / 2
     assert len(labels(lines)) + sum(fold.rows for fold in summaries(lines)) == len(rows)
 
 
 def test_messages_to_a_failed_node_do_not_count_as_lost():
-    totals = summaries(last_lines(calm_takeover(), 30))
+    totals = summaries(page(calm_takeover_at_end(), 30))
     assert sum(total.lost for total in totals) == 0
     assert sum(total.retries for total in totals) > 0
 
@@ -65,22 +78,24 @@ def test_messages_to_a_failed_node_do_not_count_as_lost():
 @pytest.mark.parametrize("height", [7, 11, 22])
 @pytest.mark.parametrize("run", [calm_takeover, hostile_takeover])
 def test_the_failure_and_the_new_primary_stay_in_every_frame(run, height):
-    frames = [labels(lines) for lines in follow(run(), height) if lines]
+    frames = []
+    for lines in filter(None, follow(run(), height)):
+        assert len(lines) <= height
+        frames.append(labels(lines))
     has_both = ["L2 fails" in frame and "L1 leads" in frame for frame in frames]
     assert all(has_both[has_both.index(True) :])
     assert sum(has_both) > 30
-    assert all(len(lines) <= height for lines in follow(run(), height) if lines)
 
 
 def test_a_takeover_is_whole_where_there_is_room():
-    shown = labels(last_lines(calm_takeover(), 30))
+    shown = labels(page(calm_takeover_at_end(), 30))
     after_failure = " | ".join(shown[shown.index("L2 fails") :])
     for words in ("asks who is primary", "L1 tries to lead", "prepare 2.L1", "promise", "L1 leads"):
         assert words in after_failure
 
 
 def test_late_answers_and_repeats_are_folded_before_the_steps_of_a_takeover():
-    outline = labels(last_lines(calm_takeover(), 11))[:-3]
+    outline = labels(page(calm_takeover_at_end(), 11))[:-3]
     assert [label.split()[0] for label in outline] == ["L2", "L1", "prepare", "promise", "L1"]
 
 
