@@ -118,6 +118,23 @@ def test_the_steps_of_one_repair_are_no_causes() -> None:
     assert told(run.entries)[2] == "A3 was down for 4.0 s"
 
 
+def test_links_that_are_cut_one_at_a_time_are_one_fault() -> None:
+    links = [[leader, acceptor] for acceptor in ("A1", "A2", "A3") for leader in ("L1", "L2")]
+    run = led().command(2, 3)
+    for count in range(1, len(links) + 1):
+        run.plan(1 + count / 1000, cuts=links[:count])
+    assert [tell(it) for it in view_of(run.plan(5).entries).incidents] == [
+        "there was no quorum for 4.0 s, with 6 links cut: commands waited 3.0 s",
+        "6 links were cut for 4.0 s: no quorum, commands waited 3.0 s",
+    ]
+
+
+def test_a_sync_that_outlasts_a_slow_disk_is_still_its_doing() -> None:
+    run = led().plan(1, disk_delays={"L1": 1.0}).add(2, "L2", ev.Failed()).plan(2.5)
+    *_, failure = told(run.command(2, 1.5).leads(3.4, "L1").entries)
+    assert failure.endswith("; with the disk of L1 slow: commands waited 1.5 s")
+
+
 def test_a_crash_stays_in_the_cause_while_too_few_are_left_for_a_takeover() -> None:
     run = down(led().command(3, 6), ("A1", 1, 9))
     run.add(3, "L2", ev.Crashed("crash", "")).add(5, "L2", ev.Recovered())
@@ -130,7 +147,7 @@ def test_a_crash_stays_in_the_cause_while_too_few_are_left_for_a_takeover() -> N
 @pytest.mark.parametrize(
     ("sync", "wait", "expected"),
     [
-        (2.0, 3, ["the network is lossy", "every disk is slow: commands waited 3.0 s"]),
+        (2.5, 3, ["the network is lossy", "every disk is slow: commands waited 3.0 s"]),
         (0.02, 3, ["the network is lossy: commands waited 3.0 s", "every disk is slow"]),
         (
             1.0,

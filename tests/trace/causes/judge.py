@@ -110,7 +110,8 @@ def _cost(seed: int, fault: Fault, shown: Outcome) -> float:
     without = run(seed, others).waits
     gains = [0.0]
     for tick, seconds in shown.waits.items():
-        gain = seconds - without.get(tick, 0.0)
+        nearby = range(tick - SETTLE_TICKS, tick + SETTLE_TICKS + 1)  # a sync may just be missed
+        gain = seconds - max(without.get(other, 0.0) for other in nearby)
         is_steady = not any(tick < it.end and it.start <= tick + seconds / TICK for it in chance)
         if is_steady and gain >= MIN_RATIO * seconds:
             gains.append(gain)

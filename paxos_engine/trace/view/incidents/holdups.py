@@ -15,16 +15,13 @@ AFTERMATH_SECONDS: Final = 2.0
 """How long after its end a block still accounts for a wait or a takeover."""
 
 PASSING_SECONDS: Final = 0.1
-"""A block that follows another for less time is only a step in the repair of several faults."""
+"""A state that lasts less is only a step of one change, such as the repair of several faults."""
 
 TAKEOVER_SECONDS: Final = 0.6
 """A lost primary alone explains so much of a wait. Other causes may share the rest."""
 
 MIN_SHARE: Final = 1 / 4
 """A delay that accounts for less of a wait is not among its causes."""
-
-MAX_DELAY_FACTOR: Final = 2.0
-"""A steady delay alone explains a wait of up to this multiple: a command may just miss a sync."""
 
 MAX_HOLDUPS: Final = 64
 """Older ones are dropped even if a command still waits. They have had their share by then."""
@@ -119,6 +116,10 @@ class Holdups(NamedTuple):
         """Return the holdups without those that ended before `t`."""
         return Holdups(tuple(holdup for holdup in self.recent if holdup.end >= t))
 
+    def without(self, fault: Fault) -> Holdups:
+        """Return the holdups without those that a fault is part of."""
+        return Holdups(tuple(holdup for holdup in self.recent if fault not in holdup.faults))
+
     def takeover_cause(self, now: float) -> Holdup | None:
         """Return what has lately stopped the primary, or else has lost or delayed its messages."""
         recent = [it for it in self.since(now - AFTERMATH_SECONDS).recent if not it.cause.client]
@@ -185,6 +186,10 @@ def _blocked_parts(blocks: Iterable[Holdup], since: float, now: float) -> list[S
 def _with_delays(blocked: Share, delays: Sequence[Holdup], now: float) -> Share:
     """Return the last part of a wait up to `now`, with the delays that have added much to it."""
     seconds = now - blocked.start
+    older = (it for it in delays if it.start < blocked.start <= it.end)
+    enough = next((it for it in older if it.cause.delay >= seconds), None)
+    if blocked.holdups and enough:  # the block has changed nothing
+        return Share((enough,), blocked.start, now)
     explained = blocked.seconds if blocked.holdups else 0.0
     if blocked.holdups and blocked.holdups[-1].cause.mechanism is Mechanism.LOST_PRIMARY:
         electing = blocked.end - max(blocked.start, blocked.holdups[-1].start)
@@ -204,8 +209,8 @@ def _needed_delays(
     unexplained_from = now - seconds + explained
 
     def added_by(holdup: Holdup) -> float:
-        in_force = min(holdup.end, now) - max(holdup.start, unexplained_from)
-        return min(holdup.cause.delay, in_force)
+        end = holdup.end + holdup.cause.delay  # what has begun to wait by then waits in full
+        return min(holdup.cause.delay, min(end, now) - max(holdup.start, unexplained_from))
 
     def is_explained() -> bool:
         return seconds < MIN_NOTABLE_WAIT or seconds - explained < MIN_SHARE * seconds
@@ -215,7 +220,7 @@ def _needed_delays(
         is_new = holdup.cause.mechanism not in needed
         if is_new and not is_explained() and added_by(holdup) >= MIN_SHARE * seconds:
             needed[holdup.cause.mechanism] = holdup
-            explained += MAX_DELAY_FACTOR * added_by(holdup)
+            explained += added_by(holdup)
     if not is_explained():
         for holdup in reversed(delays):
             if holdup.cause.is_erratic:

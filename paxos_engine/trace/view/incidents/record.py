@@ -14,6 +14,7 @@ from paxos_engine.trace.view.incidents.causes import Cause, Diagnosis, Mechanism
 from paxos_engine.trace.view.incidents.conditions import find_conditions
 from paxos_engine.trace.view.incidents.holdups import (
     AFTERMATH_SECONDS,
+    PASSING_SECONDS,
     Fault,
     Holdup,
     Holdups,
@@ -255,13 +256,32 @@ class IncidentRecord:
         causes = diagnosis.causes(has_long_queues=entry.t < self._long_queues_until)
         conditions += [cause.outage for cause in causes if cause.outage]
         for condition in [it for it in self._current if it not in conditions]:
-            self._end(self._current.pop(condition), entry, view)
+            key = self._current.pop(condition)
+            if self._is_being_amended(self._incidents[key], conditions, entry.t):
+                self._discard(Fault(key, condition))
+            else:
+                self._end(key, entry, view)
         first_new_id = self.version
         for condition in conditions:
             if condition not in self._current:
                 self._current[condition] = self._begin(condition, entry, view)
         self.holdups = self.holdups.reviewed(causes, self._current, entry.t, first_new_id)
         self._credit_outages(entry.t)
+
+    def _is_being_amended(self, incident: Incident, present: list[Condition], now: float) -> bool:
+        """Return whether a fault rule was only a step, as when links are cut one at a time."""
+        is_brief = now - incident.start < PASSING_SECONDS
+        successors = (it for it in present if it.kind is incident.kind and it not in self._current)
+        return is_brief and incident.traits.repair is not None and any(successors)
+
+    def _discard(self, fault: Fault) -> None:
+        del self._incidents[fault.incident_id]
+        self.version += 1
+        self.holdups = self.holdups.without(fault)
+        for outage in self.current:
+            causes = tuple(cause for cause in outage.causes if fault.condition not in cause)
+            if causes != outage.causes:
+                self._store(outage._replace(causes=causes))
 
     def _credit_outages(self, now: float) -> None:
         """Tie each present outage to its cause."""
