@@ -33,7 +33,7 @@ def _no_quorum(wait: WaitContext) -> Cause:
     view = wait.view
     if any(fault.kind in BARRIERS for fault in wait.faults) and wait.up:
         best = max(wait.up, key=lambda it: (it.is_primary, len(wait.reachability.acceptors(it))))
-        return Cause(wait.reach_reason("cut off", best), _remedy(wait), (_whole_cause(wait),))
+        return _with_whole_cause(wait, wait.reach_reason("cut off", best))
     unavailable = [node for node in view.acceptors if not node.may_take_part]
     count = count_live_acceptors(view)
     needed = smallest_quorum(view)
@@ -88,7 +88,7 @@ def _client_cut_off(wait: WaitContext) -> Cause:
         reason = wait.fault_reason("client astray", **fields)
     else:
         reason = wait.fault_reason("client alone", client=client)
-    return Cause(reason, _remedy(wait), (_whole_cause(wait),))
+    return _with_whole_cause(wait, reason)
 
 
 def _slow_disks(wait: WaitContext) -> Cause:
@@ -130,6 +130,12 @@ def _with_others(wait: WaitContext, cause: Cause, named: Collection[IncidentKind
     if not others:
         return cause
     return cause._replace(details=(*cause.details, _whole_cause(wait)), others=name_cause(others))
+
+
+def _with_whole_cause(wait: WaitContext, reason: Reason) -> Cause:
+    """Return the cause whose `reason` tells only what a barrier leaves in reach."""
+    others = name_cause(wait.faults) if len(wait.faults) > 1 else ""
+    return Cause(reason, _remedy(wait), (_whole_cause(wait),), others)
 
 
 def _whole_cause(wait: WaitContext) -> Reason:

@@ -29,7 +29,7 @@ These always hold:
 3. Each row carries the totals of the run so far. So a fold needs none of the rows that it hides.
 4. The lines depend on the anchor, and not on the cursor. The anchor is the present, or where a
    pause or a jump left the cursor. So the lines stay while the user selects one.
-5. A frame reads only as many incidents and lines as could fit.
+5. A frame lays out only as many incidents and lines as could fit.
 
 An example: under a load, A1 is down from 3 s to 9 s, and L2 fails at 12 s. The outline has the rows
 "A1 fails", "A1 is back", "L2 fails" and those of the takeover, each followed by one row of the

@@ -144,6 +144,8 @@ class IncidentFold(Fold):
         incidents: those that it names; empty if it only counts them.
         incident_count: all that begin in it.
         command_count: the typed commands in it that have no row of their own below it.
+        command: the value of the oldest of those.
+        longest_wait: the longest that its incidents have caused, even after its end.
         overlaps: whether the incident before was not over when this one began.
         after_calm: the first row of the incident that it names, if it also holds the calm before.
     """
@@ -151,6 +153,8 @@ class IncidentFold(Fold):
     incidents: Sequence[Incident] = ()
     incident_count: int = 0
     command_count: int = 0
+    command: str = ""
+    longest_wait: float = 0.0
     overlaps: bool = False
     after_calm: Row | None = None
 

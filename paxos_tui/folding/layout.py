@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
-from itertools import islice, pairwise
+from itertools import chain, islice, pairwise
+from operator import attrgetter
 from typing import Final
 
 from paxos_engine.ladder.rows import Row
@@ -105,12 +106,18 @@ class Layout:
         numbers = self._incidents_between(first, following)
         count = len(numbers) if first.totals.rows else len(numbers) + self._headlines.dropped
         commands = self._outline.positions(Importance.COMMAND, self._outline.span(first, following))
-        hidden = len(commands) - sum(first.seq <= row.seq < following.seq for row in shown)
-        fold = IncidentFold(first, following, first, incident_count=count, command_count=hidden)
+        fold = IncidentFold(first, following, first, incident_count=count)
+        # Those that have a row are the newest.
+        fold.command_count = len(commands) - sum(fold.covers(row.seq) for row in shown)
+        if fold.command_count:
+            fold.command = self._outline.lines[commands[0]].shown_row.subject
+        incidents = self._incidents[numbers.start : numbers.stop]
+        effects = chain.from_iterable(map(attrgetter("effects"), incidents))
+        fold.longest_wait = max(map(attrgetter("longest_wait"), effects), default=0.0)
         is_complete = count == len(numbers) and first.seq >= self._outline.faults_from
         later_start = next(self._starts_newest_first(first, following), None)
         if numbers and is_complete and (count == 1 or later_start is None):
-            fold.incidents = self._incidents[numbers.start : numbers.stop]
+            fold.incidents = incidents
             fold.overlaps = self._overlaps_previous(numbers.start)
             fold.after_calm = later_start
         return fold

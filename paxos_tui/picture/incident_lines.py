@@ -24,12 +24,7 @@ from paxos_tui.text import counted, visible
 LONG_WAIT_SECONDS: Final = 1.0
 """A wait from this length on is as loud as a fault."""
 
-ABBREVIATIONS: Final = (
-    ("commands waited", "wait"),
-    ("typed commands", "typed"),
-    ("typed command", "typed"),
-)
-"""A sentence that does not fit takes these in turn, before it leaves anything out."""
+MAX_COMMAND_WIDTH: Final = 16
 
 
 class _Weight(IntEnum):
@@ -48,6 +43,10 @@ class _Phrase(NamedTuple):
     paint: str
     weight: _Weight
     partners: str = ""  # the rest of the cause of an effect; it goes only with the effect
+    short: str = ""
+
+    def shortened(self) -> _Phrase:
+        return self._replace(text=self.short or self.text)
 
 
 def incident_label(fold: IncidentFold, width: int) -> list[Part]:
@@ -62,15 +61,21 @@ def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
     """Yield ever shorter forms of a fold's sentence."""
     first, *others = _named(fold) if fold.incidents else _counted(fold)
     if fold.command_count:
-        typed = f"{counted(fold.command_count, 'typed command')} inside"
-        others.append(_Phrase(typed, "primary", _Weight.TYPED))
+        others.append(_hidden_commands(fold))
     yield _joined([first, *others])
-    for words, short in ABBREVIATIONS:
-        others = [phrase._replace(text=phrase.text.replace(words, short)) for phrase in others]
+    for weights in ({_Weight.DETAIL, _Weight.LONG_WAIT}, {_Weight.TYPED}):
+        others = [it.shortened() if it.weight in weights else it for it in others]
         yield _joined([first, *others])
     while others:
         del others[min(reversed(range(len(others))), key=lambda at: others[at].weight)]
         yield [*_joined([first, *others]), Part(" …", "dim")]
+
+
+def _hidden_commands(fold: IncidentFold) -> _Phrase:
+    more = f" and {fold.command_count - 1:,} more" if fold.command_count > 1 else ""
+    text = f"hides '{visible(fold.command, MAX_COMMAND_WIDTH)}'{more}"
+    short = f"hides {counted(fold.command_count, 'command')}"
+    return _Phrase(text, "primary", _Weight.TYPED, short=min(text, short, key=len))
 
 
 def _joined(phrases: Sequence[_Phrase]) -> list[Part]:
@@ -126,12 +131,17 @@ def _counted(fold: IncidentFold) -> Iterator[_Phrase]:
         yield _Phrase(beginning, "dim", _Weight.DETAIL)
         if summary and summary.chosen:
             yield _Phrase(f"{summary.chosen:,} chosen", "dim", _Weight.DETAIL)
-    if summary and summary.longest_wait:
-        text = f"longest wait {format_seconds(summary.longest_wait)}"
-        yield _wait(text, summary.longest_wait, "dim")
+    seconds = max(summary.longest_wait if summary else 0.0, _if_notable(fold.longest_wait))
+    if seconds:
+        yield _wait(f"longest wait {format_seconds(seconds)}", seconds, "dim")
+
+
+def _if_notable(seconds: float) -> float:
+    return seconds if seconds >= MIN_NOTABLE_WAIT else 0.0
 
 
 def _wait(text: str, seconds: float, quiet_paint: str) -> _Phrase:
+    short = f"wait {format_seconds(seconds)}"
     if seconds >= LONG_WAIT_SECONDS:
-        return _Phrase(text, "fault", _Weight.LONG_WAIT)
-    return _Phrase(text, quiet_paint, _Weight.DETAIL)
+        return _Phrase(text, "fault", _Weight.LONG_WAIT, short=short)
+    return _Phrase(text, quiet_paint, _Weight.DETAIL, short=short)

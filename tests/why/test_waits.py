@@ -264,7 +264,7 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
     [
         (
             [("fail", "A3"), ("fail", "A4"), ("partition", "L2", "A1", "A2"), ("fail", "A5")],
-            "L2 reaches 2 of 5 acceptors, 3 needed",
+            "L2 reaches 2 of 5 acceptors, 3 needed, with A3 down and L2 A1 A2 cut off",
             "A3 is down and L2 A1 A2 are cut off",
         ),
         (

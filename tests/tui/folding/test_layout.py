@@ -40,7 +40,7 @@ def text(lines):
 
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
-        r"L2 was down for 2.0 s: L1 took over in 0.\d s.*; 1 typed command inside",
+        r"L2 was down for 2.0 s: L1 took over in 0.\d s.*; hides 'set x 1'",
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
@@ -73,7 +73,7 @@ def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
 def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     lines = page(at_end(six_faults()), 20)
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
-    assert "typed" not in text(lines)
+    assert "hides" not in text(lines)
 
 
 def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():

@@ -11,12 +11,13 @@ from paxos_engine.trace.view.coverage import NO_OP
 from paxos_engine.trace.view.incidents.headlines import headlines
 from paxos_engine.trace.view.incidents.summary import tell
 from paxos_tui.folding.fold import IncidentFold
+from paxos_tui.picture.folds import fold_text
 from paxos_tui.picture.incident_lines import incident_label
 from paxos_tui.picture.parts import text_of
 from paxos_tui.picture.stretch_remarks import outage_remark
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import open_console
-from tests.tui.folding.runs import fail_primary, indexed, loaded_run
+from tests.tui.folding.runs import fail_primary, indexed, loaded_run, page
 from tests.tui.folding.stretches import stretch_texts, view_of
 from tests.why.simulated import SimulatedCluster
 
@@ -54,6 +55,30 @@ def test_a_fault_that_lasts_has_no_meanwhile() -> None:
     timeline = indexed(loaded_run(4, 3, actions))
     timeline.cursor.follow()
     assert sentences(timeline) == ["L1 has been down since then", "A2 has been down since then"]
+
+
+def test_incidents_that_share_a_line_have_the_wait_that_ended_after_it() -> None:
+    actions = {
+        1: lambda cluster: cluster.fail("A1"),
+        3: lambda cluster: cluster.fail("A2"),
+        5: lambda cluster: cluster.fail("A3"),
+        7: lambda cluster: [cluster.recover(name) for name in cluster.acceptors],
+        8: lambda cluster: cluster.pause("A1"),
+    }
+    timeline = indexed(loaded_run(9, 3, actions))
+    timeline.cursor.follow()
+    assert re.fullmatch(
+        r"2 earlier incidents, longest wait 3\.\d s", fold_text(page(timeline, 5)[0])
+    )
+
+
+def test_a_leader_that_has_nobody_to_fetch_from_is_not_silent() -> None:
+    actions = {
+        1: lambda cluster: [cluster.fail("A3"), cluster.faults.set_disk_delay(1.9)],
+        2: lambda cluster: cluster.faults.partition([["L2", "A1"]]),
+    }
+    entries = loaded_run(8, 20, actions)
+    assert "silent" not in [incident.kind for incident in view_of(entries).incidents]
 
 
 def test_full_logs_are_blamed_on_the_leader_that_they_wait_for() -> None:

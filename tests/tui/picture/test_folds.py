@@ -94,18 +94,26 @@ def sentence(width, seconds_waited, partners=()):
     effects = effects.with_takeover(PrimaryChange("L1", 5, 2.5, 0.5))
     incident = Incident(1, Condition(IncidentKind.DOWN, ("L2",)), 1, 2.0, 1, end_seq=9, end=8.0)
     incident = incident.with_effects(effects)
-    fold = IncidentFold(row, row, row, incidents=[incident], incident_count=1, command_count=1)
+    fold = IncidentFold(
+        row,
+        row,
+        row,
+        incidents=[incident],
+        incident_count=1,
+        command_count=1,
+        command="set colour blue",
+    )
     return incident_label(fold, width)
 
 
 @pytest.mark.parametrize(
     ("width", "seconds_waited", "ending"),
     [
-        (94, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s; 1 typed command inside"),
-        (82, 0.5, "L1 took over in 0.5 s, wait 0.5 s; 1 typed command inside"),
-        (74, 0.5, "L1 took over in 0.5 s, wait 0.5 s; 1 typed inside"),
-        (64, 0.5, "L1 took over in 0.5 s; 1 typed inside …"),
-        (56, 5.0, "wait 5.0 s; 1 typed inside …"),
+        (94, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s; hides 'set colour blue'"),
+        (82, 0.5, "L1 took over in 0.5 s, wait 0.5 s; hides 'set colour blue'"),
+        (74, 0.5, "L1 took over in 0.5 s, wait 0.5 s; hides 1 command"),
+        (64, 0.5, "L1 took over in 0.5 s; hides 1 command …"),
+        (56, 5.0, "wait 5.0 s; hides 1 command …"),
     ],
 )
 def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_waited, ending):

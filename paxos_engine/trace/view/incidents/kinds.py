@@ -84,8 +84,8 @@ def _split_label(fault: Condition, view: Topology) -> str:
     connected = [node for node in view.acceptors if node.name not in fault.nodes]
     if len(connected) == len(view.acceptors):
         return f"SPLIT: {_few_names(fault.nodes)} cut off"
-    with_disk = sum(not node.has_lost_its_disk for node in connected)
-    return f"SPLIT: {with_disk} of {len(view.acceptors)} connected"
+    working = sum(node.may_take_part for node in connected)
+    return f"SPLIT: {working} of {len(view.acceptors)} connected"
 
 
 def _cut_label(fault: Condition, view: Topology) -> str:

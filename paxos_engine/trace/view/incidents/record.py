@@ -305,6 +305,9 @@ class IncidentRecord:
         if view.fault_rules.cuts or any(fault.kind in LOSSY_KINDS for fault in faults):
             return []
         excused = {name for fault in faults for name in fault.nodes}
+        leaders = {node.name for node in view.leaders}
+        if view.fault_rules.groups or leaders & excused:  # a leader may have nobody to fetch from
+            excused |= leaders
         last_due = view.matrix.highest_chosen - MIN_SILENT_INSTANCES
         last_due = min(last_due, self.progress.settled_up_to)
         found = []
