@@ -12,7 +12,8 @@ sends a new message.
 promise). It disables no other step, so it is taken as early as possible.
 
 *Obsolete messages are dropped.* A response for a number that its leader has abandoned, or a promise
-for a number that the leader has already proposed under, has no effect.
+for a number that the leader has already proposed under, has no effect. If such a promise has one on
+a variant, the search begins again without this reduction.
 
 *Votes are counted, not delivered.* A leader that learns the value stops proposing, so delivering
 votes only removes turns. Instead, `learnable` asks the leaders' own protocol in every state which
@@ -28,9 +29,11 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cache
+from itertools import product
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import AcceptSeen, ProposalState, VoteReceived
 from paxos_engine.roles.leading.election import LeaderState
@@ -126,9 +129,12 @@ class Moves:
     Args:
         bounds: the cluster size and other limits.
         symmetric: whether to merge states that differ only by a permutation of acceptors.
+        keeps_obsolete: whether obsolete messages can still be delivered.
     """
 
-    def __init__(self, bounds: Bounds, symmetric: bool = True) -> None:
+    def __init__(
+        self, bounds: Bounds, symmetric: bool = True, keeps_obsolete: bool = False
+    ) -> None:
         config = bounds.shape
         require_counted_quorums(config)
         self.bounds = bounds
@@ -139,10 +145,7 @@ class Moves:
         self.acceptor_steps = self._steps(config.acceptor_names[0])
         # Use the leaders' quorums, which a wrong rule may have changed.
         self._quorums = _leader(self.leader_steps[0], self.leader_steps[0].start).quorums
-        # Other classes may use a number again, or count a promise for an old one.
-        rules = bounds.rules
-        leading = (rules.leader, rules.election, rules.phase_one)
-        self._may_forget_rounds = leading != (RIGHT.leader, RIGHT.election, RIGHT.phase_one)
+        self._keeps_obsolete = keeps_obsolete or _may_reuse_numbers(bounds)
         self._node_states = Interner[NodeState]()
         self._leaders = Interner[tuple[int, ...]]()
         self._acceptor_turns: dict[tuple[int, int], list[int]] = {}
@@ -173,6 +176,26 @@ class Moves:
         for name in self.shape.acceptor_names[1:]:
             if not self.acceptor_steps.acts_like(self._steps(name)):
                 raise SearchRefused(f"{name} behaves unlike {self.acceptor_steps.name}")
+
+    def has_dropped_too_much(self) -> bool:
+        """Return whether a variant's leader, in any state so far, reacts to an obsolete promise."""
+        rules = self.bounds.rules
+        is_usual = (rules.leader, rules.phase_one) == (RIGHT.leader, RIGHT.phase_one)
+        if self._keeps_obsolete or is_usual:
+            return False
+        sender = self.acceptor_steps.name
+        for steps in self.leader_steps:
+            promises = [
+                packet
+                for packet in self.messages.packets
+                if packet.to == steps.name and isinstance(packet.message, Promise)
+            ]
+            for state, packet in product(range(len(steps)), promises):
+                if _can_affect(_leader(steps, state), packet):
+                    continue
+                if steps.step(state, Deliver(sender, packet.message)) != (state, 0):
+                    return True
+        return False
 
     def canonical(self, state: State) -> State:
         """Return the representative of `state` under permutations of the acceptors."""
@@ -299,7 +322,7 @@ class Moves:
         return cached
 
     def _without_obsolete(self, sent: int, leaders: int) -> int:
-        if self._may_forget_rounds:
+        if self._keeps_obsolete:
             return sent
         kept = 0
         roles = dict(zip(self.shape.leader_names, self._roles(leaders), strict=True))
@@ -426,6 +449,14 @@ class Moves:
             return sum(self.messages.bit(packet) for packet in packets)
 
         return part
+
+
+def _may_reuse_numbers(bounds: Bounds) -> bool:
+    """Return whether a leader may return to an abandoned number, whose answers then matter."""
+    rules = bounds.rules
+    if rules.election.next_number is not RIGHT.election.next_number:
+        return True
+    return rules.leader is not PaxosLeader and (bounds.crashes or not isinstance(rules, Variant))
 
 
 def _leader(steps: RoleSteps, state: int) -> PaxosLeader:

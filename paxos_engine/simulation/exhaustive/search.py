@@ -77,8 +77,11 @@ class Search:
         self, bounds: Bounds, *, symmetric: bool = True, max_states: int = MAX_STATES
     ) -> None:
         self.bounds = bounds
-        self.moves = Moves(bounds, symmetric)
         self.max_states = max_states
+        self._restart(Moves(bounds, symmetric))
+
+    def _restart(self, moves: Moves) -> None:
+        self.moves = moves
         self.came_from: dict[State, State | None] = {}
         self.transitions = 0
         self.depth = 0
@@ -133,6 +136,9 @@ class Search:
                             self.depth += 1
                             return successor, ""
                         next_level.append(successor)
+            if moves.has_dropped_too_much():
+                self._restart(Moves(self.bounds, moves.symmetric, keeps_obsolete=True))
+                return self._search(on_progress)
             level = next_level
             self.depth += bool(level)
         moves.require_equal_acceptors()

@@ -112,6 +112,11 @@ class PacketTable:
         self._ids = Interner[Packet]()
         self._sets: dict[int, tuple[Packet, ...]] = {}
 
+    @property
+    def packets(self) -> list[Packet]:
+        """All messages that were ever sent."""
+        return [self._ids[number] for number in range(len(self._ids))]
+
     def bit(self, packet: Packet) -> int:
         """Return the bitset that contains only `packet`."""
         return 1 << self._ids.intern(packet)

@@ -84,7 +84,8 @@ def chosen_search(
     """Return the search that the options describe. Nodes crash if the variant may change a disk."""
     require_small(quorums)
     if crashes is None:
-        crashes = (variant.acceptor, variant.leader) != (RIGHT.acceptor, RIGHT.leader)
+        restores_leader = variant.leader.restore is not RIGHT.leader.restore
+        crashes = restores_leader or variant.acceptor is not RIGHT.acceptor
     sizes = (quorums.phase1, quorums.phase2)
     return Bounds(len(quorums.acceptors), leaders, rounds, mode, variant, crashes, *sizes)
 

@@ -223,6 +223,23 @@ def test_the_search_refuses_what_it_would_get_wrong(field, body, said, tmp_path:
     assert f"the exhaustive search cannot judge mine.py: {said}" in text
 
 
+@pytest.mark.slow
+def test_old_promises_are_searched_only_if_the_variant_reacts_to_them(tmp_path: Path) -> None:
+    cluster = ("--exhaustive", "--acceptors=2", "--phase1=1", "--phase2=2", "--max-states=30000")
+    counts_any = "def _is_ours(self, promise): return promise.last is None"
+    assert judge_search(write_variant(tmp_path, "phase_one", counts_any), cluster)[0] == "violated"
+
+    tiny = ("--exhaustive", "--acceptors=1")
+    changes_nothing = "def tick(self, now): return super().tick(now)"
+    usual = judge_search(SAFE, tiny)
+    assert judge_search(write_variant(tmp_path, "leader", changes_nothing), tiny) == usual
+
+
+def judge_search(file: str, options: tuple[str, ...]) -> tuple[str, int]:
+    (result,) = json.loads(call("explore", "--rule", file, "--json", *options).stdout)["searches"]
+    return result["verdict"], result["states"]
+
+
 def test_a_search_that_is_left_out_or_cut_short_is_not_complete(tmp_path: Path) -> None:
     code, report = judge(write_variant(tmp_path, "acceptor", COUNTS), *TINY, "--runs", "1")
     assert (code, report["verdict"], report["complete"]) == (3, "no harm found", False)
