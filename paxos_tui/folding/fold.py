@@ -153,7 +153,7 @@ class IncidentFold(Fold):
     incidents: Sequence[Incident] = ()
     incident_count: int = 0
     command_count: int = 0
-    command: str = ""
+    command: str | bytes = ""
     longest_wait: float = 0.0
     overlaps: bool = False
     after_calm: Row | None = None

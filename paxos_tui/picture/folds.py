@@ -57,7 +57,7 @@ def dated_fold_text(fold: Fold) -> str:
 def _start_of(fold: Fold) -> float:
     """Return the time of a fold's line. That of an incident may hold the calm start too."""
     if isinstance(fold, IncidentFold) and fold.incidents:
-        return fold.incidents[0].start
+        return (fold.after_calm or fold.first).t
     return fold.t
 
 

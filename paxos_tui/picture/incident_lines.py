@@ -9,12 +9,13 @@ from typing import Final, NamedTuple
 
 from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
 from paxos_engine.trace.view.incidents.summary import (
-    cluster_effects,
     describe,
     describe_since,
     describe_wait,
     format_seconds,
     name_partners,
+    outage_phrases,
+    takeover_phrase,
     told_effects,
 )
 from paxos_tui.folding.fold import IncidentFold
@@ -31,11 +32,12 @@ class _Weight(IntEnum):
     """The order in which phrases are left out of a sentence that does not fit."""
 
     DETAIL = 0
-    CONSEQUENCE = 1
+    TAKEOVER = 1
     TYPED = 2
     LONG_WAIT = 3
-    GAP = 4
-    FAULT = 5
+    OUTAGE = 4
+    GAP = 5
+    FAULT = 6
 
 
 class _Phrase(NamedTuple):
@@ -113,9 +115,10 @@ def _clause(incident: Incident, *, is_meanwhile: bool) -> str:
 
 
 def _effect_phrases(effects: Effects) -> Iterator[_Phrase]:
-    weight = _Weight.GAP if effects.gap else _Weight.CONSEQUENCE
-    for text in cluster_effects(effects):
-        yield _Phrase(visible(text, full=True), "strong", weight)
+    for text in outage_phrases(effects):
+        yield _Phrase(text, "strong", _Weight.GAP if effects.gap else _Weight.OUTAGE)
+    if takeover := takeover_phrase(effects):
+        yield _Phrase(visible(takeover, full=True), "strong", _Weight.TAKEOVER)
     if effects.longest_wait >= MIN_NOTABLE_WAIT:
         yield _wait(describe_wait(effects), effects.longest_wait, "plain")
 

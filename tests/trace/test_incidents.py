@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.trace.view.incidents import record
 from paxos_engine.trace.view.incidents.headlines import headlines
 from paxos_engine.trace.view.incidents.summary import tell
@@ -133,6 +133,21 @@ def test_a_sync_that_outlasts_a_slow_disk_is_still_its_doing() -> None:
     run = led().plan(1, disk_delays={"L1": 1.0}).add(2, "L2", ev.Failed()).plan(2.5)
     *_, failure = told(run.command(2, 1.5).leads(3.4, "L1").entries)
     assert failure.endswith("; with the disk of L1 slow: commands waited 1.5 s")
+
+
+def test_brief_splits_that_only_opened_a_gap_are_told_with_it() -> None:
+    number = ProposalNumber(1, 2)
+    run = led().plan(0.2, groups=[["L2"]]).plan(0.21)
+    run.plan(2, groups=[["L2"]]).plan(2.1).plan(2.2, groups=[["L2"]])
+    run.add(2.2, "L2", ev.Proposed(1, number, NOOP, ())).plan(2.3)
+    for acceptor in ("A1", "A2"):
+        run.add(2.31, acceptor, ev.AcceptedValue(2, number, NOOP, 1)).add(
+            2.31, acceptor, ev.Synced(1, 1, 1)
+        )
+    assert told(run.add(2.5, "L2", ev.Failed()).leads(3, "L1").entries) == [
+        "L2 was cut off for 10 ms",
+        "L2 is down: L1 took over in 0.5 s; with L2 cut off before: a gap at #1",
+    ]
 
 
 def test_a_crash_stays_in_the_cause_while_too_few_are_left_for_a_takeover() -> None:

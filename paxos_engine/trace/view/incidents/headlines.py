@@ -18,12 +18,13 @@ def headlines(incidents: Iterable[Incident]) -> list[Incident]:
     for incident in incidents:
         if incident.kind in OUTAGES:
             continue
-        if found and _belong_together(found[-1], incident):
-            found[-1] = _joined(found[-1], incident)
-        elif found and _only_opened_gap(found[-1], incident):
-            found[-1] = incident._replace(id=found[-1].id, seq=found[-1].seq)
-        else:
-            found.append(incident)
+        told = incident
+        while found and _only_opened_gap(found[-1], incident):
+            opener = found.pop()
+            told = incident._replace(id=opener.id, seq=opener.seq)
+        if found and _belong_together(found[-1], told):
+            told = _joined(found.pop(), told)
+        found.append(told)
     return found
 
 
@@ -44,7 +45,9 @@ def _belong_together(earlier: Incident, later: Incident) -> bool:
 def _only_opened_gap(earlier: Incident, later: Incident) -> bool:
     """Return whether all that came of an incident is a gap, which the later one tells."""
     is_partner = any(it.gap and earlier.condition in it.partners for it in later.effects)
-    return is_partner and earlier.longest_wait < MIN_NOTABLE_WAIT
+    is_brief = later.start - earlier.start <= TOGETHER_SECONDS
+    has_cost = any(it.takeover or it.longest_wait >= MIN_NOTABLE_WAIT for it in earlier.effects)
+    return is_partner and is_brief and not has_cost
 
 
 def _are_simultaneous(earlier: Incident, later: Incident) -> bool:

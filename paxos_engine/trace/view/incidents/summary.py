@@ -99,7 +99,9 @@ def _lead_in(effects: Effects, *, is_first: bool) -> str:
 
 def consequences(effects: Effects) -> list[str]:
     """Return a phrase for each thing that followed from a cause."""
-    phrases = cluster_effects(effects)
+    phrases = outage_phrases(effects)
+    if takeover := takeover_phrase(effects):
+        phrases.append(takeover)
     if effects.longest_wait >= MIN_NOTABLE_WAIT:
         phrases.append(describe_wait(effects))
     return phrases
@@ -110,19 +112,25 @@ def describe_wait(effects: Effects) -> str:
     return f"commands waited {format_seconds(effects.longest_wait)}"
 
 
-def cluster_effects(effects: Effects) -> list[str]:
-    """Return a phrase for each outage, gap and takeover that followed from a cause."""
+def outage_phrases(effects: Effects) -> list[str]:
+    """Return a phrase for each outage and gap that followed from a cause."""
     phrases = ["no quorum"] if effects.lost_quorum else []
     if effects.lost_leaders:
         phrases.append("no leader")
     if effects.gap:
         phrases.append(f"a gap at #{effects.gap}")
-    if effects.takeover_count > 1:
-        phrases.append(f"{effects.takeover_count:,} takeovers")
-    elif takeover := effects.takeover:
-        delay = "" if takeover.seconds is None else f" in {format_seconds(takeover.seconds)}"
-        phrases.append(f"{takeover.leader} took over{delay}")
     return phrases
+
+
+def takeover_phrase(effects: Effects) -> str:
+    """Return a phrase for the takeovers that followed from a cause; empty if none did."""
+    takeover = effects.takeover
+    if takeover is None:
+        return ""
+    if effects.takeover_count > 1:
+        return f"{effects.takeover_count:,} takeovers"
+    delay = "" if takeover.seconds is None else f" in {format_seconds(takeover.seconds)}"
+    return f"{takeover.leader} took over{delay}"
 
 
 def format_seconds(seconds: float) -> str:
