@@ -1,4 +1,7 @@
-"""The buttons of a touch screen. They come from the footer, the palette and a dialog's bindings."""
+"""The buttons of a touch screen. They come from the footer, the palette and a dialog's bindings.
+
+The buttons of a task depend only on the lesson's text, so that no move shifts them under a finger.
+"""
 
 from __future__ import annotations
 
