@@ -201,7 +201,7 @@ class MessageLog:
             self._by_id.pop(self.lines.popleft().message, None)
         self.version += 1
         latest = self._latest[node]
-        channel = (True, event.to, type(event.body))
+        channel = (True, event.to, Accept if type(event.body) is Accepts else type(event.body))
         before = latest.get(channel)
         previous = None if before is None else before.body
         latest[channel] = Exchange(seq, t, seq, event.to, event.body, previous)

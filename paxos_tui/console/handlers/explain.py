@@ -18,6 +18,7 @@ from paxos_engine import (
 )
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.events import Sent
+from paxos_engine.trace.view.holdings import Run
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers.base import Handler, Ui
@@ -30,11 +31,14 @@ from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
 from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
 from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.console.widgets.quoting import QuotedText
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
+from paxos_tui.picture.nodes.instances import describe_run
+from paxos_tui.text import visible
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.rereading import Steps
 
@@ -137,14 +141,22 @@ class ExplainHandler(Handler):
         line = self.main.side.nodes.line_at_cursor
         if line.sent_seq:
             self._seek.read(self._event(line.sent_seq))
-        elif len(line.instances) > 1:
-            self._stretch(line.instances)
-        elif line.instances:
-            self._seek.read(self._instance(line.instances.start, node))
+        elif line.run is not None and line.run.size > 1:
+            self._run(node, line.run)
+        elif line.run is not None:
+            self._seek.read(self._instance(line.run.first, node))
         elif line.gap:
             self._seek.read(self._instance(line.gap))
         else:
             self._seek.read(self._node(node))
+
+    def _run(self, node: str, run: Run) -> None:
+        """Say what a node has of several instances, and then what it cannot see of them."""
+        own = describe_run(self.timeline.view.nodes[node], run)
+        whole = self._explain_stretch(run.first, run.last)
+        facts = " ".join(visible(reason.text, full=True) for reason in whole.lines)
+        texts = [QuotedText(own), QuotedText(f"In the whole cluster: {facts}")]
+        self.main.explain(None, texts, headings="nodes")
 
     def _node(self, name: str, headings: str = "") -> Steps[None]:
         evidence, _ = yield from self.timeline.evidence()
@@ -187,9 +199,11 @@ class ExplainHandler(Handler):
         self._show(explain_instance(evidence, instance), *details)
 
     def _stretch(self, instances: range) -> None:
-        view = self.timeline.view
+        self._show(self._explain_stretch(instances[0], instances[-1]))
+
+    def _explain_stretch(self, first: int, last: int) -> Explanation:
         is_wrong = bool(self.timeline.rules_played.name)
-        self._show(explain_stretch(view, instances[0], instances[-1], has_wrong_rule=is_wrong))
+        return explain_stretch(self.timeline.view, first, last, has_wrong_rule=is_wrong)
 
     def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""

@@ -162,7 +162,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._update_selection(timeline.view, lesson)
         columns = self.picture.lay_out_columns(timeline, spec, self.selected_node)
         if lesson is None:
-            self._top.show(timeline, columns.hidden)
+            self._top.show(timeline, () if self._fills_screen_with_nodes else columns.hidden)
         else:
             self._top.show_lesson(lesson, spec)
         if lab is not None:

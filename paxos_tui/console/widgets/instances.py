@@ -406,6 +406,10 @@ class NodeTable(InstanceTable):
         """Return a value that changes with the instances and the selected node."""
         return (view.matrix.version, self.node, self._runs)
 
+    def row_count(self) -> int:
+        """Return the node's last instance. It knows nothing of later ones."""
+        return self._runs[-1].last if self._runs else 0
+
     def focus_on(self, node: str) -> None:
         """Show another node."""
         self.node = node

@@ -28,6 +28,9 @@ MAX_EXPANDED_MESSAGES: Final = 12
 
 NO_MESSAGES: Final = "message log: not recorded at this trace level"
 
+FULL_FOOTER: Final = 90
+"""In a narrower terminal, the footer has no room for the key of the nodes' panes."""
+
 WHEEL: Final = 3
 """Rows moved per step of the mouse wheel."""
 
@@ -301,8 +304,9 @@ def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Par
         if log.is_folded:
             hints = _fold_keys(timeline, glyphs)
             ways = [*((legend, keys) for keys in hints), *((keys,) for keys in hints)]
+        others = "@ nodes  l lists" if columns.width < FULL_FOOTER else "l lists"
         for parts in (*ways, ()):
-            right = "  ".join((*parts, f"tab: {', '.join(panes)}" if panes else "l lists"))
+            right = "  ".join((*parts, f"tab: {', '.join(panes)}" if panes else others))
             if cell_len(title + right) + 9 <= columns.width:
                 break
         return heading_rule(title, columns, right)

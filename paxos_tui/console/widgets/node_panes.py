@@ -24,7 +24,7 @@ from paxos_tui.picture.status import names
 
 TITLE: Final = "what each node knows"
 
-HINTS: Final = ("click selects", "enter explains", "z enlarges", "escape closes")
+HINTS: Final = ("click selects", "← → time", "enter explains", "z enlarges", "esc closes")
 
 MIN_SPACED_HEIGHT: Final = 7
 """From this height on, an empty line separates a pane from the one below."""

@@ -9,6 +9,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from paxos_engine import ClusterView, NodeView, words
+from paxos_engine.trace.value_text import format_instance_range
 from paxos_engine.trace.view.holdings import Holding, Run, own_value, split
 from paxos_tui.picture.nodes.line import PaneLine, number_part
 from paxos_tui.picture.parts import Glyphs, Part, clipped, width_of
@@ -53,16 +54,17 @@ def fit_runs(runs: Sequence[Run], rows: int, contested: Iterable[int]) -> list[R
 def _joined(runs: Sequence[Run], rows: int) -> list[Run]:
     """Join runs, the oldest first: those that only a hole separates, and then any."""
     excess = len(runs) - rows
+    has_votes = any(run.holding is Holding.VOTED for run in runs)  # then a hole can go instead
     joined: list[Run] = []
     for run in runs:
         is_resumed = len(joined) > 1 and joined[-1].holding is Holding.NOTHING
-        if excess > 0 and is_resumed and _is_same_kind(joined[-2], run):
+        if excess > has_votes and is_resumed and _is_same_kind(joined[-2], run):
             joined[-2:] = [_join(joined[-2], run)]
             excess -= 2
         else:
             joined.append(run)
     # The numbers of the other lines show an acceptor's holes as well.
-    if any(run.holding is Holding.VOTED for run in joined):
+    if has_votes:
         holes = [run for run in joined if run.holding is Holding.NOTHING][: max(0, excess)]
         joined = [run for run in joined if run not in holes]
         excess -= len(holes)
@@ -115,13 +117,38 @@ def instance_lines(
     for run in runs:
         name = Part(f" {span_text(run.first, run.last):<{names_width}}  ")
         parts = [name, *_run_parts(view, node, run, width - len(name.text), glyphs)]
-        lines.append(PaneLine(clipped(parts, width), range(run.first, run.last + 1)))
+        lines.append(PaneLine(clipped(parts, width), run))
     return lines
 
 
 def span_text(first: int, last: int) -> str:
     """Return "#4" or "#4…9"."""
     return f"#{first}" if first == last else f"#{first}…{last}"
+
+
+def describe_run(node: NodeView, run: Run) -> str:
+    """Return what a line of several instances says, in sentences."""
+    name = node.name
+    where = format_instance_range(run.first, run.last)
+    held = run.size - run.lacking
+    under = f", under {run.number}" if run.number is not None else ""
+    texts = {
+        Holding.VOTED: (
+            f"{name} {'was seen to have' if run.is_stale else 'has'} {counted(held, 'vote')} in"
+            f" {where}{under}. A vote does not tell an acceptor that the value is chosen."
+        ),
+        Holding.CHOSEN: f"{name} knows that {held:,} of the instances {where} are chosen.",
+        Holding.PROPOSED: f"{name} has proposed {counted(held, 'value')} in {where}{under}.",
+        Holding.COMPACTED: f"{name} keeps no votes in {where}, because snapshots cover them.",
+        Holding.UNSEEN: f"The console has not seen what {name} has in {where}.",
+        Holding.NOTHING: (
+            f"{name} has no vote in {where}."
+            if node.role == "acceptor"
+            else f"{name} knows no chosen value in {where}."
+        ),
+    }
+    loss = f" A power cut would take {run.unsynced:,} of them." if run.unsynced else ""
+    return texts[run.holding] + loss
 
 
 def run_sign(node: NodeView, run: Run, glyphs: Glyphs) -> Part:
@@ -157,6 +184,8 @@ def _run_parts(
     remark = next(fitting, remarks[-1] if remarks else None)
     if remark is None:
         return [*parts, what]
+    if value is None and needed + 2 + len(remark.text) > free:
+        what = Part(what.text.partition(" ")[0], what.paint)  # a count is useless if it is cut
     return [*parts, *clipped([what], max(1, free - 2 - len(remark.text))), Part("  "), remark]
 
 

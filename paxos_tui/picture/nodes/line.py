@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.view.holdings import Run
 from paxos_tui.picture.parts import Part, clipped, width_of
 
 LEADER_PAINTS: Final = ("other-primary", "this-primary", "chosen", "plain")
@@ -17,13 +18,13 @@ class PaneLine(NamedTuple):
 
     Args:
         parts: the text.
-        instances: those that it shows.
+        run: the instances that it shows.
         gap: the first instance of the gap that it shows.
         sent_seq: the entry by which its message was sent.
     """
 
     parts: Sequence[Part] = ()
-    instances: range = range(0)
+    run: Run | None = None
     gap: int = 0
     sent_seq: int = 0
 

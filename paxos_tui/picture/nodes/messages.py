@@ -11,6 +11,7 @@ from paxos_engine.ladder.labels import DESCRIBED_KINDS, row_label
 from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, start_row
 from paxos_engine.ladder.rows import FaultState, RowMessage
 from paxos_engine.roles import messages as msg
+from paxos_engine.trace.holes import Spans
 from paxos_engine.trace.view.messagelog import Exchange
 from paxos_tui.picture.nodes.instances import span_text
 from paxos_tui.picture.nodes.line import PaneLine, first_fitting
@@ -21,6 +22,12 @@ SENT: Final = "→"
 RECEIVED: Final = "←"
 
 MAX_VALUE_WIDTH: Final = 12
+
+ROUND_SECONDS: Final = 0.25
+"""How much older a message may be than the like one whose line and time it shares."""
+
+RECENT_SECONDS: Final = 2.0
+"""A narrow line of an older message keeps its time, and gives up its peers."""
 
 
 def message_lines(
@@ -40,11 +47,27 @@ def message_lines(
 
 def _is_same_round(newest: Exchange, other: Exchange) -> bool:
     """Return whether two messages are copies of one broadcast, or like answers to one."""
-    if isinstance(newest.body, msg.Promise) and isinstance(other.body, msg.Promise):
-        return (newest.body.number, newest.body.first) == (other.body.number, other.body.first)
-    if isinstance(newest.body, msg.PreVoteReply) and isinstance(other.body, msg.PreVoteReply):
-        return newest.body.number == other.body.number
-    return newest.body == other.body
+    return newest.t - other.t <= ROUND_SECONDS and _topic(newest.body) == _topic(other.body)
+
+
+def _topic(body: msg.Message) -> object:
+    match body:
+        case msg.Promise(number=number, first=first):
+            return number, first
+        case msg.PreVoteReply(number=number):
+            return number
+        case msg.Accept() | msg.Accepts() | msg.Accepted(intervals=(_, *_)):
+            _, last = instances_of(body)[-1]  # each link joins its messages differently
+            return body.number, last
+    return body
+
+
+def _shared_instances(round_: Sequence[Exchange]) -> Spans:
+    """Return instances that all messages of a round are about."""
+    first, *others = (instances_of(exchange.body) for exchange in round_)
+    if all(spans == first for spans in others):
+        return first
+    return (max(spans[-1] for spans in (first, *others)),)
 
 
 def _line(
@@ -58,18 +81,20 @@ def _line(
     if len(peers) > 1 and view.header is not None and peers.issuperset(view.header.acceptors):
         names = "all"
     arrow = Part(f" {SENT if newest.is_sent else RECEIVED} ")
-    what = _describe(newest.body, node.name if newest.is_sent else newest.peer)
+    sender = node.name if newest.is_sent else newest.peer
+    what = _describe(newest.body, sender, _shared_instances(round_))
     is_routine = not (is_again or isinstance(newest.body, msg.Nack))
     content = Part(f"{what} again" if is_again else what, "dim" if is_routine else "plain")
-    ends = Part(f" {'to' if newest.is_sent else 'from'} {names}", "dim")
-    full = [arrow, content, ends]
+    ends = f"{'to' if newest.is_sent else 'from'} {names}"
+    full = [arrow, content, Part(f" {ends}", "dim")]
     if ROW_KINDS[type(newest.body)] in DESCRIBED_KINDS:  # a sentence, which "to L1" would garble
-        full = [arrow, Part(f"{ends.text.lstrip()}: ", "dim"), content]
-    parts = first_fitting([full, (arrow, content)], width)
-    time = f"{newest.t:.2f}"
-    free = width - width_of(parts) - len(time) - 1
-    if has_times and free >= 2:
-        parts.append(Part(" " * free + time, "dim"))
+        full = [arrow, Part(f"{ends}: ", "dim"), content]
+    time = f"  {newest.t:.2f} " if has_times else ""
+    is_old = view.now - newest.t > RECENT_SECONDS
+    parts = first_fitting([full, (arrow, content)], width - len(time) if is_old else width)
+    free = width - width_of(parts)
+    if time and len(time) <= free:
+        parts.append(Part(time.rjust(free), "dim"))
     return PaneLine(parts, sent_seq=newest.sent_seq)
 
 
@@ -85,10 +110,9 @@ def _is_repeated_accept(exchange: Exchange) -> bool:
     return previous_first <= first <= previous_last
 
 
-def _describe(body: msg.Message, sender: str) -> str:
+def _describe(body: msg.Message, sender: str, spans: Spans) -> str:
     """Return a message in the words of the message log."""
     phrase = _phrase(body, sender)
-    spans = instances_of(body)
     instances = ",".join(span_text(*span) for span in spans[:2]) + ("…" if len(spans) > 2 else "")
     match body:
         case msg.Prepare(number=number) | msg.Promise(number=number) | msg.Admit(number=number):

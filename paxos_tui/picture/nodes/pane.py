@@ -223,7 +223,8 @@ class PanePainter:
         if not own:
             return [PaneLine([Part(" no gaps seen" if view.skipped else " no gaps", "dim")])]
         gap = still_open[0] if still_open else own[-1]
-        name = Part(f" gap {span_text(gap.first, gap.last)}: ", "gap" if still_open else "dim")
+        noun = "gap" if gap.count == gap.length else "gaps in"
+        name = Part(f" {noun} {span_text(gap.first, gap.last)}: ", "gap" if still_open else "dim")
         action = Part(self._gap_action(gap), "plain" if still_open else "dim")
         return [PaneLine(clipped([name, action], width), gap=gap.first)]
 

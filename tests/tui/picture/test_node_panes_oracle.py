@@ -12,6 +12,7 @@ from collections import Counter
 import pytest
 
 from paxos_engine import ClusterView, words
+from paxos_engine.ladder.rounds import ROW_KINDS
 from paxos_engine.roles.events import Delivered, Sent, Skipped
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_engine.roles.values import ZERO
@@ -131,7 +132,20 @@ def check_instances(line, real, seen):
     return instances
 
 
-def check_pane(lines, real, last_message, seen):
+def check_messages(lines, name, messages):
+    """Check that the last line is the last message, and that the peers of each line took part."""
+    assert lines[-1].sent_seq == messages.by_node[name]
+    for line in (line for line in lines if line.sent_seq):
+        text = text_of(list(line.parts))
+        is_sent = text[1] == "→"
+        ends = re.search(r"\b(?:to|from) (all|\d+ nodes|[ACL]\d+(?: [ACL]\d+)*)", text)[1]
+        kind = messages.kinds[line.sent_seq]
+        for peer in re.findall(r"[ACL]\d+", ends):
+            t = messages.times[name, is_sent, peer, kind]
+            assert t == pytest.approx(float(text.split()[-1]), abs=0.26)
+
+
+def check_pane(lines, real, seen):
     title, *body = (text_of(list(line.parts)) for line in lines)
     check_title(title, real, seen)
     shown = set()
@@ -143,8 +157,6 @@ def check_pane(lines, real, last_message, seen):
         assert all(map(real.proposal, range(real.last_record + 1, max(shown, default=0) + 1)[-1:]))
     else:
         assert max(shown, default=0) == real.last_record
-    if len(lines) == TALL:
-        assert lines[-1].sent_seq == last_message
     seen["crashed"] += real.is_crashed
 
 
@@ -153,14 +165,21 @@ class LastMessages:
 
     def __init__(self):
         self.by_node = Counter()
+        self.kinds = {}  # by that entry
+        self.times = {}  # of the last message, by node, direction, peer and kind
         self._sent = {}
 
     def apply(self, entry):
         event = entry.event
         if isinstance(event, Sent) and not isinstance(event.body, Heartbeat | HeartbeatReply):
             self._sent[event.message] = entry.seq
+            self.kinds[entry.seq] = ROW_KINDS[type(event.body)]
         if isinstance(event, Sent | Delivered) and event.message in self._sent:
-            self.by_node[entry.node] = self._sent[event.message]
+            seq = self._sent[event.message]
+            is_sent = isinstance(event, Sent)
+            peer = event.to if is_sent else event.from_
+            self.by_node[entry.node] = seq
+            self.times[entry.node, is_sent, peer, self.kinds[seq]] = entry.t
         elif event.name == "crashed":
             del self.by_node[entry.node]
 
@@ -204,7 +223,9 @@ def compare(seed, share):
             lines = painter.pane(view.nodes[name], WIDTH, height, is_selected=False)
             assert len(lines) == height
             try:
-                check_pane(lines, real, messages.by_node[name], seen)
+                check_pane(lines, real, seen)
+                if height == TALL:
+                    check_messages(lines, name, messages)
             except AssertionError as error:
                 error.add_note(f"seed {seed} at {world.now}")
                 error.add_note("\n".join(text_of(list(it.parts)) for it in lines if it.parts))

@@ -86,14 +86,14 @@ async def test_a_power_cut_takes_from_a_pane_what_was_marked():
         await console.submit("set y 2")
         await console.wait_for_text("▫ 1.L2  set y 2  not synced")
         await click(console, "A1")
-        await console.press("K", "y")
+        await console.press("K", "enter")
         await console.wait_for_text("A1 NO POWER")
         assert "set x 1" in pane(console, "A1")
         assert "set y 2" not in pane(console, "A1")
 
 
 async def test_enter_explains_each_kind_of_line_and_z_opens_the_full_list():
-    async with open_trace("two_primaries", (120, 36)) as console:
+    async with open_trace("two_primaries", (100, 30)) as console:
         await console.press("at", "n", "n")
         assert "A1" in await console.why("enter")
         await console.press("escape")
@@ -107,11 +107,21 @@ async def test_enter_explains_each_kind_of_line_and_z_opens_the_full_list():
         await console.press("escape", "z")
         assert titles(console) in ([], ["A1"])
         assert "□ accepted" in painted(console)
+        last_vote = re.findall(r"\d+", lines[vote])[0]
+        assert console.rows("node")[0].startswith(f"#{last_vote} "), "it knows of no later one"
         assert "chosen  " not in "".join(console.rows("node"))
         await console.press("z")
         assert titles(console) == NODES
         await console.press("at", "l", "n")
         assert "□ accepted" in painted(console)
+
+
+async def test_the_explanation_of_several_instances_begins_with_what_the_node_has():
+    async with open_trace("load", (80, 24)) as console:
+        await console.press("at", "N", "down")
+        text = await console.why("enter")
+        assert re.match(r"A5 has \d+ votes in #1 to #\d+, under 1.L2. A vote does not tell", text)
+        assert "In the whole cluster: #1 to" in text
 
 
 @pytest.mark.slow
