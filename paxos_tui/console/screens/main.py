@@ -243,9 +243,9 @@ class MainScreen(UsesLatestSize, Screen[None]):
                 table.show(view)
         if self.ladder.is_on_screen and self.ladder.size:
             self.ladder.show(timeline, columns)
+        is_whole = self._fills_screen_with_nodes or not self.side.is_wide
+        self.side.nodes.show(view, self.selected_node, self.spec, is_whole=is_whole)
         if self.side.is_on_screen and self.side.size:
-            is_whole = self._fills_screen_with_nodes
-            self.side.nodes.show(view, self.selected_node, self.spec, is_whole=is_whole)
             self.side.show_titles(view, self.selected_node, self.active)
 
     def redraw(self) -> None:

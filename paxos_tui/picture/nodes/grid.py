@@ -12,8 +12,8 @@ GUTTER: Final = 2
 STEPS: Final = ((50, 9), (36, 4), (28, 2), (18, 1))
 """The least width and height of a pane, from the most comfortable to the last resort."""
 
-LEADER_EXTRA_LINES: Final = 2
-"""A leader also has a line for the acceptors that it hears, and one for its gaps."""
+LEADER_EXTRA_LINES: Final = 1
+"""The least that a leader gets more than an acceptor, because it also has gaps."""
 
 
 class Box(NamedTuple):
@@ -67,7 +67,7 @@ def _rows_of(names: Sequence[str], columns: int) -> list[Sequence[str]]:
 def _heights(rows: Sequence[Sequence[str]], leaders: Sequence[str], height: int) -> list[int]:
     """Give all acceptors one height, and the leaders the rest."""
     leader_rows = sum(row[0] in leaders for row in rows)
-    if not rows or not leader_rows:
+    if not leader_rows:
         return [height // len(rows) for _ in rows]
     usual = (height - LEADER_EXTRA_LINES * leader_rows) // len(rows)
     usual = max(usual, min(height // len(rows), 3))

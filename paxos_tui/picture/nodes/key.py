@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from paxos_tui.picture.nodes.line import PaneLine
+from paxos_tui.picture.nodes.line import PaneLine, padded
 from paxos_tui.picture.nodes.messages import RECEIVED, SENT
 from paxos_tui.picture.parts import Glyphs, Part, clipped
 
@@ -20,4 +20,4 @@ def key_lines(width: int, height: int, glyphs: Glyphs) -> list[PaneLine]:
     lines = [PaneLine(clipped([Part("   "), *sign], width)) for sign in signs]
     if height > len(lines):
         lines.insert(0, PaneLine())
-    return [*lines, *[PaneLine()] * height][:height]
+    return padded(lines, height)

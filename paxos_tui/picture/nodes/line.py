@@ -39,6 +39,11 @@ def leader_paint(rank: int) -> str:
     return LEADER_PAINTS[(rank - 1) % len(LEADER_PAINTS)]
 
 
+def padded(lines: Sequence[PaneLine], height: int) -> list[PaneLine]:
+    """Return the first `height` lines, with empty ones where there are too few."""
+    return [*lines[:height], *[PaneLine()] * (height - len(lines))]
+
+
 def first_fitting(ways: Sequence[Sequence[Part]], width: int) -> list[Part]:
     """Return the first way to say something that fits, or else the last one cut short."""
     for way in ways:

@@ -19,7 +19,7 @@ from paxos_tui.picture.heartbeats import (
     heartbeat_strip,
 )
 from paxos_tui.picture.nodes.instances import fit_runs, instance_lines, span_text
-from paxos_tui.picture.nodes.line import PaneLine, first_fitting, leader_paint, number_part
+from paxos_tui.picture.nodes.line import PaneLine, first_fitting, leader_paint, number_part, padded
 from paxos_tui.picture.nodes.messages import message_lines
 from paxos_tui.picture.parts import Glyphs, Part, clipped, width_of
 
@@ -81,10 +81,14 @@ class PanePainter:
         if rows["instances"]:
             runs = fit_runs(self._runs[node.name], rows["instances"], self._contested)
             top += instance_lines(self._view, node, runs, width, self._glyphs)
-        bottom = gaps[: rows["gaps"]] + message_lines(
+        messages = message_lines(
             self._view, node, rows["messages"], width, has_times=self._has_times
         )
-        body = [*top, *[PaneLine()] * (height - 1 - len(top) - len(bottom)), *bottom]
+        body = [
+            *padded(top, rows["hears"] + rows["instances"]),
+            *gaps[: rows["gaps"]],
+            *padded(messages, rows["messages"]),
+        ]
         if node.status != "up":
             body = [line._replace(parts=_dimmed(line.parts)) for line in body]
         return [PaneLine(self._title(node, width, is_selected)), *body]

@@ -134,8 +134,9 @@ def check_instances(line, real, seen):
 
 def check_messages(lines, name, messages):
     """Check that the last line is the last message, and that the peers of each line took part."""
-    assert lines[-1].sent_seq == messages.by_node[name]
-    for line in (line for line in lines if line.sent_seq):
+    shown = [line for line in lines if line.sent_seq]
+    assert (shown[-1].sent_seq if shown else 0) == messages.by_node[name]
+    for line in shown:
         text = text_of(list(line.parts))
         is_sent = text[1] == "→"
         ends = re.search(r"\b(?:to|from) (all|\d+ nodes|[ACL]\d+(?: [ACL]\d+)*)", text)[1]

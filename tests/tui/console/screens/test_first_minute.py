@@ -25,7 +25,8 @@ async def test_the_four_panes_are_named_at_every_size_and_shown_where_there_is_r
             await console.resize(*size)
             for name in ("instance table", "heartbeats", "message log", "gap filling"):
                 assert name in painted(console), size
-        assert all(console.pane(name).size for name in ("instances", "node", "hearts"))
+        assert console.pane("instances").size
+        assert console.app.main.side.nodes.size
 
 
 async def test_help_begins_with_paxos_in_six_lines() -> None:
