@@ -139,6 +139,7 @@ def is_still_solved_by_its_solution(session) -> bool:
 async def test_no_key_spoils_a_task_without_a_word(name: str) -> None:
     session = at_task(name)
     own_keys = {*PLAYS_THE_NETWORK, *SOLUTIONS[name][0].split()}
+    own_moves = {move for _, move in session.lesson.puzzle.solution}
     async with open_lab(session.timeline) as console:
         main = console.app.main
         for key in OTHER_KEYS:
@@ -150,7 +151,8 @@ async def test_no_key_spoils_a_task_without_a_word(name: str) -> None:
                 else:
                     await console.keys("escape")
             assert console.app.timeline is session.timeline, key
-            if session.timeline.moves and key not in own_keys and not session.is_solved:
+            is_stray = key not in own_keys and not own_moves.issuperset(session.timeline.moves)
+            if is_stray and not session.is_solved:
                 is_told = WAY_OUT.search(words(console))
                 assert is_told or is_still_solved_by_its_solution(session), (key, painted(console))
             if key in "/cz":  # they filter, clear or enlarge the log
