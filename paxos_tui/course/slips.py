@@ -39,7 +39,7 @@ def unshifted_keys(lesson: Lesson) -> frozenset[str]:
     is_needed = {
         "v": any(kind.fault == "pause" for kind in kinds),
         "d": MoveKind(SlowDisks) in kinds,
-        "h": any(isinstance(action, Heal) for action in _actions(_solution(lesson))),
+        "h": MoveKind(Heal) in kinds,
     }
     text = " ".join(_texts(lesson))
     return frozenset(
@@ -50,16 +50,12 @@ def unshifted_keys(lesson: Lesson) -> frozenset[str]:
 
 
 def is_needless(lesson: Lesson, move: str) -> bool:
-    """Return whether a move disturbs the cluster in a way that the lesson's solution does not."""
+    """Return whether a move changes the cluster in a way that the lesson's solution does not."""
     return not set(_kinds([move])) <= _solution_kinds(lesson)
 
 
-def _solution(lesson: Lesson) -> list[str]:
-    return [move for _, move in lesson.puzzle.solution]
-
-
 def _solution_kinds(lesson: Lesson) -> set[MoveKind]:
-    return set(_kinds(_solution(lesson)))
+    return set(_kinds(move for _, move in lesson.puzzle.solution))
 
 
 def _actions(moves: Iterable[str]) -> Iterator[Action]:
@@ -67,10 +63,10 @@ def _actions(moves: Iterable[str]) -> Iterator[Action]:
 
 
 def _kinds(moves: Iterable[str]) -> Iterator[MoveKind]:
-    """Yield the kinds of disturbance. Playing the network, waiting and repairing are none."""
+    """Yield the kinds of action, apart from playing the network and waiting."""
     for action in _actions(moves):
         match action:
-            case MessageAction() | PassTime(delivers=False) | Heal() | NodeAction(kind="recover"):
+            case MessageAction() | PassTime(delivers=False):
                 pass
             case NodeAction(kind="suspect"):
                 yield MoveKind(NodeAction, action.kind)

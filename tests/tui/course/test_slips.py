@@ -92,6 +92,7 @@ async def test_a_needless_move_is_named_until_it_is_taken_back() -> None:
         ("disk", "power-cut A3", False),
         ("disk", "power-cut L1", True),
         ("disk", "restart A2", False),
+        ("flexible", "recover L1", True),
         ("gap", "fail L2", True),
         ("gap", "wait", False),
         ("gap", "run-on", True),
