@@ -82,6 +82,13 @@ class Arrivals:
             return sent.node
         return sender_in_id(message) if self._ids_name_senders else ""
 
+    def is_for_another_number(self, message: str, number: ProposalNumber) -> bool:
+        """Return whether a message is known to be something else than a promise of `number`."""
+        if message not in self.sent:
+            return False
+        body = self._body(message)
+        return not isinstance(body, Promise) or body.number != number
+
     def are_known_since(self, entry: ev.Entry) -> bool:
         """Return whether the entries show the messages from `entry` on."""
         return self._has_messages and self._first_seq is not None and self._first_seq <= entry.seq

@@ -316,7 +316,8 @@ class Evidence:
         found: dict[str, ReceivedPromise] = {}
         for message, acceptor in senders.items():
             known = found.get(acceptor)
-            if acceptor and (known is None or known.entry is None):
+            is_stale = self.arrivals.is_for_another_number(message, proposed.number)
+            if acceptor and not is_stale and (known is None or known.entry is None):
                 found[acceptor] = self._find_promise(acceptor, message, proposal)
         is_short = len(found) < self.quorum[0]
         arrived = self.arrivals.delivered_promises(proposed.number) if is_short else []
