@@ -87,11 +87,24 @@ def test_our_own_runs_with_all_their_faults_are_safe_as_one_file_for_each_node(s
         assert judgement.verdict == "safe", (seed, judgement.why_unchecked, judgement.violations)
 
 
+def test_clocks_that_are_far_apart_show_no_wait():
+    lines = run()
+    merged = list(MergedRecording(written(by_process(lines, (0, 50, -1e6, 100)))))
+    assert merged[-1].t == pytest.approx(lines[-1]["t"], abs=0.02)
+
+
+def test_clocks_that_agree_are_left_as_they_are():
+    lines = run()
+    _, *merged = MergedRecording(written(by_process(lines, (0, 0, 0, 0))))
+    times = [entry.t for entry in merged if not isinstance(entry.event, ev.ValueChosen)]
+    assert times == pytest.approx([line["t"] - lines[1]["t"] for line in lines[1:]])
+
+
 def test_a_proof_names_the_file_and_its_line():
     files = by_process(run(bug="hides votes"))
     proof = judged(written(files)).proof
     assert [files[step.file][step.line - 1]["event"] for step in proof] == ["accepted", "promised"]
-    assert str(proof[0]).startswith(f"{proof[0].file}, line {proof[0].line}, ")
+    assert str(proof[0]).startswith(f"{proof[0].file}, line {proof[0].line}: ")
 
 
 @pytest.mark.parametrize("name", by_process(run(commands=0)))

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Final
+from typing import Final, TypeAlias
 
 from msgspec import structs
 
+from paxos_engine.distributed.events.clock_offsets import clock_offsets
 from paxos_engine.distributed.events.log_merge import LogMerge
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent
 from paxos_engine.roles import events as ev
@@ -28,6 +29,9 @@ from paxos_engine.trace.wording import listed
 BATCH_LINES: Final = 1_000
 """Lines that are read ahead in each file."""
 
+SAMPLE_LINES: Final = 1_000
+"""Lines at the start of each file, from whose messages the offset of its clock is estimated."""
+
 SHARED_FIELDS: Final = ("acceptors", "leaders", "quorum", "mode", "level")
 """The fields in which the headers must agree. Others, such as `command`, describe the process."""
 
@@ -35,6 +39,9 @@ NO_MESSAGES: Final = (
     "the files have no messages (level protocol), so the order between them is unknown: only"
     " agreement and each node's own lines were checked"
 )
+
+_Lines: TypeAlias = Iterator[tuple[int, TimedEvent]]
+"""The events of a file, each with the number of its line."""
 
 
 class MergedRecording(Recording):
@@ -86,6 +93,7 @@ class MergedRecording(Recording):
         if self.header.level == TraceLevel.PROTOCOL:
             merge.lose_order(NO_MESSAGES)
         unread = {name: self._events(name, part) for name, part in self._parts.items()}
+        unread = _on_one_clock(unread)
         while True:
             for name in [name for name in unread if not merge.queued(name)]:
                 batch = list(islice(unread[name], BATCH_LINES))
@@ -116,7 +124,7 @@ class MergedRecording(Recording):
             return f"messages go to {listed(silent)}, of which no file has a line: is one missing?"
         return ""
 
-    def _events(self, name: str, part: Recording) -> Iterator[tuple[int, TimedEvent]]:
+    def _events(self, name: str, part: Recording) -> _Lines:
         """Yield the events of a file with their lines, and a `Skipped` wherever one is missing."""
         has_slipped = False
         for entry in chain(islice(part, 1, None), [None]):
@@ -142,6 +150,18 @@ class MergedRecording(Recording):
             self.first_unknown = f"{name}, {part.first_unknown}"
         if part.damage and not self.damage:
             self.damage = replace(part.damage, file=name)
+
+
+def _on_one_clock(files: Mapping[str, _Lines]) -> dict[str, _Lines]:
+    """Shift the times of each file by the offset that its first lines show."""
+    samples = {name: list(islice(lines, SAMPLE_LINES)) for name, lines in files.items()}
+    offsets = clock_offsets({name: [it for _, it in lines] for name, lines in samples.items()})
+    return {name: _shifted(chain(samples[name], files[name]), offsets[name]) for name in files}
+
+
+def _shifted(lines: _Lines, offset: float) -> _Lines:
+    for line, (t, node, event) in lines:
+        yield line, (t - offset, node, event)
 
 
 def _hole(reason: str) -> TimedEvent:
