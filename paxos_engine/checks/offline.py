@@ -14,7 +14,7 @@ from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.recording_checker import ORDER_FREE_RULES, RecordingChecker
-from paxos_engine.roles.events import Header, Violation
+from paxos_engine.roles.events import Answered, Header, Sent, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
@@ -40,6 +40,8 @@ class Proof:
     file: str = ""
 
     def __str__(self) -> str:
+        if self.file:  # `t` is that of the merged trace, and not the one in that line
+            return f"{place_text(self.file, self.line)}: {self.text}"
         return f"{place_text(self.file, self.line)}, {self.t:.3f} s: {self.text}"
 
 
@@ -60,6 +62,8 @@ class Judgement:
         omitted_violations: how many further violations were found; `violations` has the first.
         slip: the first line that departs from the format, and what it should be; or empty.
         unordered: why the order between the files of several processes is unknown; or empty.
+        answers: how many commands were answered.
+        chosen_before_violation: the instances with a chosen value at the first violation.
         leads: for a variant, its first departure from each rule that is no outcome.
     """
 
@@ -78,6 +82,8 @@ class Judgement:
     omitted_violations: int = 0
     slip: str = ""
     unordered: str = ""
+    answers: int = 0
+    chosen_before_violation: int = 0
     leads: list[Violation] = field(default_factory=list)
 
     def __post_init__(self) -> None:
@@ -136,6 +142,8 @@ def judge_recording(
         judgement.entries += 1
         if type(entry.event) is Violation:
             claims.append(entry.event)
+        elif type(entry.event) is Answered:
+            judgement.answers += 1
         if judgement.entries % 10_000 == 0:
             progress(judgement.entries)
     checker.finish(recording)
@@ -157,8 +165,11 @@ def judge_recording(
     judgement.reported = bool(claims) and not judgement.violations
     judgement.violations = judgement.violations or claims
     judgement.hole = checker.hole
+    judgement.chosen_before_violation = checker.chosen_before_violation
     if judgement.violations:
-        judgement.proof = find_evidence(read(), judgement.violations[0].evidence)
+        first = judgement.violations[0]
+        cited = dict(first.fields).get("cited", "") if first.kind == "cites no promise" else ""
+        judgement.proof = find_evidence(read(), first.evidence, cited)
     return judgement
 
 
@@ -189,8 +200,10 @@ def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None
         judgement.violations = [found]
 
 
-def find_evidence(recording: Recording, evidence: Collection[int]) -> list[Proof]:
-    """Return a `Proof` for each entry whose `seq` is in `evidence`."""
+def find_evidence(
+    recording: Recording, evidence: Collection[int], message: str = ""
+) -> list[Proof]:
+    """Return a `Proof` for each entry whose `seq` is in `evidence`, or that sends `message`."""
     wanted = sorted(evidence)
     if len(wanted) > MAX_EVIDENCE_SHOWN:
         wanted = [*wanted[: MAX_EVIDENCE_SHOWN // 2], *wanted[-MAX_EVIDENCE_SHOWN // 2 :]]
@@ -200,7 +213,8 @@ def find_evidence(recording: Recording, evidence: Collection[int]) -> list[Proof
     for entry in recording:
         if entry.seq > last:
             break
-        if entry.seq in wanted_set:
+        is_cited = bool(message) and type(entry.event) is Sent and entry.event.message == message
+        if entry.seq in wanted_set or is_cited:
             text = f"{entry.node} {tell(entry.event)}"
             found.append(Proof(recording.line, entry.seq, entry.t, text, recording.file))
     return found

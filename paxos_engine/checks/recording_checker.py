@@ -58,6 +58,7 @@ class RecordingChecker(SafetyChecker):
         self._header = header
         self._reread = reread
         self._is_merged = False
+        self._chosen_at_violation = 0
         self._is_slip_first = False  # whether no hole came before it
         self._are_votes_sound = True
         self._lines = LineSlips(header)
@@ -76,6 +77,11 @@ class RecordingChecker(SafetyChecker):
         if self._is_slip_first:
             return str(self.slip)
         return self.agreement.unchecked or self.unordered
+
+    @property
+    def chosen_before_violation(self) -> int:
+        """How many instances had a chosen value at the first violation, or have one now."""
+        return self._chosen_at_violation if self.violations else self.agreed
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one entry, and return the first violation that it reveals, if any."""
@@ -165,6 +171,7 @@ class RecordingChecker(SafetyChecker):
         recorded = super()._record(violation, entry)
         if is_first:  # only a hole can refute it: a slip or an unknown order has been allowed for
             self.hole = self.agreement.unchecked
+            self._chosen_at_violation = self.agreed + len(self.agreement.disputed)
             self.explanation = explain(recorded, [*self.recent, entry], self.hole)
         return recorded
 

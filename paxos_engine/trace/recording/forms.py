@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import json
 import re
 import types
 import typing
@@ -17,7 +18,7 @@ MIN_SIMILARITY: Final = 0.85
 """How similar a name must be to a known one to count as its misspelling: about one letter off."""
 
 MAX_NAME_LENGTH: Final = 60
-"""Longer names are not compared."""
+"""Longer names are not compared, and longer contents are cut in messages."""
 
 _COMMAND: Final = '{"client": "C1", "sequence": 1, "value": "x"}'
 
@@ -52,7 +53,9 @@ _FORMS: Final[dict[Any, Form]] = {
     ProposalNumber: Form("a round and a leader", '[3, "L2"]'),
     Command: Form("a command", _COMMAND),
     Value: Form("a command, or null for the no-op", _COMMAND),
-    AcceptedReport: Form("a vote", f'{{"instance": 1, "number": [3, "L2"], "value": {_COMMAND}}}'),
+    AcceptedReport: Form(
+        "an object for one vote", f'{{"instance": 1, "number": [3, "L2"], "value": {_COMMAND}}}'
+    ),
     Reply: Form("an answer", '{"client": "C1", "sequence": 1, "instance": 1, "result": "ok"}'),
 }
 
@@ -97,9 +100,15 @@ def _form_of_type(hint: Any) -> Form:
     if origin in (types.UnionType, typing.Union):
         return Form(f"null or {first.words}", first.example)
     if arguments[-1] is Ellipsis:
-        return Form("a list, which may be empty", f"[{first.example}]")
+        return Form(f"a list, in which each item is {first.words}", f"[{first.example}]")
     items = ", ".join(_form_of_type(argument).example for argument in arguments)
     return Form("a list", f"[{items}]")
+
+
+def quoted(raw: Any) -> str:
+    """Return the start of a field's content: lists and objects in JSON, as the line has them."""
+    text = json.dumps(raw) if isinstance(raw, list | dict) else repr(raw)
+    return text if len(text) <= MAX_NAME_LENGTH else f"{text[:MAX_NAME_LENGTH]}..."
 
 
 def other_spelling(name: str, names: Iterable[str]) -> str:

@@ -204,7 +204,7 @@ def _read_fields(kind: type, name: str, raw: dict[str, Any]) -> dict[str, Any]:
             try:
                 values[field] = read(raw[key])
             except (TypeError, ValueError, KeyError, IndexError, AttributeError) as error:
-                problem = f"{name}: {key!r} is {raw[key]!r:.60}"
+                problem = f"{name}: {key!r} is {forms.quoted(raw[key])}"
                 raise TraceFormatError(f"{problem}, but should be {form.of(key)}") from error
         elif default is NODEFAULT or (key in _DECISIVE_OPTIONS and forms.other_spelling(key, raw)):
             raise _lacking(name, key, form, raw)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import textwrap
 from collections.abc import Iterator, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -62,6 +62,8 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     for line in _skipped_checks(judgement):
         yield from _wrapped(line, INDENT)
     if damage := judgement.damage:
+        if judgement.verdict == "not checked" and damage.reason in judgement.why_unchecked:
+            damage = replace(damage, reason="the rest of it was not read")
         yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
     if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
         yield from _labelled("format", judgement.slip)
@@ -85,6 +87,8 @@ def _skipped_checks(judgement: Judgement) -> Iterator[str]:
         level = judgement.header.level
         named = "; ".join(unchecked)
         yield f"not checked, because a recording of level {level} has no messages: {named}."
+    if judgement.verdict == "safe" and not judgement.answers:
+        yield "no line is `answered`, so the checks of answers had nothing to judge."
     if judgement.other_machine:
         reason = f"the cluster ran another state machine ({judgement.other_machine})"
         yield f"linearizability not checked: {reason}."
@@ -97,7 +101,9 @@ def _unchecked_invariants(judgement: Judgement) -> list[str]:
 
 def _chosen(judgement: Judgement) -> str:
     if judgement.verdict == "violated":
-        return f"{judgement.agreed:,} with a chosen value up to the first violation"
+        return (
+            f"{judgement.chosen_before_violation:,} with a chosen value up to the first violation"
+        )
     return chosen_count_text(judgement.agreed)
 
 

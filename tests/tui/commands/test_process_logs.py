@@ -163,3 +163,25 @@ def test_no_command_blames_a_node_for_a_slip(tmp_path, name):
         assert done.returncode == 3
         assert not re.search("WRONG|RULE BROKEN", done.stdout)
         assert SLIPS[name][1] in words(done)
+
+
+def test_a_promise_of_an_older_number_is_shown_and_its_leader_blamed(tmp_path):
+    lines = run(commands=2)
+    first, *_, last = (line for line in lines if line["event"] == "proposed")
+    promises = [line for line in lines if line.get("kind") == "promise"]
+    stale = next(line for line in promises if line["message"] in first["promises"])
+    fresh = [line for line in promises if line["message"] in last["promises"]]
+    kept = next(line for line in fresh if line["node"] != stale["node"])
+    last["promises"] = [kept["message"], stale["message"]]
+    unheard = {line["message"] for line in promises[promises.index(fresh[0]) :]} - {kept["message"]}
+    lines = [it for it in lines if it["event"] != "delivered" or it["message"] not in unheard]
+    (log,) = saved(tmp_path, {"one.jsonl": lines})
+    report = json.loads(call("check", log, "--json").stdout)
+    assert lines.index(stale) + 1 in [step["line"] for step in report["proof"]]
+    assert "WRONG: L" in call("explain", log, "--instance", str(last["instance"])).stdout
+
+
+def test_the_report_says_if_there_was_no_answer_to_judge(tmp_path):
+    for lines, is_said in ((run(), False), (without("answered")(run()), True)):
+        (log,) = saved(tmp_path, {"one.jsonl": lines})
+        assert ("nothing to judge" in call("check", log).stdout) is is_said
