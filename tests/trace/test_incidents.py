@@ -150,6 +150,22 @@ def test_brief_splits_that_only_opened_a_gap_are_told_with_it() -> None:
     ]
 
 
+@pytest.mark.parametrize(("silenced", "behind"), [("A1", ()), ("A1 A2", ("L1",))])
+def test_a_follower_is_cut_off_only_if_it_hears_less_than_a_quorum(silenced, behind) -> None:
+    run = led().plan(1, cuts=[[acceptor, "L1"] for acceptor in silenced.split()])
+    (cut,) = view_of(run.entries).incidents
+    assert cut.nodes == behind
+
+
+def test_faults_that_were_never_in_force_together_are_not_one_cause() -> None:
+    run = led().plan(1, disk_delay=0.6).command(1.9, 1.3).plan(2)
+    run.plan(2.4, profile="lossy", everywhere={"loss": 0.15})
+    assert told(run.entries) == [
+        "every disk was slow for 1.0 s: commands waited 0.5 s",
+        "the network is lossy: commands waited 0.8 s",
+    ]
+
+
 def test_a_crash_stays_in_the_cause_while_too_few_are_left_for_a_takeover() -> None:
     run = down(led().command(3, 6), ("A1", 1, 9))
     run.add(3, "L2", ev.Crashed("crash", "")).add(5, "L2", ev.Recovered())

@@ -152,8 +152,7 @@ class Holdups(NamedTuple):
         delays = [it for it in during if not it.cause.blocks]
         blocks = _blocked_parts((it for it in during if it.cause.blocks), since, now)
         last = blocks.pop() if blocks else Share((), since, now)
-        last = _with_delays(last, delays, now)
-        shares = [*blocks, last] if last.holdups else blocks
+        shares = [*blocks, *(it for it in _with_delays(last, delays, now) if it.holdups)]
         assert all(one.end <= other.start for one, other in pairwise(shares)), "one cause at a time"
         return shares
 
@@ -183,23 +182,33 @@ def _blocked_parts(blocks: Iterable[Holdup], since: float, now: float) -> list[S
     return parts
 
 
-def _with_delays(blocked: Share, delays: Sequence[Holdup], now: float) -> Share:
+def _with_delays(blocked: Share, delays: Sequence[Holdup], now: float) -> list[Share]:
     """Return the last part of a wait up to `now`, with the delays that have added much to it."""
     seconds = now - blocked.start
     older = (it for it in delays if it.start < blocked.start <= it.end)
     enough = next((it for it in older if it.cause.delay >= seconds), None)
     if blocked.holdups and enough:  # the block has changed nothing
-        return Share((enough,), blocked.start, now)
+        return [Share((enough,), blocked.start, now)]
     explained = blocked.seconds if blocked.holdups else 0.0
     if blocked.holdups and blocked.holdups[-1].cause.mechanism is Mechanism.LOST_PRIMARY:
         electing = blocked.end - max(blocked.start, blocked.holdups[-1].start)
         explained -= max(0.0, electing - TAKEOVER_SECONDS)
     added = _needed_delays(delays, seconds, explained, now)
     if not added:
-        return blocked._replace(end=min(now, blocked.end + AFTERMATH_SECONDS))
+        return [blocked._replace(end=min(now, blocked.end + AFTERMATH_SECONDS))]
     is_block_greater = explained >= seconds / 2
     holdups = (*blocked.holdups, *added) if is_block_greater else (*added, *blocked.holdups)
-    return Share(holdups, blocked.start, now)
+    return _in_turn(holdups, blocked.start, now)
+
+
+def _in_turn(holdups: Sequence[Holdup], start: float, end: float) -> list[Share]:
+    """Return one share for holdups that were in force together, and else one for each time."""
+    last_start = max(holdup.start for holdup in holdups)
+    over = [holdup for holdup in holdups if holdup.end < last_start]
+    if not over:
+        return [Share(tuple(holdups), start, end)]
+    lasting = tuple(holdup for holdup in holdups if holdup.end >= last_start)
+    return [*_in_turn(over, start, last_start), Share(lasting, last_start, end)]
 
 
 def _needed_delays(
