@@ -261,3 +261,17 @@ def test_a_tick_that_does_something_names_its_timer_and_causes_its_messages() ->
     ]
     assert {outgoing.cause for outgoing in book.sent} == {"timer"}
     assert book.cycle.sync_at is None
+
+
+@pytest.mark.parametrize(("sync_seconds", "sends"), [(0.1, True), (0.3, False)])
+def test_prepares_do_not_leave_after_a_real_sync_that_has_outlasted_them(sync_seconds, sends):
+    io = RecordingIo()
+    io.kind = "disk"
+    effects = Effects(prepares_expire_at=0.2)
+    effects.record(RoundRecord(1))
+    effects.send("A1", Prepare(ONE, 1, None, 1))
+    io.cycle.apply_effects(effects)
+    io.cycle.end_turn(0.0)
+    assert (io.sent, io.cycle.deadline) == ([], 0.0)
+    io.cycle.end_turn(sync_seconds)
+    assert (bool(io.sent), io.cycle.deadline) == (sends, None)

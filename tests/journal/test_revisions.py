@@ -52,6 +52,14 @@ def test_only_revision_1_begins_a_larger_phase_one_without_a_probe(
     assert bool(sent(give(leader, "L2", Rejoin(2)), Prepare)) is prepares
 
 
+def test_a_recording_of_revision_4_gets_the_elections_of_that_time() -> None:
+    plain = RunConfig(ProtocolConfig()).to_plain()
+    assert RunConfig.from_plain(plain).shape.strict_elections
+    plain["shape"]["revision"] = 4
+    del plain["shape"]["strict_elections"]
+    assert not RunConfig.from_plain(plain).shape.strict_elections
+
+
 def test_revision_2_keeps_no_log_for_a_peer_that_fetches_a_snapshot() -> None:
     link = Link(Network(), kind=StopAndWaitLearner)
     link.choose(10, 20_000)
