@@ -192,7 +192,7 @@ def play_seeds(
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether promises are split into small pages.
-        liveness: whether only a core heals, or a burst meets narrow links.
+        liveness: whether to test progress under lasting faults, takeovers and bursts.
 
     Raises:
         ValueError: `rules` has a state machine that answers unlike the key-value store.

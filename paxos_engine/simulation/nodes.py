@@ -274,6 +274,8 @@ class SimulatedNodes:
                 self.call(name, Call("snapshot"), self.clocks[name].local(t))
             case "deafen" if name not in self.deaf:
                 self.deaf.append(name)
+            case "slow disk":
+                self.slow_disks[name] = fault.amount
             case _:
                 return False
         return True

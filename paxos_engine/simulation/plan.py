@@ -62,6 +62,8 @@ class SimulationPlan:
         latency: the minimum and maximum one-way latency in seconds; unaffected by healing.
         bandwidth: the limit that the fault plan begins with, if any; unaffected by healing.
         heals_only_core: whether the faults outside a core stay (`core.py`).
+        judges_takeovers: whether a working primary must stay, and fails at the end
+            (`takeovers.py`).
     """
 
     seed: int
@@ -74,6 +76,7 @@ class SimulationPlan:
     latency: tuple[float, float] = LATENCY
     bandwidth: Bandwidth | None = None
     heals_only_core: bool = False
+    judges_takeovers: bool = False
 
     @property
     def size(self) -> str:

@@ -49,7 +49,7 @@ def record_run(
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in the run.
         small_pages: whether promises are split into small pages.
-        liveness: whether only a core heals, or a burst meets narrow links.
+        liveness: whether to test progress under lasting faults, takeovers and bursts.
 
     Raises:
         OSError: the file cannot be written.

@@ -82,7 +82,7 @@ def generate_plan(
         quorums: replaces the acceptors and quorum sizes that the seed would choose.
         new_disks: also lose and replace disks; this makes it a different run.
         small_pages: choose the page size from `PAGE_SIZES`; this makes it a different run.
-        liveness: whether only a core heals, or a burst meets narrow links.
+        liveness: whether to test progress under lasting faults, takeovers and bursts.
     """
     rng = random.Random(f"{seed}/swarm")
     target = rng.choice((*TARGETS, ""))

@@ -31,6 +31,7 @@ from paxos_engine.simulation.core import Core
 from paxos_engine.simulation.coverage import Coverage, CoverageCollector
 from paxos_engine.simulation.plan import SimulationPlan
 from paxos_engine.simulation.schedule import ScheduleStep
+from paxos_engine.simulation.takeovers import Failover, PrimaryWatch
 from paxos_engine.simulation.world import Sink, World
 from paxos_engine.trace.wording import counted
 
@@ -88,11 +89,19 @@ def run_plan(
     """
     checker = RunChecker()
     collector = CoverageCollector()
-    all_sinks = (checker.observe, collector.observe, *sinks)
+    watch = PrimaryWatch()
+    all_sinks = [checker.observe, collector.observe, *sinks]
+    if plan.judges_takeovers:
+        all_sinks.append(watch.observe)
     world = World(plan, all_sinks, command, collector.before_fault, write)
+    if plan.judges_takeovers:
+        watch.attach(world)
     unsafe = world.run(plan.storm, lambda: checker.violation is not None)
     stuck = describe_defects(world)
-    if not (unsafe or stuck):
+    if plan.judges_takeovers and not (unsafe or stuck):
+        verdict = Failover(world, watch, partial(describe_unfinished, world)).judge()
+        stuck = describe_defects(world) or verdict
+    elif not (unsafe or stuck):
         unfinished = _heal(world)
         end = plan.storm + plan.calm + backward_jump_seconds(plan)
 

@@ -193,6 +193,9 @@ class World:
                 self.faults.clear_links()
             case "slow disks":
                 self._slow_disks(fault.amount)
+            case "slow disk":
+                self.faults.set_disk_delay(fault.amount, fault.nodes)
+                return self._inject_on_node(fault)
             case _:
                 return self._inject_on_node(fault)
         return True

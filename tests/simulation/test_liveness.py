@@ -13,17 +13,19 @@ from paxos_engine.roles.clients.requests import Forwarder
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import Election, Timing
 from paxos_engine.roles.network.resend import ALWAYS_EAGER
+from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation import local_players, play_campaign, play_seeds
 from paxos_engine.simulation.executors import processors
 from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
+from paxos_engine.simulation.shrink.liveness import shrink_stuck
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.world import World
 from tests.tui.command import call
 
-BURST_SEED = 208
-CUT_LINK_SEED = 109
-LATE_VETO_SEED = 500_009
+BURST_SEED = 2
+CUT_LINK_SEED = 93
+LATE_VETO_SEED = 43
 
 
 class NoForwarder(Forwarder):
@@ -59,22 +61,64 @@ def test_many_seeds_make_progress() -> None:
     assert tally.sorted_failures() == []
 
 
-def test_only_the_option_draws_cores_narrow_links_thrift_and_default_timeouts() -> None:
+def test_only_the_option_draws_cores_takeovers_narrow_links_and_their_settings() -> None:
     def features(liveness):
         for seed in range(20):
             plan = generate_plan(seed, liveness=liveness)
             config = plan.shape
-            yield plan.heals_only_core, plan.bandwidth, config.thrifty, config.timing == Timing()
+            kinds = (plan.heals_only_core, plan.judges_takeovers, plan.bandwidth)
+            yield *kinds, config.thrifty, config.phase1, config.timing == Timing()
 
     assert not any(map(any, features(False)))
     assert all(map(any, zip(*features(True), strict=True)))
 
 
+def test_lasting_faults_meet_flexible_quorums_long_round_trips_and_large_values_at_once() -> None:
+    plans = [generate_plan(seed, liveness=True) for seed in range(100)]
+    assert any(
+        plan.shape.phase1 != plan.shape.phase2
+        and min(plan.latency) > 0.02
+        and len(plan.asks[-1].value) > 3_000
+        for plan in plans
+        if plan.heals_only_core
+    )
+
+
+def test_quorums_that_the_user_has_chosen_stay() -> None:
+    quorums = Quorums(("A1", "A2", "A3", "A4"), 3, 2)
+    for seed in range(20):
+        assert generate_plan(seed, quorums=quorums, liveness=True).shape.quorums == quorums
+
+
+@pytest.mark.parametrize(
+    ("seed", "verdict"),
+    [
+        pytest.param(110, "L1 unseats L2", id="a follower that was cut off"),
+        pytest.param(5, "L2 unseats L3", id="a candidate with a slow disk"),
+        pytest.param(54, "nobody has replaced L2", id="a failover after an absence"),
+        pytest.param(162, "C1 has no answer", id="a classic primary without a phase 1 quorum"),
+    ],
+)
+def test_the_search_fails_the_elections_of_revision_4(seed, verdict) -> None:
+    plan = generate_plan(seed, liveness=True)
+    assert run_plan(plan).good
+    lenient = replace(plan, shape=replace(plan.shape, strict_elections=False))
+    assert verdict in run_plan(lenient).stuck
+
+
+def test_a_failed_takeover_is_shrunk() -> None:
+    plan = generate_plan(5, liveness=True)
+    lenient = replace(plan, shape=replace(plan.shape, strict_elections=False))
+    shrunk = shrink_stuck(lenient, max_runs=6)
+    assert "unseats" in shrunk.stuck
+    assert shrunk.plan.shape.leaders + shrunk.plan.shape.acceptors < 8
+
+
 @pytest.mark.parametrize(
     ("rules", "seed", "verdict"),
     [
-        (Rules(leader=NeverForwards, election=NoVeto), 1, "elections go on"),
-        (Rules(leader=NeverForwards), 14, "has no answer"),
+        (Rules(leader=NeverForwards, election=NoVeto), 35, "elections go on"),
+        (Rules(leader=NeverForwards), 68, "has no answer"),
     ],
 )
 def test_a_core_fails_leaders_that_pass_when_everything_heals(rules, seed, verdict) -> None:
@@ -94,7 +138,7 @@ def test_a_core_fails_a_leader_that_never_polls_its_peers() -> None:
     plan = generate_plan(CUT_LINK_SEED, liveness=True)
     assert run_plan(plan).good
     without_polls = replace(plan, shape=replace(plan.shape, polls_peers=False))
-    assert "L3 stays behind L1" in run_plan(without_polls).stuck
+    assert "L3 stays behind L2" in run_plan(without_polls).stuck
 
 
 @pytest.mark.slow

@@ -23,7 +23,7 @@ class CampaignRequest:
         quorums: the acceptors and quorum sizes; by default, each seed has its own majorities.
         new_disks: whether disks are lost and replaced in every run.
         small_pages: whether each seed chooses a small size for the pages of promises.
-        liveness: whether only a core heals, or a burst meets narrow links.
+        liveness: whether to test progress under lasting faults, takeovers and bursts.
         variant: the classes of the Python file that `rule` names, if it names one.
     """
 

@@ -50,7 +50,7 @@ def _head(report: CampaignReport) -> Iterator[str]:
         split = tally.coverage.patterns["a promise is split into pages"]
         yield f"pages      small: {counted(split, 'promise')} took more than one"
     if request.liveness:
-        yield "liveness   only a core heals, or a burst meets narrow links"
+        yield "liveness   lasting faults, takeovers, and bursts on narrow links"
     if request.rule:
         yield from wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
     else:

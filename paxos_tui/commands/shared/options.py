@@ -221,7 +221,7 @@ def campaign_options(command: F) -> F:
         click.option(
             "--liveness",
             is_flag=True,
-            help="Test progress under lasting faults, and after a burst on narrow links.",
+            help="Test progress under lasting faults, in takeovers, and after a burst.",
         ),
         click.option(
             "--jobs",
