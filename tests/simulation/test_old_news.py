@@ -167,6 +167,33 @@ def test_a_false_suspicion_fades_while_the_leader_is_the_primary(strict) -> None
 
 
 @both_revisions
+def test_a_client_does_not_take_an_outage_for_a_long_round_trip(strict) -> None:
+    run = Run(strict)
+    for _ in range(2):
+        run.cut("L2", "A1", "A2")
+        run.cut("L1", "A1", "A2")
+        for _ in range(10):
+            run.world.submit("C1", "incr n")
+        run.wait(5)
+        run.do("heal")
+        run.wait(1)
+        run.world.submit("C1", "timely")
+        run.wait(0.1)
+    run.do("fail", "L2")
+    run.world.submit("C1", "after")
+    assert (run.seconds_until(Answered) < USUAL_FAILOVER) is strict
+
+
+def test_a_client_still_adapts_to_a_cluster_that_is_always_slow() -> None:
+    run = Run(True)
+    run.world.inject(PlannedFault(run.world.now, "slow disks", (), 1.5))
+    for _ in range(12):
+        run.world.submit("C1", "incr n")
+        run.seconds_until(Answered)
+    assert run.world.node("C1").role.flow.timeout > 1.5
+
+
+@both_revisions
 def test_heartbeats_in_an_acceptors_queue_do_not_delay_a_failover(strict) -> None:
     run = Run(strict)
     run.do("pause", "A1")

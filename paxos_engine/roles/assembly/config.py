@@ -108,6 +108,7 @@ class ProtocolConfig(Parameters):
                 client=client,
                 eager_bytes=self.eager_bytes,
                 asks_all_leaders=self.asks_all_leaders,
+                ignores_outages=self.strict_elections,
             )
         leader = rules.leader(
             name,

@@ -38,7 +38,7 @@ class Parameters:
         final_veto: whether a veto calls off an overdue claim even without `strict_elections`.
         asks_all_leaders: whether a client's second retry goes to every leader.
         strict_elections: whether only fresh news, from enough acceptors for both phases, decides
-            who leads.
+            who leads, and how soon a client looks for another primary.
     """
 
     leaders: int = 2

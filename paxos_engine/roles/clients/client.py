@@ -13,7 +13,12 @@ from typing import Final
 
 from msgspec import Struct
 
-from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES, MAX_WINDOW, FlowControl
+from paxos_engine.roles.clients.flow import (
+    MAX_IN_FLIGHT_BYTES,
+    MAX_WINDOW,
+    FlowControl,
+    OutageFilter,
+)
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, Refused, Retried, SessionOpened, Submitted
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
@@ -72,6 +77,7 @@ class PaxosClient(Role):
             needs a fresh id, because its sequence numbers start at 1 again.
         eager_bytes: see `Parameters`.
         asks_all_leaders: see `Parameters`.
+        ignores_outages: whether the wait for an outage is no sample of the RTT.
     """
 
     def __init__(
@@ -88,6 +94,7 @@ class PaxosClient(Role):
         client: str = "",
         eager_bytes: int = EAGER_BYTES,
         asks_all_leaders: bool = True,
+        ignores_outages: bool = True,
     ) -> None:
         self.name = name
         self.client = client or name
@@ -95,6 +102,7 @@ class PaxosClient(Role):
         self._rng = rng
         self._asks_all_leaders = asks_all_leaders
         self.flow = FlowControl(retry_after, max_backoff, window, room)
+        self._outages = OutageFilter(max_backoff) if ignores_outages else None
         # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
         self._losses = LossDetector(eager_bytes, early_probes=max(1, len(self.leaders) - 1))
         self._probe_count = 0
@@ -319,15 +327,7 @@ class PaxosClient(Role):
             return
         self._follow(sender, now)
         self._in_flight_bytes -= pending.cost
-        if pending.was_held:
-            rtt = None  # it has waited for a queue or for evidence, not for a round trip
-        elif pending.acknowledged:
-            rtt = now - pending.first_sent  # the first request arrived, and was only slow
-        elif pending.timeouts:
-            rtt = None  # the reply may answer any copy of the request (Karn and Partridge, 1987)
-        else:
-            rtt = now - pending.sent_at
-        self.flow.on_reply(rtt, utf8_size(reply.result))
+        self.flow.on_reply(self._round_trip(pending, now), utf8_size(reply.result))
         self._note_answer(pending, now)
         if pending.command.opens_session:
             self._session = reply.instance
@@ -336,6 +336,23 @@ class PaxosClient(Role):
             effects.emit(self._answered(pending, reply.instance, reply.result, reply.outcome, now))
             if reply.outcome == "unknown" and pending.command.session == self._session:
                 self._session = 0  # expired: queued commands will use a new session
+
+    def _round_trip(self, answered: Outstanding, now: float) -> float | None:
+        """Return the RTT that a reply shows; None if it shows none."""
+        outages = self._outages
+        if outages is not None:
+            oldest = next(iter(self._in_flight.values()), answered)
+            oldest_sent_at = min(oldest.first_sent, answered.first_sent)
+            outages.on_reply(oldest_sent_at, not answered.timeouts, now)
+            if outages.has_delayed(answered.first_sent):
+                return None
+        if answered.was_held:
+            return None  # it has waited for a queue or for evidence, not for a round trip
+        if answered.acknowledged:
+            return now - answered.first_sent  # the first request arrived, and was only slow
+        if answered.timeouts:
+            return None  # the reply may answer any copy of the request (Karn and Partridge, 1987)
+        return now - answered.sent_at
 
     def _note_answer(self, pending: Outstanding, now: float) -> None:
         ends_probe = self._losses.on_answer(self._transmission(pending), now)

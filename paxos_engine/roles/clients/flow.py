@@ -10,9 +10,10 @@ makes every sender retransmit. So the bytes in flight have a fixed limit that fi
 
 from __future__ import annotations
 
+import math
 from typing import Final
 
-from paxos_engine.roles.network.rtt import RttEstimator
+from paxos_engine.roles.network.rtt import MIN_JITTER_FACTOR, RttEstimator
 
 MIN_WINDOW: Final = 256
 """The minimum window, in commands.
@@ -44,6 +45,42 @@ The first replies wait for an election. A timeout based on them would slow down 
 
 MIN_TIMEOUT_FRACTION: Final = 0.5
 """The minimum timeout, as a fraction of the initial timeout."""
+
+
+class OutageFilter:
+    """Keeps the waits of an outage out of the RTT, or they would delay the next failover.
+
+    A second long silence without a timely reply in between is no outage: the cluster is slow.
+
+    Args:
+        max_backoff: the cap on the retry backoff. A silence is long if even that has run out.
+    """
+
+    def __init__(self, max_backoff: float) -> None:
+        self._long_silence = max_backoff / MIN_JITTER_FACTOR
+        self._replied_at = -math.inf
+        self._ended_at = -math.inf  # of the last outage
+        self._is_suspect = False  # whether no command has been timely since
+
+    def on_reply(self, oldest_sent_at: float, is_timely: bool, now: float) -> None:
+        """Record a reply.
+
+        Args:
+            oldest_sent_at: when the oldest unanswered command was first sent.
+            is_timely: whether the answered command never timed out.
+            now: the current time, in seconds.
+        """
+        silence = now - max(self._replied_at, oldest_sent_at)
+        self._replied_at = now
+        if silence <= self._long_silence:
+            self._is_suspect = self._is_suspect and not is_timely
+        elif not self._is_suspect:
+            self._is_suspect = True
+            self._ended_at = now
+
+    def has_delayed(self, sent_at: float) -> bool:
+        """Return whether a command that was first sent at `sent_at` has waited for an outage."""
+        return sent_at < self._ended_at
 
 
 class FlowControl:
