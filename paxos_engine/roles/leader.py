@@ -355,8 +355,8 @@ class PaxosLeader(Role):
         elif type(message) is TakeSnapshot:
             self.learner.snapshot_up_to(message.up_to, effects)
         else:
-            if self.state is not FOLLOWING and isinstance(message, Accept | Accepts):
-                self._on_rival_accepts(message)
+            if isinstance(message, Accept | Accepts):
+                self._on_rival_accepts(message, now)
             decided = self.learner.receive(envelope, now, effects)
             self._phase_two.on_decided(decided, effects)
 
@@ -524,13 +524,20 @@ class PaxosLeader(Role):
             self.election.on_heartbeat(sender, heartbeat.number, now)
             self._request_handler.on_primary(sender, heartbeat.number, effects)
 
-    def _on_rival_accepts(self, accepts: Accept | Accepts) -> None:
-        """Suspect later next time, if the outbid primary's heartbeats waited behind large values.
+    def _on_rival_accepts(self, accepts: Accept | Accepts, now: float) -> None:
+        """Suspect later next time, if a primary's heartbeats waited behind large values.
 
         Otherwise leaders on narrow links could replace each other before any value arrives.
         """
+        detector = self.election.failure_detector
+        if self.state is FOLLOWING and not detector.is_overdue(now):
+            return
         size = sum(value_size(accept.value) for accept in accepts.each())
-        if accepts.number < self.number and size > self._eager_bytes:
+        if size <= self._eager_bytes:
+            return
+        if self.state is FOLLOWING:
+            detector.on_large_values(size)
+        elif accepts.number < self.number:
             self.election.on_false_suspicion()
 
     def _on_pre_vote_reply(

@@ -21,7 +21,7 @@ FAILOVER_TIMEOUTS: Final = 2.0
 """The election timeouts within which the highest follower must have replaced a failed primary."""
 
 PATIENT_TIMEOUTS: Final = 4.5
-"""The same if it may have claimed against a primary that was only busy sending large values."""
+"""The same with large values, behind which it may have seen heartbeats wait."""
 
 NEXT_RANK_FACTOR: Final = 1.4
 """How much longer the next follower may take, if the highest is down."""
@@ -61,7 +61,6 @@ class PrimaryWatch:
     def __init__(self) -> None:
         self.primary: str | None = None
         self.unseated = ""
-        self.has_seen_rivals = False  # whether a leader has ever claimed against a primary
         self._world: World | None = None
         self._promised = ZERO  # the highest number that an acceptor has promised
         self._elected_at = 0.0
@@ -86,8 +85,6 @@ class PrimaryWatch:
             self._prepares[event.message] = entry.t
         elif type(event) is ev.Delivered and event.message in self._prepares:
             self._prepare_sent_at = self._prepares[event.message]
-        elif type(event) is ev.Suspected:
-            self.has_seen_rivals |= event.number != ZERO
         elif type(event) is ev.Promised and event.number > self._promised:
             self._on_higher_promise(world, event.number)
         elif type(event) is ev.BecamePrimary and event.number >= self._promised:
@@ -199,7 +196,7 @@ class Failover:
         assert primary is not None, "a cluster has recovered only with a primary"
         followers = [name for name in self._config.leader_names if name != primary]
         timeouts = FAILOVER_TIMEOUTS
-        if self._watch.has_seen_rivals and self._value_bytes > self._config.eager_bytes:
+        if self._value_bytes > self._config.eager_bytes:
             timeouts = PATIENT_TIMEOUTS
         if len(followers) > 1 and self._rng.random() < 0.5:
             absent = self._rng.choice(followers)

@@ -79,6 +79,15 @@ def test_a_silence_beyond_the_timeout_does_not_raise_it() -> None:
     assert timeout_in_heartbeats(election, last) == pytest.approx(2.5)
 
 
+@pytest.mark.parametrize(("size", "counts"), [(3_000, False), (40_000, True)])
+def test_a_long_silence_counts_only_if_large_values_explain_it(size: int, counts: bool) -> None:
+    election = follower()
+    last = receive_heartbeats(election, [HEARTBEAT_INTERVAL]) + 1.2
+    election.failure_detector.on_large_values(size)
+    election.on_heartbeat("L2", PRIMARY, last)
+    assert (timeout_in_heartbeats(election, last) > 6.0) is counts
+
+
 def test_the_reports_of_acceptors_do_not_raise_the_timeout() -> None:
     election = follower()
     now = receive_heartbeats(election, [])

@@ -95,7 +95,7 @@ def test_quorums_that_the_user_has_chosen_stay() -> None:
     [
         pytest.param(110, "L1 unseats L2", id="a follower that was cut off"),
         pytest.param(5, "L2 unseats L3", id="a candidate with a slow disk"),
-        pytest.param(54, "nobody has replaced L2", id="a failover after an absence"),
+        pytest.param(169, "nobody has replaced L2", id="a failover after an absence"),
         pytest.param(162, "C1 has no answer", id="a classic primary without a phase 1 quorum"),
     ],
 )

@@ -133,6 +133,16 @@ def test_late_prepares_spare_a_primary_that_works_again(strict, obstacle) -> Non
     assert run.nodes_with(Yielded) == ["L1" if strict else "L2"]
 
 
+def test_followers_get_used_to_heartbeats_that_wait_behind_large_values() -> None:
+    run = Run(True, leaders=3, acceptors=5)
+    run.world.faults.set_bandwidth(250_000)
+    for _ in range(15):
+        run.world.submit("C1", "x" * 40_000)
+    run.wait(16)
+    assert len(run.nodes_with(Answered)) == 15
+    assert len(run.nodes_with(BecamePrimary)) <= 1
+
+
 # --- one that fails is replaced in the usual time --------------------------------------------
 
 

@@ -13,6 +13,7 @@ from enum import Enum
 from typing import Final
 
 from paxos_engine.roles.network.rtt import jittered
+from paxos_engine.roles.network.transfer_time import INITIAL_RATE
 from paxos_engine.roles.network.watermark import MAX_ROUND_JUMP, BoundedWatermark
 from paxos_engine.roles.values import ZERO, ProposalNumber
 
@@ -91,12 +92,13 @@ class FailureDetector:
     Service of Failure Detectors", 2002).
     """
 
-    __slots__ = ("_grace_used", "_last_heartbeat_at", "_longest_gap", "_timing")
+    __slots__ = ("_grace_used", "_last_heartbeat_at", "_longest_gap", "_timing", "_transfer")
 
     def __init__(self, timing: Timing) -> None:
         self._timing = timing
         self._last_heartbeat_at: float | None = None
         self._longest_gap = 0.0
+        self._transfer = 0.0  # the seconds for which values may have held up the next heartbeat
         self._grace_used = False
 
     @property
@@ -112,12 +114,23 @@ class FailureDetector:
             gap = now - self._last_heartbeat_at
             self._add_gap(0.0 if self._is_outage(gap) else gap)
         self._last_heartbeat_at = now
+        self._transfer = 0.0
         self._grace_used = False
+
+    def is_overdue(self, now: float) -> bool:
+        """Return whether the next heartbeat should have come by now."""
+        last = self._last_heartbeat_at
+        return last is not None and now - last > GRACE * self._timing.heartbeat_every
+
+    def on_large_values(self, size: int) -> None:
+        """Record that the primary sent `size` bytes, behind which an overdue heartbeat may wait."""
+        self._transfer += size / INITIAL_RATE
 
     def on_report(self, at: float) -> None:
         """Record that an acceptor had a heartbeat: the gap was ours, and not the primary's."""
         self._add_gap(0.0)
-        self._last_heartbeat_at = at
+        if not self._transfer:  # else our copy is on its way, and will show the gap
+            self._last_heartbeat_at = at
         self._grace_used = False
 
     def on_own_heartbeat(self) -> None:
@@ -129,7 +142,7 @@ class FailureDetector:
 
     def _is_outage(self, gap: float) -> bool:
         """Return whether a gap says nothing of the next: this leader, or the primary, was away."""
-        return gap > self.timeout
+        return gap > self.timeout + self._transfer
 
     def on_false_suspicion(self) -> None:
         """Tolerate twice the silence, until steady heartbeats shorten the timeout again."""
@@ -138,6 +151,7 @@ class FailureDetector:
     def reset(self) -> None:
         """Forget the time of the last heartbeat, but keep the longest gap."""
         self._last_heartbeat_at = None
+        self._transfer = 0.0
         self._grace_used = False
 
     def use_grace(self) -> bool:
