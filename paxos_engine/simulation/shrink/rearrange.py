@@ -16,6 +16,7 @@ from msgspec import structs
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.messages import (
     Accept,
+    Accepted,
     Accepts,
     Decision,
     Envelope,
@@ -48,10 +49,31 @@ def rearranged(
             variants.append((larger, _by_another_leader(larger.leader_names[-1], index, steps)))
     variants += _by_another_client(config, steps)
     variants += _with_extra_request(config, steps)
+    variants += [(cluster, _without_first_choice(variant)) for cluster, variant in variants]
     for cluster, variant in variants:
         ordered = _in_order_of_claims(cluster, variant)
         yield cluster, _without_number_hints(cluster, ordered)
         yield cluster, ordered
+
+
+def _without_first_choice(steps: Sequence[ScheduleStep]) -> list[ScheduleStep]:
+    """Remove the first request and its phase 2, which only move the failure to a later instance."""
+    requests = (item for item in _messages(steps) if isinstance(item.message, Request))
+    first_request = next(requests, None)
+
+    def is_needed(item: object) -> bool:
+        return item is not first_request and not _is_phase_two_of_first_instance(item)
+
+    return [structs.replace(step, what=tuple(filter(is_needed, step.what))) for step in steps]
+
+
+def _is_phase_two_of_first_instance(item: object) -> bool:
+    match item:
+        case Envelope(message=Accept(instance=1)):
+            return True
+        case Envelope(message=Accepted(intervals=intervals) | Decision(intervals=intervals)):
+            return intervals == ((1, 1),)
+    return False
 
 
 def _by_another_client(
