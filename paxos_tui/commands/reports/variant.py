@@ -1,8 +1,8 @@
 """`paxos-tui explore --rule FILE.py`: judges a user's variant by its outcomes.
 
-Exhaustive searches come first, the smallest first, because they give the shortest story. Random
-runs follow in growing stages. The first harm ends the work, at a point that does not depend on the
-number of workers.
+Exhaustive searches come first, the smallest first, because they give the shortest story. Chains
+of takeovers follow, and then random runs in growing stages. The first harm ends the work, at a
+point that does not depend on the number of workers.
 """
 
 from __future__ import annotations
@@ -22,7 +22,12 @@ import click
 from rich.console import Console
 
 from paxos_engine import RIGHT, RecorderError, Rules, read_trace, write_trace
+from paxos_engine.lab import Lab, LabError, break_it
+from paxos_engine.lab.playthrough import VariantRaised
+from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.events import Violation
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.scenarios.parser import MAX_NODES
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -48,8 +53,8 @@ from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_tui.commands.reports import explore
 from paxos_tui.commands.reports.exhaustive import MAX_ACCEPTORS, require_small, search_progress
 from paxos_tui.commands.reports.explore_report import CampaignRequest
-from paxos_tui.commands.reports.variant_report import Finding, VariantReport
-from paxos_tui.commands.reports.variant_story import tell_plan, tell_run
+from paxos_tui.commands.reports.variant_report import Finding, Takeovers, VariantReport
+from paxos_tui.commands.reports.variant_story import tell_branch, tell_plan, tell_run
 from paxos_tui.commands.reports.variant_text import lines
 
 FIRST_STAGE: Final = 50
@@ -60,8 +65,25 @@ TRIAL_SEEDS: Final = 3
 
 MAX_HARMS_SHRUNK: Final = 3
 
+TAKEOVER_ACCEPTORS: Final = 5
+TAKEOVER_LEADERS: Final = 3
+
+RUNS_PER_BRANCH: Final = 2
+"""One chain of takeovers is tried for this many random runs."""
+
 CLUSTER_SIZES: Final = range(1, 8)
 """The numbers of acceptors that seeds draw."""
+
+_STATEFUL_FIELDS: Final = ("acceptor", "leader", "client", "log", "election")
+
+_TOLD_IN_ONE_LINE: Final = (
+    VariantError,
+    LabError,
+    RecorderError,
+    SchedulerError,
+    CampaignBroken,
+    BrokenExecutor,
+)
 
 
 def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
@@ -179,6 +201,48 @@ class VariantJudge:
             return self._save / name
         return self._record
 
+    # --- chains of takeovers -------------------------------------------------------------
+
+    def try_takeovers(self) -> None:
+        """Search as `B` does in the lab, where promises often report different values.
+
+        Random runs hardly ever come to that, and the exhaustive search only with three acceptors.
+        """
+        request = self._request
+        report = self.report
+        acceptors = request.quorums.acceptors if request.quorums else range(TAKEOVER_ACCEPTORS)
+        if not _fits_lab(request) or request.runs < RUNS_PER_BRANCH:
+            return
+        rules = RuleSet(report.name, classes=request.rules)
+        lab = Lab(rules, acceptors=len(acceptors), leaders=TAKEOVER_LEADERS)
+        branches = break_it(lab, seed=request.seed, max_tries=request.runs // RUNS_PER_BRANCH)
+        found = None
+        try:
+            with _spinner("trying chains of takeovers"):
+                for progress in branches:
+                    report.takeovers = Takeovers(len(acceptors), TAKEOVER_LEADERS, progress.tried)
+                    found = progress.first
+                    if found is not None and progress.stage != "shortening":
+                        break
+        except VariantRaised as error:
+            report.error = report.error or str(error)
+        if found is not None:
+            lab.replay(found.moves)
+            self._tell_branch(lab, found.violation)
+
+    def _tell_branch(self, lab: Lab, harm: Violation) -> None:
+        entries = [*lab.history(), *lab.entries]
+        file = self._file(f"failure-{Path(self.report.name).stem}.toml")
+        assert file is not None, "random runs have a directory"
+        if self._record is None:
+            lab.save(file, overwrite=True)
+        else:
+            write_trace(file, entries)
+        self.report.story_leads = {lead.rule: lead.text for lead in lab.checker.leads}
+        heading = f"The shortest story found, with {lab.config.acceptors} acceptors"
+        story = tell_branch(entries)
+        self.report.finding = Finding("unsafe", harm.rule, harm.text, heading, story, str(file))
+
     # --- the random runs -----------------------------------------------------------------
 
     def play(self, jobs: int, scheduler: str) -> None:
@@ -257,6 +321,19 @@ class VariantJudge:
                 self.report.finding = Finding(verdict, rule, failure.text, file=str(self._record))
 
 
+def _fits_lab(request: CampaignRequest) -> bool:
+    """Return whether the lab's start, which the built-in rules have played, is one of the variant.
+
+    A class that keeps state of its own would lack that beginning, and could do harm only for that.
+    """
+    if any(getattr(request.rules, name) is not getattr(RIGHT, name) for name in _STATEFUL_FIELDS):
+        return False
+    if (quorums := request.quorums) is None:
+        return True
+    is_small = len(quorums.acceptors) <= MAX_NODES["acceptors"]
+    return is_small and quorums == Quorums.majorities(quorums.acceptors)
+
+
 def _spinner(text: str) -> AbstractContextManager[object]:
     """Show `text` on a terminal while the context lasts."""
     return Console(stderr=True).status(text) if sys.stderr.isatty() else nullcontext()
@@ -309,13 +386,15 @@ def variant_command(
         if request.runs:
             judge.check_premises()
         judge.search(searches, max_states, command)
+        if report.finding is None:
+            judge.try_takeovers()
         if request.runs == 1 and record and not (shrunk or searches):
             judge.play_one()
         elif request.runs and report.finding is None:
             judge.play(jobs, scheduler)
     except KeyboardInterrupt:
         report.signal = signal.SIGINT
-    except (VariantError, RecorderError, SchedulerError, CampaignBroken, BrokenExecutor) as error:
+    except _TOLD_IN_ONE_LINE as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         text = f"cannot write {error.filename or record or save}: {error.strerror or error}"

@@ -41,6 +41,14 @@ class Lead(NamedTuple):
     seeds: list[int]
 
 
+class Takeovers(NamedTuple):
+    """The cluster in which random chains of takeovers were tried, and their number."""
+
+    acceptors: int
+    leaders: int
+    branches: int
+
+
 @dataclass(slots=True)
 class VariantReport:
     """The results of judging a variant.
@@ -49,9 +57,10 @@ class VariantReport:
         request: the variant, and the random runs that were asked for.
         searches: the exhaustive searches that were made.
         search_refusal: why the exhaustive search does not apply, or "".
+        takeovers: the chains of takeovers that were tried, if any.
         tally: the results of the random runs.
         finding: the harm or the stall that decides the verdict.
-        story_leads: the departures on the path of an exhaustive search, by rule.
+        story_leads: the departures in a story that is no random run, by rule.
         error: an exception of the variant with its place, or "".
         seconds: the wall-clock duration.
         workers: a description of the workers.
@@ -62,6 +71,7 @@ class VariantReport:
     request: CampaignRequest
     searches: list[Searched] = field(default_factory=list)
     search_refusal: str = ""
+    takeovers: Takeovers | None = None
     tally: Tally = field(default_factory=Tally)
     finding: Finding | None = None
     story_leads: dict[str, str] = field(default_factory=dict)
@@ -135,6 +145,7 @@ class VariantReport:
             "leads": [lead._asdict() for lead in self.leads],
             "searches": [search_data(self.request.rule, search) for search in self.searches],
             "search_refused": self.search_refusal or None,
+            "takeovers": self.takeovers and self.takeovers._asdict(),
             "error": self.error or None,
             "asked": self.request.runs,
             "first_seed": self.request.seed,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import groupby
+from itertools import dropwhile, groupby
 from typing import Final
 
 from paxos_engine.faults.profiles import PERFECT
@@ -26,6 +26,16 @@ def tell_run(entries: Iterable[ev.Entry]) -> list[str]:
         f"{node} {', '.join(text for _, text in texts)}"
         for node, texts in groupby(steps, key=lambda step: step[0])
     ]
+
+
+def tell_branch(entries: Iterable[ev.Entry]) -> list[str]:
+    """Like `tell_run` for a branch from the lab's default start, whose opening takes one line."""
+    opening = "L1 leads under 1.L1, and all leaders know that #1 holds the session of C1"
+    return [opening, *tell_run(dropwhile(_is_before_first_command, entries))]
+
+
+def _is_before_first_command(entry: ev.Entry) -> bool:
+    return not (isinstance(entry.event, ev.Submitted) and entry.event.sequence)
 
 
 def _step(event: ev.Event) -> str:

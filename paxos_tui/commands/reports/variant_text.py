@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterator
 from typing import Final
 
+from paxos_engine.lab.takeovers import MAX_TAKEOVERS
 from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
@@ -25,6 +26,10 @@ def lines(report: VariantReport) -> Iterator[str]:
     yield from _labelled("variant", report.request.rule)
     yield from _labelled("overrides", changes_of(report.variant))
     yield from _searches(report)
+    if (tried := report.takeovers) is not None:
+        chains = counted(tried.branches, "random chain")
+        cluster = f"{counted(tried.acceptors, 'acceptor')}, {tried.leaders} leaders"
+        yield from _labelled("takeovers", f"{chains} of up to {MAX_TAKEOVERS}: {cluster}")
     yield from _runs(report)
     yield f"took       {report.seconds:.1f} s"
     yield from _leads(report)
@@ -106,14 +111,20 @@ def _runs(report: VariantReport) -> Iterator[str]:
     if report.finding is not None:
         return
     yield from _labelled("judged", "validity, agreement, what is learned and answered, progress")
-    if unused := [option for option in options if option not in used]:
-        yield from _labelled("not tried", ", ".join(unused))
+    unused = [option for option in options if option not in used]
+    yield from _labelled("not tried", ", ".join([*unused, "every order in other clusters"]))
     if unseen := tally.coverage.unseen()["patterns"]:
-        more = f"; and {len(unseen) - MAX_UNSEEN} more" if len(unseen) > MAX_UNSEEN else ""
-        yield from _labelled("never seen", "; ".join(unseen[:MAX_UNSEEN]) + more)
+        more = (
+            f"; and {len(unseen) - MAX_UNSEEN} more, which --json lists"
+            if len(unseen) > MAX_UNSEEN
+            else ""
+        )
+        yield from _labelled("no run had", "; ".join(unseen[:MAX_UNSEEN]) + more)
 
 
 def _leads(report: VariantReport) -> Iterator[str]:
+    if report.tally.runs and not (report.leads or report.finding):
+        yield from _labelled("leads", "none: no random run departed from a built-in rule")
     for lead in report.leads:
         where = f"in {counted(lead.runs, 'run')}" if lead.runs else "in the story"
         yield from _labelled("lead", f'it departs from "{lead.rule}" {where}')
@@ -132,6 +143,15 @@ def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
             yield from wrapped(f"{number:3}. {visible(line, full=True)}", 5)
         yield ""
     if finding.file:
-        replay = shlex.join(["paxos-tui", "replay", finding.file, "--rule", report.request.rule])
-        yield f"recording  {finding.file}"
+        is_branch = finding.file.endswith(".toml")
+        replay = shlex.join(
+            [
+                "paxos-tui",
+                "play" if is_branch else "replay",
+                finding.file,
+                "--rule",
+                report.request.rule,
+            ]
+        )
+        yield f"{'branch' if is_branch else 'recording':{INDENT}}{finding.file}"
         yield f"open it    {replay}"

@@ -112,6 +112,22 @@ def test_the_unsafe_example_needs_the_search_with_two_rounds() -> None:
     assert {value.value for value in learned_values(report["finding"]["file"])} == {"X", "Y"}
 
 
+@pytest.mark.slow
+def test_chains_of_takeovers_find_harm_that_needs_five_acceptors(tmp_path: Path) -> None:
+    body = """
+        def value_to_propose(self, own):
+            votes = [promise.report for promise in self.promises.values() if promise.report]
+            values = [vote.value for vote in votes]
+            votes.sort(key=lambda vote: (values.count(vote.value), vote.number))
+            return votes[-1].value if votes else own
+    """
+    file = write_variant(tmp_path, "leader_protocol", body)
+    code, report = judge(file, "--rounds", "1")
+    assert (code, report["verdict"], report["runs"]) == (1, "unsafe", 0)
+    played = call("play", report["finding"]["file"], "--rule", file, "--headless")
+    assert 'as expected, broken: "at most one value is chosen"' in played.stdout
+
+
 def test_the_example_that_stalls_is_stuck() -> None:
     one_run = ("--runs", "1", "--seed", "28", "--record", "run.jsonl")
     code, report = judge(str(EXAMPLES / "votes_once.py"), *one_run)
