@@ -12,13 +12,16 @@ from collections import Counter
 import pytest
 
 from paxos_engine import ClusterView, words
+from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.ladder.rounds import ROW_KINDS
+from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Delivered, Sent, Skipped
 from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_engine.roles.values import ZERO
-from paxos_engine.simulation.plan import PlannedFault
+from paxos_engine.simulation.plan import PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.world import World
+from paxos_engine.trace.view import holdings
 from paxos_tui.picture.nodes.pane import PanePainter
 from paxos_tui.picture.parts import GLYPHS, text_of
 from paxos_tui.text import visible
@@ -248,6 +251,22 @@ def test_each_pane_has_the_real_state_of_its_node():
 @pytest.mark.parametrize("seed", range(9, 80))
 def test_each_pane_has_the_real_state_of_its_node_in_more_runs(seed):
     compare(seed, share=0.03)
+
+
+def test_the_counts_hold_for_evicted_instances_and_for_more_runs_than_are_told_apart(monkeypatch):
+    monkeypatch.setattr(holdings, "MAX_RUNS", 4)
+    view = ClusterView(kept=30)
+    asks = tuple(PlannedCommand(1 + at / 25, "C1", f"set x {at}") for at in range(150))
+    plan = SimulationPlan(1, ProtocolConfig(), LinkFaults(loss=0.1), asks=asks)
+    world = World(plan, (view.apply,))
+    seen = Counter()
+    for until in range(2, 9):
+        world.run(until)
+        painter = PanePainter(view, GLYPHS)
+        for name, real in real_nodes(world):
+            check_pane(painter.pane(view.nodes[name], WIDTH, TALL, is_selected=False), real, seen)
+    assert view.matrix.oldest > 60
+    assert seen["joined"] > 20
 
 
 @pytest.mark.quick_one_in(10)
