@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import random
+from itertools import pairwise
+
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -48,3 +51,25 @@ def test_copies_are_independent(steps) -> None:
         ]
         assert all(at in paged for at in plainly)
         assert 6_000 not in paged
+
+
+def test_the_spans_of_a_map_and_of_its_copies_follow_every_change() -> None:
+    rng = random.Random(1)
+    pairs: list[tuple[PagedMap[int], dict[int, int]]] = [(PagedMap(), {})]
+    for step in range(300):
+        paged, plain = rng.choice(pairs)
+        start = rng.randrange(1, 1_500)
+        if step % 100 == 99:
+            pairs.append((paged.copy(), plain.copy()))
+        for instance in range(start, start + rng.choice((1, 3, 200))):
+            if step % 4:
+                paged.put(instance, step % 2)
+                plain[instance] = step % 2
+            else:
+                paged.drop(instance)
+                plain.pop(instance, None)
+        first = rng.randrange(1, 1_500)
+        spans = list(paged.spans(first, abs))
+        found = [(at, it.label) for it in spans for at in range(it.last, it.first - 1, -1)]
+        assert found == sorted((item for item in plain.items() if item[0] >= first), reverse=True)
+        assert all((a.first, a.label) != (b.last + 1, b.label) for a, b in pairwise(spans))

@@ -10,7 +10,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
 from itertools import groupby, pairwise
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.roles.values import ProposalNumber, Value
@@ -20,8 +20,6 @@ from paxos_engine.trace.view.nodeview import NodeView
 
 MAX_RUNS: Final = 48
 """The newest runs that are told apart. A lossy network makes thousands, and the rest is counted."""
-
-_STATE_AND_NUMBER: Final = itemgetter(0, 1)
 
 
 class Holding(Enum):
@@ -154,24 +152,23 @@ def _stored_runs(
     view: ClusterView, node: NodeView, first: int, usual: Holding, at_least_to: int = 0
 ) -> list[Run]:
     """Return the runs from `first` on: the newest from the cells, and one that counts the rest."""
-    matrix = view.matrix
-    last = matrix.highest
-    newest_first = []
-    if at_least_to > max(last, first - 1):
-        newest_first.append(Run(max(last + 1, first), at_least_to, Holding.NOTHING))
-    start = max(first, matrix.oldest)
-    rest = last  # the instances up to this one are in no run yet
+    start = max(first, view.matrix.oldest)
+    rest = max(view.matrix.highest, at_least_to)  # the instances up to this one are in no run yet
+    newest_first: list[Run] = []
     held = 0
-    for (state, number), cells in groupby(matrix.descending(node.name, start), _STATE_AND_NUMBER):
-        size = len(list(cells))
+    for low, high, (state, number) in view.matrix.spans(node.name, start):
         holding = _holding(node, state, number)
         if len(newest_first) < MAX_RUNS:
+            if high < rest:
+                newest_first.append(Run(high + 1, rest, Holding.NOTHING))
             has_number = holding in (Holding.VOTED, Holding.PROPOSED)
-            newest_first.append(Run(last - size + 1, last, holding, number if has_number else None))
-            rest -= size
+            newest_first.append(Run(low, high, holding, number if has_number else None))
+            rest = low - 1
         elif holding is usual:
-            held += size
-        last -= size
+            held += high - low + 1
+    if not held and start <= rest:
+        newest_first.append(Run(start, rest, Holding.NOTHING))
+        rest = start - 1
     if first <= rest:
         held += _count_evicted(view, node, first, start - 1)
         counted = Run(first, rest, usual, lacking=rest - first + 1 - held)

@@ -10,6 +10,7 @@ from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from msgspec import Struct
@@ -19,6 +20,7 @@ from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised,
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import MAX_INSTANCE, NOOP, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.view.coverage import Coverage
+from paxos_engine.trace.view.instance_sets import Span
 from paxos_engine.trace.view.pages import PagedMap
 
 
@@ -59,6 +61,8 @@ NO_INSTANCE = MAX_INSTANCE + 1
 EMPTY_CELL = Cell(CellState.EMPTY)
 
 _DECIDED = (CellState.CHOSEN, CellState.NOOP)
+
+_STATE_AND_NUMBER = attrgetter("state", "number")
 
 
 class _RangePromises:
@@ -216,9 +220,9 @@ class Matrix:
         writes = self._unsynced.get(node, ())
         return {write.instance for write in writes if write.vote or not is_acceptor}
 
-    def descending(self, node: str, first: int) -> Iterator[Cell]:
-        """Return the stored cells of `node`, from the highest instance down to `first`."""
-        return self._cells[node].descending(first, self.highest, EMPTY_CELL)
+    def spans(self, node: str, first: int) -> Iterator[Span[tuple[CellState, Any]]]:
+        """Return the cells of `node` from `first` on, joined by state and number, newest first."""
+        return self._cells[node].spans(first, _STATE_AND_NUMBER)
 
     def promised_at(self, node: str, instance: int) -> ProposalNumber | None:
         """Return the number of the open-ended promise of `node` that covers `instance`."""

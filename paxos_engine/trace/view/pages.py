@@ -6,9 +6,12 @@ checkpoint for seeking. Few instances change between copies.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from itertools import chain, repeat
-from typing import Final, TypeVar
+from collections.abc import Callable, Iterator, Mapping
+from itertools import chain, count, groupby
+from operator import add
+from typing import Any, Final, TypeVar
+
+from paxos_engine.trace.view.instance_sets import Span
 
 T = TypeVar("T")
 
@@ -19,16 +22,18 @@ PAGE_BITS: Final = 9
 class PagedMap(Mapping[int, T]):
     """A map from instance to value, whose copies share all unmodified pages."""
 
-    __slots__ = ("_pages", "_unshared")
+    __slots__ = ("_pages", "_spans", "_unshared")
 
     def __init__(self) -> None:
         self._pages: dict[int, dict[int, T]] = {}
         self._unshared: set[int] = set()  # pages that may be modified in place
+        self._spans: dict[int, list[Span[Any]]] = {}  # of pages that have not changed since
 
     def copy(self) -> PagedMap[T]:
         """Return an independent copy."""
         clone: PagedMap[T] = PagedMap()
         clone._pages = self._pages.copy()
+        clone._spans = self._spans.copy()
         self._unshared.clear()
         return clone
 
@@ -51,15 +56,43 @@ class PagedMap(Mapping[int, T]):
         page = self._pages.get(instance >> PAGE_BITS)
         return default if page is None else page.get(instance, default)
 
-    def descending(self, first: int, last: int, default: T) -> Iterator[T]:
-        """Return the value of each instance from `last` down to `first`, much faster than `get`."""
-        indexes = range(last >> PAGE_BITS, (first >> PAGE_BITS) - 1, -1)
-        return chain.from_iterable(self._on_page(index, first, last, default) for index in indexes)
+    def spans(self, first: int, label: Callable[[T], Any]) -> Iterator[Span[Any]]:
+        """Yield the spans of equal labels from `first` on, the highest first.
 
-    def _on_page(self, index: int, first: int, last: int, default: T) -> Iterator[T]:
-        start = index << PAGE_BITS
-        instances = range(min(last, start + (1 << PAGE_BITS) - 1), max(first, start) - 1, -1)
-        return map(self._pages.get(index, {}).get, instances, repeat(default))
+        Each page is read only once after a change, so `label` must always be the same function.
+        """
+        pending = None
+        for index in sorted(self._pages, reverse=True):
+            if index < first >> PAGE_BITS:
+                break
+            for span in self._spans_of(index, label):
+                if span.last < first:
+                    break
+                if pending and (pending.first, pending.label) == (span.last + 1, span.label):
+                    pending = pending._replace(first=span.first)
+                    continue
+                if pending:
+                    yield pending
+                pending = span
+        if pending:
+            yield pending._replace(first=max(first, pending.first))
+
+    def _spans_of(self, index: int, label: Callable[[T], Any]) -> list[Span[Any]]:
+        if index not in self._spans:
+            self._unshared.discard(index)  # so the next change passes `_writable`
+            page = self._pages[index]
+            instances = sorted(page, reverse=True)
+            labels = map(label, map(page.__getitem__, instances))
+            # Consecutive instances have the same sum with their position.
+            keys = zip(map(add, instances, count()), labels, strict=True)
+            spans = []
+            position = 0
+            for (_, common), group in groupby(keys):
+                size = len(list(group))
+                spans.append(Span(instances[position + size - 1], instances[position], common))
+                position += size
+            self._spans[index] = spans
+        return self._spans[index]
 
     def put(self, instance: int, value: T) -> None:
         """Set the value for `instance`."""
@@ -77,11 +110,13 @@ class PagedMap(Mapping[int, T]):
         first_page = instance >> PAGE_BITS
         self._pages = {index: page for index, page in self._pages.items() if index >= first_page}
         self._unshared = {index for index in self._unshared if index >= first_page}
+        self._spans = {index: spans for index, spans in self._spans.items() if index >= first_page}
         for old in [index for index in self._pages.get(first_page, ()) if index < instance]:
             self.drop(old)
 
     def _writable(self, index: int) -> dict[int, T]:
         if index not in self._unshared:
             self._unshared.add(index)
+            self._spans.pop(index, None)
             self._pages[index] = dict(self._pages.get(index, {}))
         return self._pages[index]
