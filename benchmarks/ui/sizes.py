@@ -15,6 +15,7 @@ from benchmarks.measuring import versions
 from benchmarks.measuring.harness import Progress, Sample, Table, interleave, make_rows, percentile
 from benchmarks.measuring.scale import Scale
 from benchmarks.ui import terminal
+from benchmarks.ui.screen_text import ScreenText
 from paxos_engine import read_trace, words
 from paxos_engine.roles.events import Answered, Submitted
 from paxos_tui.folding.notable_commands import BURST_PREFIX, LOAD_PREFIX
@@ -95,17 +96,22 @@ def waits(size: str, seconds: float) -> dict[str, Sample]:
         command = (*CONSOLE, "--record", str(recording))
         with terminal.started(command, size=_rows_and_columns(size)) as screen:
             screen.wait_for("is primary")
+            screen.drain(1.0)  # for the rest of the start
             screen.press("w")
             screen.drain(seconds)
             screen.press("w")
             for keys in ["sget x"] * round(2 * seconds) + ["b"] * round(seconds / 2):
-                for part in (keys, "\r"):
-                    screen.drain(rng.uniform(0.2, 0.3))
-                    screen.press(part)
-            screen.drain(1.0)
+                screen.time_key(keys, _has_prompt)
+                screen.drain(rng.uniform(0.1, 0.2))
+                screen.time_key("\r", _has_prompt)
+                screen.drain(0.5)  # the next key would pause the nodes
             screen.press("q")
             screen.wait_for_exit()
         return {case: _summarize(times) for case, times in _read_waits(recording).items()}
+
+
+def _has_prompt(screen: ScreenText) -> bool:
+    return "Submit a value" in screen or "How many values?" in screen
 
 
 def _read_waits(recording: Path) -> dict[str, list[float]]:
