@@ -12,7 +12,7 @@ from benchmarks.grading import grade
 from benchmarks.headline import Metric
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
-from benchmarks.protocol import congestion
+from benchmarks.protocol import congestion, wide_links
 from benchmarks.report import Results, format_spread, markdown, number
 from benchmarks.ui import console, console_memory, jumps, keys, old_moments, sizes
 from paxos_tui.console.handlers.submit import MAX_RATE
@@ -124,6 +124,9 @@ STATE_MEMORY: Final = Metric(
 )
 FETCH: Final = Metric("a new disk fetches 50 MB", "fetch", fetch.TITLE, "50 MB", fetch.UNTIL_UP)
 SWIPE: Final = Metric(console.SWIPE_TITLE, "console", console.SWIPE_TITLE, console.FOLDED, "ms")
+WIDE_LINKS: Final = Metric(
+    "outages and losses on wide links", "loss", wide_links.TITLE, congestion.WORST, wide_links.RATIO
+)
 BURST_BYTES: Final = Metric(
     "a burst at 2 to 100 Mbit/s",
     "congestion",
@@ -148,6 +151,7 @@ AIMS: Final = (
     Aim(_folded_log(keys.P95), "at most", 3, console.IDLE),
     Aim(_folded_log(keys.SLOWEST), "at most", 150),
     Aim(SWIPE, "at most", 1_000),
+    Aim(WIDE_LINKS, "at most", 1.5),
     Aim(BURST_BYTES, "at most", 1.5),
     Aim(BURST_WAITS, "at most", 1.1),
     Aim(_far_jump(console.WORKLOAD), "at most", 1, BASELINE),
