@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import replace
 
 import pytest
@@ -11,7 +12,7 @@ from benchmarks.protocol.congestion import THREE_HOSTS, NarrowWorld, write_of
 from benchmarks.protocol.wide_links import RATIO, WideWorld
 from paxos_engine.faults.profiles import PROFILES, LinkFaults
 from paxos_engine.roles.events import Sent
-from paxos_engine.roles.messages import CatchUpReply
+from paxos_engine.roles.messages import CatchUpReply, Request
 from tests.simulation.earlier_revisions import REVISION_4
 
 
@@ -95,3 +96,23 @@ def test_a_minute_without_answers_does_not_delay_the_first_one(size) -> None:
     world.run(world.now + 60)
     world.faults.heal()
     assert world.seconds_until_answered(2) < 1.5
+
+
+def test_a_client_repeats_a_burst_only_to_the_leader_whose_link_it_has_measured() -> None:
+    receivers = Counter()
+
+    class RequestCountingWorld(WideWorld):
+        def observe(self, entry):
+            super().observe(entry)
+            if type(entry.event) is Sent and type(entry.event.body) is Request:
+                receivers[entry.event.to] += 1
+
+    world = RequestCountingWorld(0.002)
+    wide_links.lossy_burst(world, write_of(3_000), 7)
+    receivers.clear()
+    world.faults.partition([("C1",)])
+    world.submit_burst(write_of(3_000), 7)
+    world.run(world.now + 0.5)
+    [(_, to_primary), *others] = receivers.most_common()
+    assert to_primary >= 2 * 7
+    assert sum(count for _, count in others) <= 4

@@ -239,7 +239,6 @@ class PaxosClient(Role):
         selection = self._losses.select(sequences, under_way, unsent, wait, now)
         if selection.reason is Reason.FEW_BYTES:
             self.flow.back_off()
-        if selection.reason in (Reason.FEW_BYTES, Reason.IDLE_LINK):
             for pending in late:
                 self._retry_with_others(pending, now, effects)
             return
@@ -248,7 +247,7 @@ class PaxosClient(Role):
             pending.was_held = True
         for sequence in selection.keys:
             self._retry(self._in_flight[sequence], now, effects)
-        if selection.keys and selection.reason is Reason.PROBE:
+        if selection.keys and selection.reason is not Reason.LOST:
             self._probe_other_leader(effects)
         self._has_unreviewed = True
         self._reschedule_held(late, now + NEARLY_DUE_FRACTION * self.flow.timeout)
@@ -256,7 +255,8 @@ class PaxosClient(Role):
     def _probe_other_leader(self, effects: Effects) -> None:
         """Send the oldest command to the other leaders in turn, in case the primary has failed.
 
-        A new primary then gets the commands in order.
+        A new primary then gets the commands in order. They get no more than one, because their
+        links may be narrower than the measured one.
         """
         if others := self._other_leaders():
             oldest = self._in_flight[min(self._in_flight)]
