@@ -13,6 +13,7 @@ from paxos_engine.roles.clients.requests import Forwarder
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import Election, Timing
 from paxos_engine.roles.network.resend import ALWAYS_EAGER
+from paxos_engine.roles.network.rtt import RttEstimator
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.simulation import local_players, play_campaign, play_seeds
 from paxos_engine.simulation.executors import processors
@@ -26,6 +27,7 @@ from tests.tui.command import call
 BURST_SEED = 2
 CUT_LINK_SEED = 93
 LATE_VETO_SEED = 43
+LONG_OUTAGE_SEED = 124
 
 
 class NoForwarder(Forwarder):
@@ -104,6 +106,14 @@ def test_the_search_fails_the_elections_of_revision_4(seed, verdict) -> None:
     assert run_plan(plan).good
     lenient = replace(plan, shape=replace(plan.shape, strict_elections=False))
     assert verdict in run_plan(lenient).stuck
+
+
+def test_a_long_outage_fails_a_backoff_without_a_bound(monkeypatch) -> None:
+    plan = generate_plan(LONG_OUTAGE_SEED, liveness=True)
+    assert run_plan(plan).good
+    unbounded = property(lambda self: self.base_timeout * 2.0**self._backoffs)
+    monkeypatch.setattr(RttEstimator, "timeout", unbounded)
+    assert "after all faults have healed" in run_plan(plan).stuck
 
 
 def test_a_failed_takeover_is_shrunk() -> None:
