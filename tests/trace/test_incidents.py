@@ -211,6 +211,14 @@ def test_a_limit_on_the_links_is_a_cause_only_if_messages_queue(evidence, effect
     assert told(run.entries) == [f"the links are limited to 2 Mbit/s{effect}"]
 
 
+def test_a_long_queue_leaves_nothing_for_a_slow_disk_to_explain() -> None:
+    run = led().plan(1, disk_delay=0.6, bandwidth={"bytes_per_second": 4_000}).command(2, 2)
+    assert told(run.add(3.9, "A1", ev.Delayed("m", "L2", ev.QUEUED, 1.9)).entries) == [
+        "the links are limited to 32 kbit/s: commands waited 2.0 s",
+        "every disk is slow",
+    ]
+
+
 def test_a_client_that_is_cut_off_does_not_hold_up_another() -> None:
     run = led().plan(1, groups=[["C2"]]).command(2, 2)
     assert told(run.entries) == ["C2 is cut off"]

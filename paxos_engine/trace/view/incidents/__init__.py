@@ -5,6 +5,7 @@ log, the table, the chart, the status line and the explanations take their cause
 
     conditions.py   What is wrong at this moment? Each `Condition` lasts as one `Incident`.
     causes.py       Which of those faults hold commands up, and how? Each answer is a `Cause`.
+                    It asks `what_if.py`, and for narrow links `queueing.py`.
     holdups.py      Which causes were in force while this command waited? Each gets a `Share`.
     record.py       Asks the first two after each fault and twice a second, and the third after
                     each answer. It stores the answers as the `Effects` of incidents.

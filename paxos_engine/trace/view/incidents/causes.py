@@ -83,11 +83,11 @@ class Diagnosis:
         self._faults = [it for it in conditions if TRAITS[it.kind].is_fault]
         self._primary = primary
 
-    def causes(self, *, has_long_queues: bool) -> list[Cause]:
+    def causes(self, queue_seconds: float) -> list[Cause]:
         """Return each cause that blocks commands, and then each that delays them.
 
         Args:
-            has_long_queues: whether messages have lately waited for a link. A limit on the
+            queue_seconds: how long messages have lately waited for a link. A limit on the
                 bandwidth is no cause without that, since its effect depends on the load.
         """
         if not self._faults:
@@ -98,7 +98,7 @@ class Diagnosis:
             *self._full_logs(present),
             *self._cut_off_clients(present),
             *self._delays(present),
-            *(self._long_queues() if has_long_queues else ()),
+            *self._long_queues(queue_seconds),
         )
         return [cause for cause in found if cause.faults]  # a foreign header may allow no quorum
 
@@ -145,10 +145,10 @@ class Diagnosis:
             is_lossy = any(link.loss >= LOSSY for link in links)
             yield Cause(Mechanism.BAD_LINKS, faults, delay, is_erratic=is_lossy)
 
-    def _long_queues(self) -> Iterator[Cause]:
-        if self._view.fault_rules.bandwidth is not None:
+    def _long_queues(self, seconds: float) -> Iterator[Cause]:
+        if seconds and self._view.fault_rules.bandwidth is not None:
             faults = self._smallest_set(lambda world: world.fault_rules.bandwidth is not None)
-            yield Cause(Mechanism.LONG_QUEUES, faults, 0.0, is_erratic=True)
+            yield Cause(Mechanism.LONG_QUEUES, faults, seconds, is_erratic=True)
 
     def _smallest_set(self, effect: Callable[[WhatIf], bool]) -> tuple[Condition, ...]:
         """Return the faults that a present effect needs. The newest are left out first."""

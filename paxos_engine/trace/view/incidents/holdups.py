@@ -21,7 +21,7 @@ TAKEOVER_SECONDS: Final = 0.6
 """A lost primary alone explains so much of a wait. Other causes may share the rest."""
 
 MIN_SHARE: Final = 1 / 4
-"""A delay that accounts for less of a wait is not among its causes."""
+"""What accounts for less of a wait is not a part of its cause."""
 
 MAX_HOLDUPS: Final = 64
 """Older ones are dropped even if a command still waits. They have had their share by then."""
@@ -68,7 +68,7 @@ class Share(NamedTuple):
 
 
 class Holdups(NamedTuple):
-    """The recent holdups of a run, in the order in which they began."""
+    """The recent holdups of a run, in the order in which they were noticed."""
 
     recent: tuple[Holdup, ...] = ()
 
@@ -102,7 +102,9 @@ class Holdups(NamedTuple):
             if cause not in lasting:
                 faults = tuple(Fault(ids[condition], condition) for condition in cause.faults)
                 outage_id = ids[cause.outage] if cause.outage else None
-                holdup = Holdup(cause, faults, now, outage_id=outage_id)
+                # A queue shows only when a message has waited in it.
+                start = now - cause.delay if cause.mechanism is Mechanism.LONG_QUEUES else now
+                holdup = Holdup(cause, faults, start, outage_id=outage_id)
                 is_new_fault = faults[-1].incident_id >= first_new_id
                 counted.append(holdup if is_new_fault else _after(ended, holdup))
         spare = [it for it in counted if it.end < inf][: max(0, len(counted) - MAX_HOLDUPS)]
@@ -196,6 +198,8 @@ def _with_delays(blocked: Share, delays: Sequence[Holdup], now: float) -> list[S
     added = _needed_delays(delays, seconds, explained, now)
     if not added:
         return [blocked._replace(end=min(now, blocked.end + AFTERMATH_SECONDS))]
+    if blocked.holdups and blocked.end < now and explained < MIN_SHARE * seconds:
+        return [blocked, *_in_turn(added, blocked.end, now)]
     is_block_greater = explained >= seconds / 2
     holdups = (*blocked.holdups, *added) if is_block_greater else (*added, *blocked.holdups)
     return _in_turn(holdups, blocked.start, now)

@@ -29,6 +29,7 @@ from paxos_engine.trace.view.incidents.kinds import (
     IncidentKind,
 )
 from paxos_engine.trace.view.incidents.progress import SAMPLE_SECONDS, RecentProgress, is_standstill
+from paxos_engine.trace.view.incidents.queueing import LONG_QUEUE_SECONDS, Queueing
 from paxos_engine.trace.view.reachability import votes_needed
 from paxos_engine.trace.view.state import ClusterState
 
@@ -43,9 +44,6 @@ MAX_INCIDENTS: Final = 1_000
 
 MIN_SILENT_INSTANCES: Final = 12
 """A node that misses fewer in a row, without a known fault, may just be unlucky."""
-
-LONG_QUEUE_SECONDS: Final = 0.1
-"""A command crosses several links, so such queues add up to a wait that is told."""
 
 MIN_CREDITED_WAIT: Final = 0.05
 """Shorter waits are never told, and most commands of a load have one."""
@@ -84,7 +82,7 @@ class IncidentRecord:
         self.latest_entry: ev.Entry | None = None
         self._incidents: dict[int, Incident] = {}  # by id
         self._current: dict[Condition, int] = {}  # oldest first
-        self._long_queues_until = 0.0
+        self._queueing = Queueing()
         self._crash_seqs: dict[str, int] = {}  # a client's earlier commands wait no longer
 
     def copy(self) -> IncidentRecord:
@@ -166,14 +164,13 @@ class IncidentRecord:
     def note_delay(self, entry: ev.Entry, event: ev.Delayed | ev.Lost, view: ClusterState) -> None:
         """Note whether a message has waited long for a narrow link, or found its queue full."""
         if isinstance(event, ev.Lost):
-            is_long = event.reason == ev.QUEUE_FULL
+            seconds = LONG_QUEUE_SECONDS if event.reason == ev.QUEUE_FULL else 0.0
         else:
-            is_long = event.by == ev.QUEUED and event.seconds >= LONG_QUEUE_SECONDS
-        if is_long:
-            was_long = entry.t < self._long_queues_until
-            self._long_queues_until = entry.t + AFTERMATH_SECONDS
-            if not was_long:
-                self._review(entry, view)
+            seconds = event.seconds if event.by == ev.QUEUED else 0.0
+        before = self._queueing.seconds_at(entry.t)
+        self._queueing = self._queueing.with_wait(seconds, entry.t)
+        if self._queueing.seconds_at(entry.t) != before:
+            self._review(entry, view)
 
     def _credit_wait(
         self, faults: Sequence[Fault], start: float, end: float, instance: int
@@ -253,7 +250,7 @@ class IncidentRecord:
         lasting = [it for it in self._current if it in conditions]
         oldest_first = list(dict.fromkeys([*lasting, *conditions]))
         diagnosis = Diagnosis(view, oldest_first, self.primary)
-        causes = diagnosis.causes(has_long_queues=entry.t < self._long_queues_until)
+        causes = diagnosis.causes(self._queueing.seconds_at(entry.t))
         conditions += [cause.outage for cause in causes if cause.outage]
         for condition in [it for it in self._current if it not in conditions]:
             key = self._current.pop(condition)
