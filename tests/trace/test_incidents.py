@@ -211,11 +211,11 @@ def test_a_limit_on_the_links_is_a_cause_only_if_messages_queue(evidence, effect
     assert told(run.entries) == [f"the links are limited to 2 Mbit/s{effect}"]
 
 
-def test_a_long_queue_leaves_nothing_for_a_slow_disk_to_explain() -> None:
+def test_a_slow_disk_gets_only_its_own_delay_of_a_wait_in_a_long_queue() -> None:
     run = led().plan(1, disk_delay=0.6, bandwidth={"bytes_per_second": 4_000}).command(2, 2)
     assert told(run.add(3.9, "A1", ev.Delayed("m", "L2", ev.QUEUED, 1.9)).entries) == [
         "the links are limited to 32 kbit/s: commands waited 2.0 s",
-        "every disk is slow",
+        "every disk is slow: commands waited 0.6 s",
     ]
 
 

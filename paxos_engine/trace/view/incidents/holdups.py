@@ -66,6 +66,14 @@ class Share(NamedTuple):
         """The duration."""
         return self.end - self.start
 
+    @property
+    def certain_end(self) -> float:
+        """Up to when its causes are sure to account for the wait, whatever comes to light later."""
+        causes = [holdup.cause for holdup in self.holdups]
+        if any(cause.is_erratic for cause in causes):
+            return self.end
+        return min(self.end, self.start + sum(cause.delay for cause in causes))
+
 
 class Holdups(NamedTuple):
     """The recent holdups of a run, in the order in which they were noticed."""

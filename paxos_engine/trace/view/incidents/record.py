@@ -154,7 +154,8 @@ class IncidentRecord:
             return
         outage_starts: dict[int, float] = {}
         for share in self.holdups.shares(since, now, client):
-            self._credit_wait(share.faults, share.start, share.end, instance)
+            end = share.end if instance else share.certain_end  # a credit is never taken back
+            self._credit_wait(share.faults, share.start, end, instance)
             outage_ids = {it.outage_id for it in share.holdups if it.outage_id is not None}
             for key in outage_ids & self._incidents.keys():
                 start = outage_starts.setdefault(key, share.start)  # it outlasts a change of cause
