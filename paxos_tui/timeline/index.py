@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Iterator
+from functools import partial
 from typing import Final, NamedTuple
 
 from paxos_engine import (
@@ -221,7 +222,7 @@ class RecordedIndex(TraceIndex):
         self._reader = source.read(source.start)
         self._ended = False
         self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
-        self._checker = RecordingChecker(source.header, self._reread)
+        self._checker = RecordingChecker(source.header, partial(_reread, source))
         self._slip_at_end: Slip | None = None  # more lines may still repair it
         super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
         self._check(source.start.entry)
@@ -265,10 +266,6 @@ class RecordedIndex(TraceIndex):
         """Return the nearest position up to `line` from which the source can be read."""
         found = self._places.before(line)
         return found[1] if found else self._source.start
-
-    def _reread(self) -> Iterator[Entry]:
-        reader = self._source.read(self._source.start)
-        return iter(lambda: next(reader, None), None)
 
     def _follow(self, reader: EntryReader, *, is_at_end: bool) -> None:
         """Take note of the lines that `reader` has left out."""
@@ -401,3 +398,9 @@ class LiveIndex(TraceIndex):
             self.violation = found
             self.explanation = self._cluster.explanation or explain(found, ())
             self.violation_lines[found.rule] = max(found.evidence, default=self.place.entry.seq) + 1
+
+
+def _reread(source: Source) -> Iterator[Entry]:
+    """Return a run from its start. A method would put the index into a reference cycle."""
+    reader = source.read(source.start)
+    return iter(lambda: next(reader, None), None)
