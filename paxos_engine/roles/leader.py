@@ -368,7 +368,7 @@ class PaxosLeader(Role):
             self._propose_more(now, effects)
             self._watch_for_gaps(now, effects)
             if self._heartbeats.owes_announcement and self.may_say_that_it_leads(now):
-                self._send_heartbeat(now, effects)  # at once, before a follower claims
+                self._broadcast_heartbeat(now, effects)  # at once, before a follower claims
         else:
             self.learner.check_lag(now)
         if applied := self.learner.apply(effects):
@@ -555,6 +555,11 @@ class PaxosLeader(Role):
             self._request_handler.on_primary(reply.number.leader, reply.number, effects)
 
     def _send_heartbeat(self, now: float, effects: Effects) -> None:
+        """Send a regular heartbeat. Only such a one ends the count of a `QuorumProbe`."""
+        self._probe.on_heartbeat_sent()
+        self._broadcast_heartbeat(now, effects)
+
+    def _broadcast_heartbeat(self, now: float, effects: Effects) -> None:
         """Send a heartbeat to the acceptors, and to the peers only while a quorum responds.
 
         A primary that can send but not receive must stop announcing itself, or its heartbeats would
@@ -566,7 +571,6 @@ class PaxosLeader(Role):
         leads = self.may_say_that_it_leads(now)
         heartbeat = Heartbeat(self.number, self.log.chosen_up_to, compacted, leads)
         effects.send_all(self.quorums.acceptors, heartbeat)
-        self._probe.on_heartbeat_sent()
         self.election.failure_detector.on_own_heartbeat()
         if leads:
             effects.send_all(self.peers, heartbeat)
