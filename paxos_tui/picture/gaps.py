@@ -105,8 +105,9 @@ def _no_gaps(view: ClusterView, key: str) -> list[Part]:
 def _count(view: ClusterView) -> str:
     more = "+" if view.skipped else ""
     open_count = len(view.open_gaps) + view.unlisted_gap_count
-    filled = view.count_filled_gaps(PROPOSED)
-    counts = {"open": open_count, "filled": filled, "caught up": view.filled_gap_count - filled}
+    counts = {"open": open_count, "filled": view.count_filled_gaps(PROPOSED)}
+    if not counts["filled"]:  # 80 columns have no room for both
+        counts["caught up"] = view.filled_gap_count
     return "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
 
 
