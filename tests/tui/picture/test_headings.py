@@ -16,10 +16,13 @@ from tests.work_budget import one_in
 IN_TEXT = "…↑↓━▁▂▃▄▅▆▇█"
 """Characters used in text: the ellipsis, the names of keys, and progress and latency bars."""
 
+LISTS = [name for name in SIDE if name != "nodes"]
+"""The nodes' panes have no columns. They are on the screen at the size of these tests."""
+
 
 async def test_every_heading_and_every_figure_has_a_meaning() -> None:
     async with open_trace("two_primaries", size=(160, 48)) as console:
-        for name in SIDE:
+        for name in LISTS:
             table = console.pane(name).show(console.view)
             assert {part.text.strip() for part in table.heading(200)} <= {*HEADINGS[name]}, name
         figures = {row[:24].partition(",")[0].strip() for row in console.rows("clients")}
@@ -47,9 +50,9 @@ async def test_every_sign_has_a_meaning(trace: str) -> None:
     everywhere |= {mark.text for mark in mark_signs(GLYPHS).values()}  # the help explains the chart
     everywhere.add(GLYPHS.flying_left)  # the legend has its mirror image
     async with open_trace(trace, size=(160, 48)) as console:
-        explained = everywhere | {*HEADINGS["hearts"]["beats"]}  # that pane is open at this size
+        explained = everywhere | {*HEADINGS["hearts"]["beats"], *"".join(HEADINGS["nodes"])}
         assert {sign for sign in console.screen() if not sign.isascii()} <= explained
-        for name in SIDE:
+        for name in LISTS:
             meanings = "".join(HEADINGS[name].values())
             drawn = {sign for row in console.rows(name) for sign in row if not sign.isascii()}
             assert drawn <= everywhere | {*meanings}, name

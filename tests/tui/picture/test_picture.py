@@ -189,7 +189,7 @@ def test_only_the_table_of_all_nodes_has_a_row_for_each_of_two_chosen_values() -
     every = Instances("instances")
     one = NodeTable("node")
     every.load(view_after("S04", wrong=True))
-    one.view = every.view
+    one.load(every.view)
     assert [every.instance_of_row(row) for row in range(every.row_count())][:2] == [3, 3]
     assert every.row(0, 80) != every.row(1, 80)
     assert [one.instance_of_row(row) for row in range(one.row_count())] == [3, 2, 1]
