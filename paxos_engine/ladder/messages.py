@@ -171,8 +171,14 @@ class MessageRows:
                 nodes.update(self._table.header.leaders)
         return not self._table.open.overtaken(row, nodes, message, message.t)
 
+    def _start_row(self, message: RowMessage) -> Row:
+        """Begin a row. A variant's shrunk run may have no values but its clients' sessions."""
+        header = self._table.header
+        names_sessions = header is not None and bool(header.variant_file)
+        return start_row(message, self._table.fault_state, names_sessions=names_sessions)
+
     def _begin_round(self, message: RowMessage, cause: str, *, again: bool) -> Row:
-        new_row = start_row(message, self._table.fault_state)
+        new_row = self._start_row(message)
         commands = requested_keys(message.body)
         is_retry = bool(commands) and self._clients.record_request(message.sender, commands)
         new_row.again = again or is_retry
@@ -258,7 +264,7 @@ class MessageRows:
             or entry.t > row.t + MAX_MESSAGE_GAP
             or self._is_late(row.seq, message, entry.t)
         ):
-            new_row = start_row(message, self._table.fault_state)
+            new_row = self._start_row(message)
             new_row.what = "arrival"
             new_row.t = entry.t
             new_row.sent = sent.seq

@@ -147,14 +147,16 @@ def _is_counted(row: Row, message: RowMessage) -> bool:
     return is_whole and row.number is not None and message.to == row.number.leader
 
 
-def start_row(message: RowMessage, fault_state: FaultState) -> Row:
-    """Create the row for a round that starts with `message`."""
+def start_row(message: RowMessage, fault_state: FaultState, *, names_sessions: bool = False) -> Row:
+    """Create the row for a round that starts with `message`. It may say whose session it opens."""
     body = message.body
     row = Row(message.seq, message.t, ROW_KINDS[type(body)], fault_state, message.sender)
     row.number = getattr(body, "number", None)
     row.kind = row.what
     row.instances = instances_of(body)
     match body:
+        case msg.Accept(value=Command(opens_session=True) as command) if names_sessions:
+            row.subject = f"session of {command.client}"
         case msg.Accept(value=value) | msg.Request(command=value):
             row.subject = words(value)
         case msg.Reply(result=result):

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import FaultState, Row, RowMessage
+from paxos_engine.roles.events import Sent
 from paxos_engine.roles.messages import Accept
-from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.roles.values import NOOP, Command, ProposalNumber
+from tests.ladder.reading import label_text, ladder_of, trace
 
 ACCEPT = Accept(ProposalNumber(1, 1), 1, NOOP, 0)
 
@@ -57,3 +60,15 @@ def test_the_tries_of_a_full_row_are_a_lower_bound() -> None:
     assert "3 tries" in [part.text for part in row_label(row)]
     row.messages = [message] * MAX_MESSAGES_PER_ROW
     assert "200+ tries" in [part.text for part in row_label(row)]
+
+
+def test_the_sessions_of_a_variants_counterexample_have_different_labels() -> None:
+    def accept(rank):
+        session = Command(f"C{rank}", 0, "open session")
+        return f"L{rank}", Sent(f"m{rank}", "A1", Accept(ProposalNumber(1, rank), 1, session, 0), 0)
+
+    header, *others = trace(accept(1), accept(2))
+    header = replace(header, event=replace(header.event, variant_file="variant.py"))
+    first, second = map(label_text, ladder_of([header, *others]).rows)
+    assert first.startswith("accept #1 session of C1")
+    assert second.startswith("accept #1 session of C2")
