@@ -124,7 +124,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
         assert b"48;2;10;27;44" in terminal.raw, "the theme is the person's own"
         assert not re.search(rb"\x1b\[[<>=][\d;]*u", terminal.raw), "no kitty keyboard protocol"
         terminal.resize(160, 48)
-        terminal.expect("[node]")
+        terminal.expect("[all nodes]")
         terminal.resize(40, 10)
         terminal.expect("paxos-tui needs 60x16.")
         terminal.resize(100, 30)
@@ -192,7 +192,7 @@ def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_pat
         (tmp_path / "output").open("wb") as output,
         Terminal(PROGRAM, size=(160, 48), output=output) as terminal,
     ):
-        terminal.expect(" is primary.", "[node]")  # only the wide layout has this tab
+        terminal.expect(" is primary.", "[all nodes]")  # only the wide layout has this tab
         terminal.type("scaf\udce9 au lait\r\x1b[99999999u")
         terminal.expect("caf\ufffd au lait")
         terminal.resize(40, 10)

@@ -113,6 +113,8 @@ async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text()
     async with open_run("fresh") as console:
         last = console.app.timeline.cursor.count
         for name in ViewSpec().panes:
+            if name == "nodes":  # at this width, their tab shows the list of one node
+                continue
             assert console.app.main.active == name
             await console.press("end")
             assert console.position == last, name
