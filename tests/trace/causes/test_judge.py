@@ -40,12 +40,12 @@ def test_causes_survive_a_run_without_them(seed: int) -> None:
     [
         ("L1 L2 down", "outage", True),
         ("L1 down", "outage", False),
-        ("L1 L2 down and every disk slow", "outage", False),
-        ("the network jittery", "wait", False),
+        ("L1 L2 A1 down", "outage", False),
+        ("A1 down", "wait", False),
     ],
 )
 def test_the_judge_refuses_too_few_faults_and_too_many(text, effect, is_true) -> None:
-    _, faults = draw(4)
+    _, faults = draw(8)  # A1, L2 and L1 fail in this order
     claim = Claim(named(text, faults), effect)
     assert claim.cause
-    assert holds(4, claim) == is_true
+    assert holds(8, claim) == is_true

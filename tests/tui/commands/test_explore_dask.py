@@ -150,7 +150,11 @@ class Mine(RIGHT.leader_protocol):
             return Command("C1", 99, "invented")
         return super().value_to_propose(own)
 
-RULES = replace(RIGHT, leader_protocol=Mine)
+class OwnClient(RIGHT.client):  # rules out the chains of takeovers, which need no workers
+    def tick(self, now):
+        return super().tick(now)
+
+RULES = replace(RIGHT, leader_protocol=Mine, client=OwnClient)
 """
 
 

@@ -9,7 +9,7 @@ from math import inf
 
 import pytest
 
-from paxos_engine import ClusterView
+from paxos_engine import NOOP, ClusterView
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept, Accepts
 from paxos_engine.why.stretch import explain_stretch
@@ -151,7 +151,11 @@ def check_record(truth: Truth, view: ClusterView, texts: list[str]) -> None:
     for t, has_quorum in truth.run.quorums:
         assert has_quorum != any(it.start <= t < (it.end or inf) for it in outages), t
     for outage in outages:
-        if outage.longest_wait and outage.first <= view.highest_instance:
+        if not outage.longest_wait or outage.first > view.highest_instance:
+            continue
+        if all(view.chosen_value(at) == NOOP for at in outage.instances):  # its row tells the gap
+            assert outage.kind in str(explain_stretch(view, outage.first, outage.last).to_plain())
+        else:
             assert any(re.search(outage.kind.replace("no", "(no|for a)"), text) for text in texts)
     for incident in view.incidents:
         if incident not in outages and incident.kind != "takeover":
