@@ -9,6 +9,8 @@ from __future__ import annotations
 import hashlib
 import sys
 from dataclasses import fields
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import module_from_spec
 from pathlib import Path
 from types import ModuleType
 
@@ -52,7 +54,7 @@ def _run_module(path: Path, source: bytes) -> ModuleType:
         return sys.modules[name]
     if str(path.parent) not in sys.path:
         sys.path.append(str(path.parent))  # last, so that its neighbours hide no other module
-    module = ModuleType(name)
+    module = module_from_spec(ModuleSpec(name, SourceFileLoader(name, str(path))))
     module.__file__ = str(path)
     sys.modules[name] = module
     try:
