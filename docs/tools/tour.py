@@ -18,7 +18,7 @@ KEY_NAMES: Final = {"↓": "down", "Enter": "enter", "Escape": "escape", "End": 
 
 SECONDS_PER_KEY: Final = 0.4
 
-TURN_SECONDS: Final = 0.009
+TURN_SECONDS: Final = 0.005
 """A round of turns on the virtual clock, so that a command waits as long as in a real console."""
 
 

@@ -18,8 +18,8 @@ from tests.virtual_time import VirtualTime
 PAGE = (DOCS / "tour.md").read_text(encoding="utf-8")
 PICTURE = re.compile(r"!\[.+\]\(pictures/(.+)\.svg\)")
 
-MIN_WAIT_MS = 15
-"""Under `w`, the strip of a real console shows about 20 ms."""
+MIN_WAIT_MS = 8
+"""Under `w`, the strip of a real console shows about 10 ms."""
 
 
 def quoted(text: str) -> list[str]:
