@@ -198,7 +198,7 @@ class Assembly:
 
     def _abandon_commands(self, now: float) -> Effects:
         self._end_submissions()
-        return self.give_up(now)
+        return self.running[CLIENT].node.call(GIVE_UP, now)
 
     def _after_leader_turn(self, name: str) -> None:
         self.new_disks.after_turn(name)
@@ -210,9 +210,14 @@ class Assembly:
         assert isinstance(node.role, PaxosClient)
         return self.submissions.flush(node.role.last_sequence, node.call, now)
 
-    def give_up(self, now: float) -> Effects:
-        """Give up every unanswered command; only the client's loop may call this."""
-        self.submissions.give_up()
+    def give_up(self) -> None:
+        """Give up every command that is unanswered now, in the client's next turn."""
+        self.submissions.request_give_up()
+        self.running[CLIENT].post(self._give_up_requested)
+
+    def _give_up_requested(self, now: float) -> Effects:
+        if not self.submissions.give_up():
+            return Effects()
         return self.running[CLIENT].node.call(GIVE_UP, now)
 
     def call_leaders(self, call: Call) -> None:

@@ -17,7 +17,6 @@ from paxos_engine.runtime.assembly import Assembly
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.node import RunningNode
-from paxos_engine.runtime.submissions import CLIENT
 from paxos_engine.runtime.subscription import (
     ChosenCommand,
     FromInstance,
@@ -327,7 +326,7 @@ class Cluster:
 
     def give_up(self) -> None:
         """Stop waiting for every unanswered command: they end with `OutcomeUnknown`."""
-        self._parts.running[CLIENT].post(self._parts.give_up)
+        self._parts.give_up()
 
     # --- watching ------------------------------------------------------------------------
 

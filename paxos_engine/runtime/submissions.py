@@ -83,7 +83,8 @@ class Submissions:
         self._queued: deque[tuple[str | bytes, OutcomeCallback]] = deque()  # not yet flushed
         self._callbacks: dict[int, OutcomeCallback] = {}  # by sequence number
         self._lock = threading.Lock()
-        self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `end`
+        self._refusal: Callable[[], OutcomeUnknown] | None = None  # set by `close`
+        self._give_up_count: int | None = None  # of the oldest queued; None without a request
 
     @property
     def unanswered(self) -> int:
@@ -123,6 +124,8 @@ class Submissions:
             now: the time of this turn.
         """
         with self._lock:
+            if self._give_up_count is not None:
+                return Effects()  # the client would give up these values too
             count = min(len(self._queued), MAX_PER_TURN)
             batch = [self._queued.popleft() for _ in range(count)]
             more = len(self._queued)
@@ -143,14 +146,28 @@ class Submissions:
         self._waiting_reported = count > 0
         self._publish(Waiting(CLIENT, count, reason if count else ""))
 
-    def give_up(self) -> None:
-        """Complete every queued command with `NotSent`.
+    def request_give_up(self) -> None:
+        """Mark the commands submitted so far for `give_up`. Later ones wait until it has run."""
+        with self._lock:
+            self._give_up_count = len(self._queued)
 
-        Only the client's loop may call this. The caller must also make the client role give up the
-        commands already passed to it.
+    def give_up(self) -> bool:
+        """Complete the marked commands with `NotSent`; return False if there was no request.
+
+        Only the client's loop may call this. After a request, the caller must also make the client
+        role give up the commands already passed to it.
         """
-        for callback in self._drain_queued():
+        with self._lock:
+            if self._give_up_count is None:
+                return False  # an earlier call has served this request too
+            marked = [self._queued.popleft() for _ in range(self._give_up_count)]
+            self._give_up_count = None
+            has_later = bool(self._queued)
+        if has_later:
+            self._wake()
+        for _, callback in marked:
             deliver_outcome(callback, NotSent("given up before it was asked for"))
+        return True
 
     def on_answered(self, event: Answered) -> None:
         """Deliver a command's outcome to its callback."""
@@ -184,6 +201,7 @@ class Submissions:
         with self._lock:
             waiting = [callback for _, callback in self._queued]
             self._queued.clear()
+            self._give_up_count = None
         return waiting
 
 

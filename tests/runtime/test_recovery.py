@@ -290,6 +290,19 @@ def test_an_abandoned_command_ends_as_outcome_unknown(durable: Cluster) -> None:
         future.result(WAIT_TIMEOUT)
 
 
+@pytest.mark.parametrize("earlier_count", [0, 1, 2])
+def test_giving_up_spares_a_command_that_is_submitted_right_afterwards(
+    durable: Cluster, earlier_count: int
+) -> None:
+    earlier = []
+    durable.give_up()
+    for _ in range(earlier_count):
+        earlier.append(durable.submit("earlier"))
+        durable.give_up()
+    assert durable.submit("incr n").result(WAIT_TIMEOUT).result == "1"
+    assert all(isinstance(future.exception(0), OutcomeUnknown) for future in earlier)
+
+
 def test_all_nodes_compact_and_a_late_leader_gets_the_snapshot(
     tmp_path: Path,
 ) -> None:

@@ -188,7 +188,8 @@ def test_giving_up_includes_submissions_still_queued() -> None:
     seen = [harness.submissions.submit(str(n)) for n in range(3)]
     harness.ask()
     not_seen = [harness.submissions.submit(str(n)) for n in range(MAX_PER_TURN + 1)]
-    harness.submissions.give_up()
+    harness.submissions.request_give_up()
+    assert harness.submissions.give_up()
     for event in harness.client.give_up(2.0).events:
         assert isinstance(event, Answered)
         harness.submissions.on_answered(event)
