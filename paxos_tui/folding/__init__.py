@@ -11,14 +11,19 @@ filter, and the widget only paints.
     detail.py       Chooses the rows of a part that has room for more than one line.
     log.py          Lays all this out for an *anchor*, and puts opened folds in their places.
 
-There are three kinds of line, and each takes its words from one place:
+There are three kinds of line. Their words come from outside this folder:
 
     a row       `Row`            one event or broadcast. `ladder/labels.py` words it.
     a fold ≈    `Fold`           the rows between two others. Its figures are the difference of
                                  those rows' totals, and `picture/folds.py` words them.
     a line ▸    `IncidentFold`   a whole part. Its incident and that incident's effects come from
                                  the record. `incidents/summary.py` has their phrases, and
-                                 `picture/incident_lines.py` joins as many as fit.
+                                 `picture/incident_lines.py` shortens and joins them to fit.
+
+Take "A3 was down for 8.3 s, with A1 A2 down: no quorum, wait 8.1 s". The first clause is the
+incident. The rest is one of its `Effects`, whose `partners` are A1 and A2. `incident_lines.py` has
+cut "commands waited" to "wait". It also has the words that belong to no single incident, such as
+"meanwhile", "hides 2 commands" and "3 earlier incidents".
 
 Nothing in this folder decides a cause.
 
