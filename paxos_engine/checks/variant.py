@@ -11,7 +11,10 @@ applies there. The harms are:
 
 So a variant may learn early, share numbers or hide votes, as long as nothing comes of it.
 
+The header of a variant's trace names its file, so any checker of that trace judges it in this way.
+
 Memory: grows with the run, which is a short simulated one.
+
 """
 
 from __future__ import annotations

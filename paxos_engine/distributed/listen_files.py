@@ -2,6 +2,9 @@
 
 Behind NAT, a machine may not reach its own public address. The files are only hints for callers,
 because they may be old or copied from another machine. They never decide what a node binds.
+
+Only `up --listen` makes a node bind another address than its own. Every `Dialer` prefers the
+address in such a file while something listens on it, so a copied directory still works elsewhere.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Resolves host names in the background, so that a slow name server blocks no loop."""
+"""Resolves host names in the background, so that a slow name server blocks no loop.
+
+The dialers of a process share one lookup for each name.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Finds the warnings of `status`: what endangers a cluster, although it may still choose."""
+"""Finds the warnings of `status`: what endangers a cluster, although it may still choose.
+
+They come from the same reports as the advice. Leaders keep a few earlier state hashes, so that busy
+ones can be compared at the same instance. A node that does not answer may only be cut off from this
+machine, so the warnings and the advice first ask `unreachable_nodes.py` if others hear from it.
+"""
 
 from __future__ import annotations
 

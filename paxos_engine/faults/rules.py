@@ -1,4 +1,7 @@
-"""`FaultRules`: the faults of the network and the disks at one moment."""
+"""`FaultRules`: the faults of the network and the disks at one moment.
+
+Events carry the fault plan as a dict, which their readers parse into these rules.
+"""
 
 from __future__ import annotations
 

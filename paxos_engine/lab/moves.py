@@ -1,4 +1,7 @@
-"""Parses the lab's moves, and adapts them to a run whose message ids are different."""
+"""Parses the lab's moves, and adapts them to a run whose message ids are different.
+
+Any change to a branch renumbers its later messages, so they are matched by their content.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,9 @@
 The bound is generous. Any message in flight may arrive any number of times, any leader may try
 again, and an acceptor may report each vote that it holds or could still cast. So whatever lies
 outside the bound is impossible, but not everything inside it is possible.
+
+It covers one instance, and uses the leader's own rule. A wrong rule gets this proof only once it is
+in `MODELLED_RULES`, each of which is tested against random moves.
 """
 
 from __future__ import annotations

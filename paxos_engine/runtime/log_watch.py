@@ -1,4 +1,8 @@
-"""Checks at intervals that a node's next start would find everything that it has synced."""
+"""Checks at intervals that a node's next start would find everything that it has synced.
+
+A node that fails the check fails like any other, so recordings need no new input. Its process
+stays, since its memory may be the last copy.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Gives the UI thread priority by pausing the nodes while it handles a key or paints."""
+"""Gives the UI thread priority by pausing the nodes while it handles a key or paints.
+
+Without `--data-dir`, only one node has a turn at a time. Slow work, such as garbage collection,
+runs right after a key has been painted.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """The outgoing link of a host with a limited bandwidth, for both drivers.
 
 Its connections share the bandwidth equally, as under TCP, and each sends its datagrams in order.
+
+In the simulator, nodes with the same number share one. In a running cluster each node has its own,
+because processes cannot share one.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Paces the console's frames: how often they repaint, and when they wait for a key."""
+"""Paces the console's frames: how often they repaint, and when they wait for a key.
+
+The console submits commands after a frame is painted. Otherwise they would wait for that paint, and
+a larger terminal would show a slower cluster.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 A terminal sends its reports on the same line as the keys, possibly late and in pieces. They follow
 ECMA-48, so their end can be found without knowing what they mean.
+
+We find that end ourselves, because Textual turns unknown sequences into keys. The terminal, `serve`
+and the site share this parser.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
 """The index of a run: one pass over all events that saves checkpoints and milestones.
 
 The index runs ahead of the cursor, which seeks by replaying from the preceding checkpoint.
+
+Checkpoints lie evenly over the run, with one more before each fault, so the cost of a seek does not
+depend on the age of its target.
 """
 
 from __future__ import annotations

@@ -1,1 +1,4 @@
-"""Tells slips in the log of another program from violations of Paxos."""
+"""Tells slips in the log of another program from violations of Paxos.
+
+It finds lines that the checks would skip, and votes that were never counted.
+"""

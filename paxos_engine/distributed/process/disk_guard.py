@@ -1,4 +1,9 @@
-"""Keeps replaced disks out of the protocol: the roles assume that a lost disk never comes back."""
+"""Keeps replaced disks out of the protocol: the roles assume that a lost disk never comes back.
+
+Each datagram names the disks that its sender knows. The receiver stores them first, refuses a
+sender whose disk is superseded, and stops if its own is. `replace` stores a number above all that a
+quorum of acceptors knows, before it touches the log.
+"""
 
 from __future__ import annotations
 

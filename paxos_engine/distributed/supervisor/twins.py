@@ -1,6 +1,8 @@
 """Keeps `up` and `replace` from making a twin: a second copy of a node that runs elsewhere.
 
 A port that is in use does not prevent that, because any machine can bind it with `--listen`.
+
+So both commands first ask at the node's public address.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A primary proposes each command once and replies once. A follower redirects the client to the
 primary, or forwards the request if that did not help. It also holds the request in case it soon
 becomes primary.
+
+A client cannot know that a short command has a large reply, so such a reply is not repeated at
+once.
 """
 
 from __future__ import annotations

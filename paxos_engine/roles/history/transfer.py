@@ -1,4 +1,8 @@
-"""Snapshot transfer between leaders, in chunks that the receiver requests by offset."""
+"""Snapshot transfer between leaders, in chunks that the receiver requests by offset.
+
+The sender keeps the snapshot, and the log after it, while the peer asks. Under load, the next
+snapshot would otherwise interrupt every transfer.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""What an acceptor tells a pre-vote: which primary it heard last, and when."""
+"""What an acceptor tells a pre-vote: which primary it heard last, and when.
+
+Heartbeats that have waited in a queue are old news, so they are dated by their interval.
+"""
 
 from __future__ import annotations
 

@@ -4,6 +4,10 @@ A timeout cannot tell a full link from a lossy one, and on a full link every cop
 timeout more certain. So a timeout repeats everything only if the link must be idle by then.
 Otherwise a value is repeated once a later one has been answered, and a silent receiver gets one
 value as a probe (RACK-TLP, RFC 8985).
+
+`LossDetector` selects the accepts of a primary and the requests of a client. Followers forward only
+what a client sends, so they need no rule of their own. `PageTimer` (`transfer_time.py`) delays a
+second request for a page of a promise, a log or a snapshot by the time that the last pages took.
 """
 
 from __future__ import annotations

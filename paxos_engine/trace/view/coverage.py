@@ -1,4 +1,9 @@
-"""Which instances of a whole run are chosen, and which of them each node lacks."""
+"""Which instances of a whole run are chosen, and which of them each node lacks.
+
+The instance table counts its stretches from these bitmaps, and `misses.py` gives each miss to at
+most one incident. The bitmaps and the incidents are part of the view, so they follow the cursor,
+and outlive the view's cells.
+"""
 
 from __future__ import annotations
 
