@@ -109,6 +109,7 @@ COMPARISONS: Final = [
         for row in ("ours", "ours, bare")
         for metric in latency_metrics(case, row)
     ),
+    *((it, syncobj.PLAIN) for it in latency_metrics(latency.FIVE_VOTERS, compared.UNCHECKED)),
     *((metric, etcd.NAME) for metric in latency_metrics(latency.DURABLE)),
     *IN_PROCESS,
     *(

@@ -16,7 +16,7 @@ FIVE_VOTERS: Final = Case(1)
 THREE_VOTERS: Final = Case(1, acceptors=3)
 DURABLE: Final = Case(1, acceptors=3, durable=True)
 HEADLINE: Final = {
-    FIVE_VOTERS: ("floor", "ours", BASELINE, "ours, bare", syncobj.PLAIN),
+    FIVE_VOTERS: ("floor", "ours", BASELINE, compared.UNCHECKED, "ours, bare", syncobj.PLAIN),
     THREE_VOTERS: ("ours", "ours, bare", syncobj.PROCESSES),
     DURABLE: ("ours", etcd.NAME),
 }
@@ -24,7 +24,7 @@ HEADLINE: Final = {
 
 TAIL_NOTE: Final = (
     "p99: the safety checker works in batches, and a command that meets one waits for it."
-    " `--trace counters` avoids that by checking nothing, as in the bare rows."
+    " `--trace counters` avoids that by checking nothing."
 )
 
 

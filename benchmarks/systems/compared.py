@@ -21,6 +21,9 @@ ADVISED_BATCH: Final = 32
 CHECKED_BATCHING: Final = f"ours, --batch {ADVISED_BATCH}"
 """The row with all checks and the batch that the manual advises."""
 
+UNCHECKED: Final = "ours, --trace counters"
+"""The row that differs from the default only in that it records and checks nothing."""
+
 BARE: Final = {"trace_level": TraceLevel.COUNTERS, "threads": "one"}
 """Options that match the references: no trace, no safety checks, and one thread."""
 
@@ -36,6 +39,7 @@ REFERENCES: Final = (
 NOTES: Final = {
     "ours": "ours: the default settings, with a full trace and all safety checks",
     CHECKED_BATCHING: f"--batch {ADVISED_BATCH}: otherwise the default settings, with all checks",
+    UNCHECKED: "--trace counters: no trace and no checks, otherwise the default settings",
     "ours, bare": "bare: no trace, no checks, and one thread for all nodes",
     "ours, waiting": "waiting: another thread waits for each result, then submits the next command",
     "ours, bare, thrifty": "thrifty: accepts go to a quorum of acceptors first",
@@ -84,6 +88,7 @@ def _our_tasks(case: Case, scale: Scale) -> dict[str, Sampler]:
         }
     thrifty = {**BARE, "thrifty": True}
     return tasks | {
+        UNCHECKED: load({"trace_level": TraceLevel.COUNTERS}),
         "ours, waiting": partial(ours.wait_for_each, scale.seconds, scale.warm_up, setup({})),
         "ours, bare, thrifty": load(thrifty),
         "ours, bare, thrifty, distinguished": load({**thrifty, "distinguished": True}),
