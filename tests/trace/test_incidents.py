@@ -8,21 +8,11 @@ from msgspec.structs import replace
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from paxos_engine.trace.view.incidents import record
-from paxos_engine.trace.view.incidents.headlines import headlines
 from paxos_engine.trace.view.incidents.summary import tell
 from tests.ladder.reading import ladder_of
+from tests.trace.incident_runs import down, led, told
 from tests.tui.activity_runs import RunBuilder, failover
 from tests.tui.folding.stretches import outage_run, view_of
-
-
-def told(entries, **header) -> list[str]:
-    first, *others = entries
-    view = view_of([replace(first, event=replace(first.event, **header)), *others])
-    return [tell(it) for it in headlines(view.incidents)]
-
-
-def led() -> RunBuilder:
-    return RunBuilder().leads(0.1, "L2")
 
 
 def test_a_takeover_and_its_wait_follow_only_from_the_fault_that_caused_them() -> None:
@@ -80,12 +70,6 @@ def test_the_log_draws_the_same_side_as_cut_off() -> None:
 def test_a_takeover_without_a_cause_is_blamed_on_nothing() -> None:
     run = led().add(1, "A1", ev.Failed()).leads(1.5, "L1")
     assert told(run.entries) == ["A1 is down", "L2 lost the lead: L1 took over"]
-
-
-def down(run: RunBuilder, *spans) -> RunBuilder:
-    for node, start, end in spans:
-        run.add(start, node, ev.Failed()).add(end, node, ev.Recovered())
-    return run
 
 
 def test_a_later_fault_that_changes_nothing_is_no_cause() -> None:

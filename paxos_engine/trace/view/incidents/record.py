@@ -273,8 +273,7 @@ class IncidentRecord:
         return is_brief and incident.traits.repair is not None and any(successors)
 
     def _discard(self, fault: Fault) -> None:
-        del self._incidents[fault.incident_id]
-        self.version += 1
+        del self._incidents[fault.incident_id]  # its successor changes the version
         self.holdups = self.holdups.without(fault)
         for outage in self.current:
             causes = tuple(cause for cause in outage.causes if fault.condition not in cause)
