@@ -44,9 +44,14 @@ class Holdup(NamedTuple):
     outage_id: int | None = None  # the incident of the outage that it is
     is_sequel: bool = False  # it took the place of another block, though no fault began
 
+    @property
+    def felt_until(self) -> float:
+        """The end of a delay's effect: what has begun to wait by its own end waits in full."""
+        return self.end + self.cause.delay
+
     def has_counted(self, now: float) -> bool:
         """Return whether it is, by `now`, more than a step in the repair of several faults."""
-        return not self.is_sequel or min(self.end, now) - self.start >= PASSING_SECONDS
+        return not self.is_sequel or now - self.start >= PASSING_SECONDS
 
 
 class Share(NamedTuple):
@@ -115,12 +120,11 @@ class Holdups(NamedTuple):
                 holdup = Holdup(cause, faults, start, outage_id=outage_id)
                 is_new_fault = faults[-1].incident_id >= first_new_id
                 counted.append(holdup if is_new_fault else _after(ended, holdup))
-        spare = [it for it in counted if it.end < inf][: max(0, len(counted) - MAX_HOLDUPS)]
-        return Holdups(tuple(it for it in counted if it not in spare))
+        return _bounded(counted)
 
     def including(self, holdup: Holdup) -> Holdups:
         """Return the holdups with one that was noticed only after its end."""
-        return Holdups(tuple(sorted((*self.recent, holdup), key=lambda it: it.start)))
+        return _bounded(sorted((*self.recent, holdup), key=lambda it: it.start))
 
     def since(self, t: float) -> Holdups:
         """Return the holdups without those that ended before `t`."""
@@ -159,12 +163,18 @@ class Holdups(NamedTuple):
             for holdup in self.recent
             if holdup.end >= since and holdup.cause.client in ("", client)
         ]
-        delays = [it for it in during if not it.cause.blocks]
         blocks = _blocked_parts((it for it in during if it.cause.blocks), since, now)
         last = blocks.pop() if blocks else Share((), since, now)
+        delays = [it for it in during if not it.cause.blocks and it.felt_until >= last.start]
         shares = [*blocks, *(it for it in _with_delays(last, delays, now) if it.holdups)]
         assert all(one.end <= other.start for one, other in pairwise(shares)), "one cause at a time"
         return shares
+
+
+def _bounded(holdups: Sequence[Holdup]) -> Holdups:
+    """Return the holdups, without the oldest that are over if there are too many."""
+    spare = [it for it in holdups if it.end < inf][: max(0, len(holdups) - MAX_HOLDUPS)]
+    return Holdups(tuple(it for it in holdups if it not in spare))
 
 
 def _after(ended_blocks: Sequence[Holdup], holdup: Holdup) -> Holdup:
@@ -206,7 +216,7 @@ def _with_delays(blocked: Share, delays: Sequence[Holdup], now: float) -> list[S
     added = _needed_delays(delays, seconds, explained, now)
     if not added:
         return [blocked._replace(end=min(now, blocked.end + AFTERMATH_SECONDS))]
-    if blocked.holdups and blocked.end < now and explained < MIN_SHARE * seconds:
+    if blocked.end < now and explained < MIN_SHARE * seconds:
         return [blocked, *_in_turn(added, blocked.end, now)]
     is_block_greater = explained >= seconds / 2
     holdups = (*blocked.holdups, *added) if is_block_greater else (*added, *blocked.holdups)
@@ -220,7 +230,8 @@ def _in_turn(holdups: Sequence[Holdup], start: float, end: float) -> list[Share]
     if not over:
         return [Share(tuple(holdups), start, end)]
     lasting = tuple(holdup for holdup in holdups if holdup.end >= last_start)
-    return [*_in_turn(over, start, last_start), Share(lasting, last_start, end)]
+    turn = max(start, last_start)  # the time before `start` has gone to a block
+    return [*_in_turn(over, start, turn), Share(lasting, turn, end)]
 
 
 def _needed_delays(
@@ -230,8 +241,8 @@ def _needed_delays(
     unexplained_from = now - seconds + explained
 
     def added_by(holdup: Holdup) -> float:
-        end = holdup.end + holdup.cause.delay  # what has begun to wait by then waits in full
-        return min(holdup.cause.delay, min(end, now) - max(holdup.start, unexplained_from))
+        end = min(holdup.felt_until, now)
+        return min(holdup.cause.delay, end - max(holdup.start, unexplained_from))
 
     def is_explained() -> bool:
         return seconds < MIN_NOTABLE_WAIT or seconds - explained < MIN_SHARE * seconds
