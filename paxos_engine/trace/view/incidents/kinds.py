@@ -101,7 +101,8 @@ def _disk_label(fault: Condition, view: Topology) -> str:
     rules = view.fault_rules
     if rules.disk_delay:
         return "DISKS SLOW"
-    return f"DISK OF {_few_names(tuple(rules.disk_delays))} SLOW"
+    slow = tuple(name for name, seconds in rules.disk_delays.items() if seconds)
+    return f"DISK OF {_few_names(slow)} SLOW"
 
 
 def _with_fast_disks(rules: FaultRules, fault: Condition) -> FaultRules:
