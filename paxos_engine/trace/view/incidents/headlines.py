@@ -81,6 +81,7 @@ def _joined(earlier: Incident, later: Incident) -> Incident:
         end_seq=last_to_end.end_seq,
         end=last_to_end.end,
         last=last_to_end.last,
+        last_chosen=last_to_end.last_chosen,
         is_partial=earlier.is_partial or later.is_partial,
         effects=tuple(effects),
         lost_quorum=earlier.lost_quorum or later.lost_quorum,
