@@ -32,7 +32,7 @@ LEGEND: Final = {
     "differs": ("accepted", "this node has accepted another value; a wide column adds its number"),
     "unsynced": ("fault", "accepted, but not on disk yet: a power cut would lose it"),
     "proposed": ("accepted", "this leader has proposed a value"),
-    "gap": ("gap", "still open for this leader, although later instances are chosen"),
+    "gap": ("gap", "this leader lacks the instance, although a later one is in use"),
     "compacted": ("dim", "this acceptor's new disk calls the instance compacted, and has no vote"),
     "nothing": ("dim", "nothing yet; in the heartbeats, a missed one"),
     "beat": ("primary", "a heartbeat was sent or heard; a dot in its place was missed"),

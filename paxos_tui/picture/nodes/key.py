@@ -14,7 +14,7 @@ def key_lines(width: int, height: int, glyphs: Glyphs) -> list[PaneLine]:
         [Part(glyphs.accepted, "accepted"), Part(" has voted, under this number", "dim")],
         [Part(glyphs.proposed, "accepted"), Part(" has proposed it", "dim")],
         [Part(f"{SENT} sent  {RECEIVED} received  {glyphs.beat} heartbeat", "dim")],
-        [Part(glyphs.gap, "gap"), Part(" knows only later instances", "dim")],
+        [Part(glyphs.gap, "gap"), Part(" lacks it; a later one is in use", "dim")],
         [Part(glyphs.unsynced, "fault"), Part(" a power cut would take it", "dim")],
     ]
     lines = [PaneLine(clipped([Part("   "), *sign], width)) for sign in signs]
