@@ -102,6 +102,8 @@ def own_value(view: ClusterView, node: NodeView, run: Run) -> Value | None:
     cell = view.matrix.rows(node.name).get(run.last)
     if cell is None or run.last <= max(node.compacted, node.snapshot):
         return None
+    if run.holding is Holding.NOTHING:  # the cell may be a proposal that its leader has given up
+        return None
     return cell.value if _holding(node, cell.state, cell.number) is run.holding else None
 
 
@@ -134,7 +136,7 @@ def _leader_runs(view: ClusterView, node: NodeView) -> list[Run]:
     if node.rolled_back_to is not None:
         known = node.rolled_back_to
     # What has come with a snapshot has no cells, and is as durable as that snapshot.
-    durable = min(known, node.synced_applied) if node.installed_mark > node.synced else known
+    durable = node.synced_applied if node.installed_mark > node.synced else known
     runs = [Run(1, durable, Holding.CHOSEN)] if durable else []
     stored = _stored_runs(view, node, durable + 1, Holding.CHOSEN, at_least_to=known)
     for run in split(stored, [known + 1]):
@@ -247,9 +249,7 @@ def _join_equal(runs: Iterable[Run]) -> list[Run]:
 
 
 def _are_alike(one: Run, other: Run) -> bool:
-    if one.holding is not other.holding or not (one.is_uniform and other.is_uniform):
-        return False
-    return one.part(1, 1) == other.part(1, 1)
+    return one.is_uniform and other.is_uniform and one.part(1, 1) == other.part(1, 1)
 
 
 def _bounds(instances: Sequence[int]) -> list[int]:

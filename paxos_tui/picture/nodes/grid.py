@@ -38,10 +38,9 @@ def lay_out_panes(
         rows = [*_rows_of(leaders, columns), *_rows_of(acceptors, columns)]
         if len(rows) * min_height <= height:
             break
-    if len(rows) > height:
-        at = next((at for at, row in enumerate(rows) if selected in row), 0)
-        top = max(0, at - height + 1)
-        rows = rows[top : top + height]
+    at = next((at for at, row in enumerate(rows) if selected in row), 0)
+    top = max(0, at - height + 1)
+    rows = rows[top : top + height]
     pane_width = (width + GUTTER) // columns - GUTTER
     boxes = []
     y = 0

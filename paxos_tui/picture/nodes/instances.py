@@ -45,7 +45,7 @@ def fit_runs(runs: Sequence[Run], rows: int, contested: Iterable[int]) -> list[R
         if any(run.first <= instance <= run.last for run in held):
             with_own_line = split(fitted, [instance, instance + 1])
             fitted = with_own_line if len(with_own_line) <= rows else fitted
-    for instance in range(newest, max(1, newest - MAX_SINGLE_LINES), -1):
+    for instance in range(newest, newest - MAX_SINGLE_LINES, -1):
         if len(fitted) < rows and any(run.first < instance <= run.last for run in held):
             fitted = split(fitted, [instance])
     return fitted
@@ -65,7 +65,7 @@ def _joined(runs: Sequence[Run], rows: int) -> list[Run]:
             joined.append(run)
     # The numbers of the other lines show an acceptor's holes as well.
     if has_votes:
-        holes = [run for run in joined if run.holding is Holding.NOTHING][: max(0, excess)]
+        holes = [run for run in joined if run.holding is Holding.NOTHING][:excess]
         joined = [run for run in joined if run not in holes]
         excess -= len(holes)
     if excess <= 0:
@@ -109,7 +109,8 @@ def instance_lines(
     if not runs:
         nothing = "no votes" if node.role == "acceptor" else "knows of nothing chosen"
         is_known = not view.is_incomplete(view.highest_instance + 1) or node.standing == "wiped"
-        return [PaneLine([Part(f" {nothing if is_known else 'instances not seen'}", "dim")])]
+        text = nothing if is_known else "instances not seen"
+        return [PaneLine(clipped([Part(f" {text}", "dim")], width))]
     # The widest range that there can be, so that the columns stay while the lines change.
     names_width = min(2 * len(str(runs[-1].last)) + 2, width // 3)
     names_width = max(names_width, *(len(span_text(run.first, run.last)) for run in runs))
@@ -218,7 +219,7 @@ def _remarks(view: ClusterView, node: NodeView, run: Run, glyphs: Glyphs) -> lis
         _, needed = view.header.quorum
         votes = f"{run.votes} of {needed}"
         return [Part(f"{votes} votes", "accepted"), Part(votes, "accepted")]
-    if run.is_stale:
+    if run.is_stale and run.holding is not Holding.UNSEEN:
         return [Part("seen" if run.size > 1 else "last seen", "dim")]
     if run.lacking and run.holding is Holding.CHOSEN:
         return [Part(f"{run.lacking:,} open", "gap")]

@@ -22,6 +22,7 @@ from paxos_tui.picture.nodes.instances import fit_runs, instance_lines, span_tex
 from paxos_tui.picture.nodes.line import PaneLine, first_fitting, leader_paint, number_part, padded
 from paxos_tui.picture.nodes.messages import message_lines
 from paxos_tui.picture.parts import Glyphs, Part, clipped, width_of
+from paxos_tui.text import counted
 
 MIN_BEATS: Final = 3
 MAX_BEATS: Final = 10
@@ -155,9 +156,11 @@ class PanePainter:
             return [[]]
         if node.number is None or node.number == ZERO:
             text = " no promise" if node.number_seen else " promise not seen"
-            return [[] if is_leader else [Part(text, "dim")], []]
+            return [[Part(text, "dim")], []]
         number = [Part(" "), number_part(node.number)]
-        verb = " promised" if node.number_seen else " last seen"
+        if not node.number_seen:
+            return [[Part(" last seen"), *number], [*number, Part("?")]]
+        verb = " promised"
         if is_leader:
             verb = " primary" if node.is_primary and node.status != "up" else ""
         if not node.is_number_unsynced:
@@ -200,7 +203,8 @@ class PanePainter:
         if not (node.leads and view.tells_messages) or clock is None or view.header is None:
             return []
         since = clock.now - HEARD_INTERVALS * clock.interval
-        acceptors = view.header.acceptors
+        # A new disk answers too, but cannot vote.
+        acceptors = [acceptor.name for acceptor in view.acceptors if not acceptor.is_joining]
         heard = [name for name in acceptors if node.answered_at.get(name, since - 1) >= since]
         _, needed = view.header.quorum
         if view.skipped and len(node.heartbeats) <= HEARD_INTERVALS and len(heard) < needed:
@@ -209,7 +213,8 @@ class PanePainter:
         if len(heard) < needed:
             verdict = Part(f", but needs {needed}", "fault")
         names = " ".join(heard) or "no acceptor"
-        ways = [[Part(f" hears {text}"), verdict] for text in (names, f"{len(heard)} acceptors")]
+        texts = (names, counted(len(heard), "acceptor"), str(len(heard)))
+        ways = [[Part(f" hears {text}"), verdict] for text in texts]
         return [PaneLine(first_fitting(ways, width))]
 
     def _gap_line(self, node: NodeView, width: int) -> list[PaneLine]:
