@@ -30,7 +30,8 @@ TAIL_NOTE: Final = (
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     """Yield a table for each case."""
-    scale = replace(scale, seconds=scale.seconds / 2)  # still hundreds of replies per sample
+    if not scale.is_quick:
+        scale = replace(scale, seconds=3 * scale.seconds)  # a p99 needs about a thousand replies
     for case, rows in HEADLINE.items():
         samplers = compared.samplers(case, scale, None if scale.is_long else rows)
         results = interleave(samplers, scale.capped_rounds(2 if case.durable else 3), progress)
