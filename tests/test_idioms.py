@@ -11,10 +11,7 @@ import pytest
 from tests.layers import ROOT
 
 CONDITION_NAME = re.compile(r"_?(is|has|was|are|can|needs|shows)_\w+|bool|any|all|isinstance")
-OTHER_FOLDERS = [
-    pytest.param(folder, marks=pytest.mark.slow)
-    for folder in ("benchmarks", "docs", "examples", "scripts", "tests")
-]
+FOLDERS = ["paxos_engine", "paxos_tui", "benchmarks", "docs", "examples", "scripts", "tests"]
 SEQUENCES = (ast.JoinedStr, ast.List, ast.Tuple, ast.ListComp)
 IRRELEVANT = {ast.Load, ast.Store, ast.Name, ast.Attribute, ast.Constant, ast.Call, ast.alias}
 
@@ -159,7 +156,8 @@ def squeezed(name: str, text: str) -> list[str]:
     return found
 
 
-@pytest.mark.parametrize("folder", ["paxos_engine", "paxos_tui", *OTHER_FOLDERS])
+@pytest.mark.slow
+@pytest.mark.parametrize("folder", FOLDERS)
 def test_a_statement_assigns_one_thing_and_every_item_has_a_name(folder: str) -> None:
     paths = sorted((ROOT / folder).rglob("*.py"))
     assert paths
@@ -189,6 +187,7 @@ def test_a_squeezed_statement_is_found(code: str, is_squeezed: bool) -> None:
     assert bool(squeezed("file", code)) is is_squeezed
 
 
+@pytest.mark.slow
 def test_the_source_has_none_of_the_tricks() -> None:
     paths = sorted(ROOT.glob("paxos_engine/**/*.py")) + sorted(ROOT.glob("paxos_tui/**/*.py"))
     assert len(paths) > 500

@@ -86,6 +86,7 @@ def test_every_field_is_either_checked_or_listed_as_harmless() -> None:
     assert listed == {name: sorted(names) for name, names in fields.items()}
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(("subject", "field"), CASES)
 @pytest.mark.parametrize("count", [2, pytest.param(60, marks=pytest.mark.soak)])
 def test_check_objects_to_a_changed_field(subject: str, field: str, count: int) -> None:

@@ -373,6 +373,7 @@ def test_the_first_answer_that_cannot_be_explained_is_the_one_that_is_named(
         assert check_linearizable(trace.entries[:last]) is not None
 
 
+@pytest.mark.slow
 def test_the_generated_histories_often_give_each_verdict() -> None:
     seen = {True: 0, False: 0}
 

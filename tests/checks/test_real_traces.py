@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -83,6 +84,7 @@ def test_the_stage_catches_a_wrong_rule_before_agreement_is_lost() -> None:
     assert violation.rule == NOT_BELOW
 
 
+@pytest.mark.slow
 def test_the_memory_of_all_checks_stays_bounded_over_many_commands() -> None:
     """Twice as many commands make no check remember more, once old instances are compacted."""
     sizes = []

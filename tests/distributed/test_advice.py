@@ -113,6 +113,7 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
     return "successor"
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "compacted", "steps"),
     [

@@ -80,6 +80,7 @@ def test_a_dropped_connection_ends_after_its_commands_and_subscriptions(cluster)
     wait_for(lambda: not any(t.is_alive() for t in threads if t.name.startswith("paxos-")))
 
 
+@pytest.mark.slow
 def test_the_error_names_the_port_that_was_tried(tmp_path):
     spec = plan_cluster(tmp_path / "c")
     write_cluster(spec)

@@ -128,6 +128,7 @@ def test_a_backup_survives_the_loss_of_its_leader_within_the_state(
     assert shown[-1][0].instance >= shown[-1][1] > 0
 
 
+@pytest.mark.slow
 def test_a_backup_and_a_subscription_from_now_need_no_link_to_the_primary(
     cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -244,6 +245,7 @@ def test_a_reader_that_leaves_ends_the_backup_quietly(cluster: LocalCluster) -> 
         assert (process.stderr.read(), process.wait(TIMEOUT)) == (b"", 141)
 
 
+@pytest.mark.slow
 def test_a_drill_of_the_lock_example_runs_beside_the_original(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

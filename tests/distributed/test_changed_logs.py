@@ -30,10 +30,6 @@ IDLE_OPTIONS = Options(heartbeat_every=0.05, election_timeout=4 * CHECK_SECONDS)
 SERVERS = ("L1", "L2", "A1", "A2", "A3")
 
 
-def slow(*values: object):
-    return pytest.param(*values, marks=pytest.mark.slow)
-
-
 @pytest.fixture
 def options() -> Options:
     return OPTIONS
@@ -82,9 +78,8 @@ def advised_commands(cluster: LocalCluster) -> list[list[str]]:
     return [shlex.split(command) for command in re.findall(r"paxos-tui ([^;]+)", found["advice"])]
 
 
-@pytest.mark.parametrize(
-    "tamper", [tampering.move_to_another_volume, *map(slow, tampering.LOSSES[1:])]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("tamper", tampering.LOSSES)
 def test_the_advice_saves_every_answered_command(cluster, tamper, caplog) -> None:
     answered = lose_all_logs(cluster, tamper, cluster.directory / "data")
     (save,) = advised_commands(cluster)

@@ -60,6 +60,7 @@ def test_programs_avoid_a_client_node_that_is_cut_off_with_the_primary(
     wait_until(cluster, ready=["C1", "C2"])
 
 
+@pytest.mark.slow
 def test_without_a_quorum_commands_wait_unsent_and_can_be_cancelled(cluster: LocalCluster) -> None:
     with connect(cluster.directory) as program:
         program._submitter._timeout = 0.1

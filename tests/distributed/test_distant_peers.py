@@ -23,6 +23,7 @@ def _nobody_answers_the_first_poll(monkeypatch):
     monkeypatch.setattr(status, "DISTANT_SECONDS", TIMEOUT)
 
 
+@pytest.mark.slow
 def test_neither_empty_disks_nor_a_successor_are_made_beside_it(tmp_path, monkeypatch):
     with LocalCluster(tmp_path / "far", on_thread=True, leaders=1, acceptors=1, clients=1) as far:
         wait_for(lambda: "A1" in far.status("L1").seen)

@@ -122,6 +122,7 @@ def test_the_last_copy_is_in_the_memory_of_a_leader_without_a_quorum(cluster) ->
     assert stored(Path("NEW")) == 21
 
 
+@pytest.mark.slow
 def test_a_filling_log_is_announced_and_the_very_disk_brings_all_back(cluster) -> None:
     follower = ({"L1", "L2"} - {cluster.wait_until_ready()}).pop()
     cluster.control(follower, "kill")

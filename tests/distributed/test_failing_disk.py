@@ -65,7 +65,7 @@ def increment(cluster):
     return run("submit", cluster.directory, "incr n", "--timeout", TIMEOUT).output
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("part", ["data", "state", "events"])
 def test_every_request_gets_a_reply_and_the_others_go_on(cluster, tmp_path, part):
     assert {*map(type, REQUESTS)} == {*get_args(control.ControlRequest)}

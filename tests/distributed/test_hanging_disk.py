@@ -90,6 +90,7 @@ def kill_and_await_restart(cluster: LocalCluster, name: str) -> None:
     wait_for(lambda: (node := cluster.status(name)).pid != pid and node.status == "up")
 
 
+@pytest.mark.slow
 def test_the_supervisor_serves_the_others_and_names_the_disk(tmp_path: Path, caplog) -> None:
     with new_cluster(tmp_path, on_thread=True) as cluster, hanging(cluster.spec.data_dir("A1")):
         problem = f"the disk of A1 does not answer ({cluster.spec.data_dir('A1')})"

@@ -63,6 +63,7 @@ def names(monkeypatch):
     return table
 
 
+@pytest.mark.slow
 def test_commands_work_although_nothing_answers_at_the_public_address(tmp_path):
     directory = tmp_path / "c"
     sizes = {"leaders": 1, "clients": 1, "base_port": free_ports(15)}

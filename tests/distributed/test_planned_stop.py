@@ -66,6 +66,7 @@ def submit_until_it_votes(machine: Machine, acceptor: str) -> None:
     wait_for(has_voted)
 
 
+@pytest.mark.slow
 def test_restarting_every_up_and_node_under_load_leaves_no_doubt(machines: list[Machine]) -> None:
     with (
         connect(machines[0].directory, TIMEOUT) as connection,
@@ -80,6 +81,7 @@ def test_restarting_every_up_and_node_under_load_leaves_no_doubt(machines: list[
         load.check()
 
 
+@pytest.mark.slow
 def test_commands_on_their_way_to_a_stopping_node_go_to_another(machines: list[Machine]) -> None:
     late = []
     first = Future()
@@ -126,6 +128,7 @@ def test_restart_brings_back_a_node_that_broke_on_a_full_disk(
     assert not failed_log.exists(), "what a failed write has left must be written again"
 
 
+@pytest.mark.slow
 def test_status_reports_versions_hashes_and_disk_use(machines: list[Machine]) -> None:
     def leaders():
         report = json.loads(run("status", machines[0].directory, "--json").stdout)

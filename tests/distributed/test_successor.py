@@ -86,7 +86,7 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
         assert connection.submit("incr n").result(TIMEOUT).result == "27"
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(9)
 @pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
 @pytest.mark.parametrize("ending", ["stopped", "killed"])
 def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:

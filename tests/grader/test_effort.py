@@ -93,6 +93,7 @@ def test_the_memory_limit_grows(monkeypatch, effort, gigabytes):
     assert limits[resource.RLIMIT_AS] == (gigabytes * 2**30,) * 2
 
 
+@pytest.mark.slow
 def test_stages_are_numbered_in_their_order():
     for stages in (STAGES, LOG_STAGES):
         numbers = [stage.number for stage in stages]

@@ -91,6 +91,7 @@ def test_what_is_applied_is_a_prefix_without_no_ops_and_repeats(applied, fault):
     assert (any(right), last) == (False, fault)
 
 
+@pytest.mark.slow
 def test_a_round_that_jumps_after_a_nack_has_to_be_saved(report_on):
     stages = [stage for stage in LOG_STAGES if "after a nack" in stage.title]
     report = report_on(log_variant(UNSAFE["the jump after a nack is not saved"]), stages)
@@ -174,6 +175,7 @@ def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(re
     assert len(report.narration.slots[2]) == 2
 
 
+@pytest.mark.slow
 def test_a_leader_that_begins_with_a_no_op_is_checked_in_slot_2(report_on):
     stage = next(stage for stage in LOG_STAGES if stage.slot == 2)
     report = report_on(log_variant(BARRIER | UNSAFE["a nack lowers the round"]), [stage])

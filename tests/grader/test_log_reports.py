@@ -132,6 +132,7 @@ def test_slots_go_that_two_leaders_have_filled_with_different_commands(cluster_w
     assert data["story"]["kind"] == "not saved"
 
 
+@pytest.mark.slow
 def test_the_report_says_when_shortening_has_run_out_of_budget(cluster_with, monkeypatch):
     cluster = cluster_with(UNSAFE["a gap keeps the leader's own command"])
     cluster.give("L1", TIMEOUT, "A1", "A2")

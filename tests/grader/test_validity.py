@@ -43,7 +43,7 @@ def write(folder: Path, source: str) -> Path:
     return path
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize("name", cases(INVENTIONS))
 def test_an_invented_value_is_unsafe_and_its_line_is_named(tmp_path, name):
     with Program(write(tmp_path, INVENTIONS[name].source)) as program:

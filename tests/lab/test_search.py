@@ -32,7 +32,7 @@ def play(lab, finding):
     assert finding.violation in [*lab.violations, client_violation(lab)]
 
 
-@pytest.mark.quick_one_in(10)
+@pytest.mark.quick_one_in(30)
 @pytest.mark.parametrize(
     ("rule", "find"),
     [

@@ -162,12 +162,14 @@ def test_a_report_that_arrives_late_is_shown_where_it_arrives():
     assert re.search("promise arrives.*from A1.* X", last)
 
 
+@pytest.mark.slow
 def test_only_the_textbook_case_names_no_range_of_instances():
     entries = trace_of(Lab.single(), *LOST_REPORT)
     assert "from #" not in "".join(lines(entries[0].event, rows_of(entries), 200))
     assert not any(row.single for _, rows, _ in scenario_ladders() for row in rows)
 
 
+@pytest.mark.slow
 def test_narrow_rows_keep_a_margin_and_broken_rules_keep_their_point():
     for _, rows, (_, *drawn) in scenario_ladders():
         for row, line in zip(rows, drawn, strict=True):

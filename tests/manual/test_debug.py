@@ -6,6 +6,8 @@ import re
 from contextlib import closing
 from pathlib import Path
 
+import pytest
+
 from docs.tools.reference import DOCS
 from paxos_engine import TraceFile
 from tests.manual.shell_examples import each_part, exits
@@ -81,6 +83,7 @@ SPECIAL = {
 LONG_PARTS = [SEARCH, VARIANT, "Check your own implementation"]
 
 
+@pytest.mark.slow
 @each_part("guide/debug.md", cut_at=LONG_PARTS, soak=LONG_PARTS, special=SPECIAL)
 def test_the_commands(part, tmp_path):
     part.run(tmp_path)

@@ -21,6 +21,7 @@ EXAMPLES = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", TEXT)
 VARYING = re.compile(r"from #\d+, after [\d.]+ s")  # a command's instance and latency
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatch, capsys) -> None:
     monkeypatch.chdir(tmp_path)

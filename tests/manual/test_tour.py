@@ -52,6 +52,7 @@ def test_each_step_has_its_keys_then_its_picture_then_what_to_notice() -> None:
     ]
 
 
+@pytest.mark.slow
 async def test_the_keys_lead_to_what_the_page_points_out(
     monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
 ) -> None:

@@ -76,6 +76,7 @@ def test_rows_and_their_messages_answer_to_their_released_names() -> None:
     assert not made.is_round
 
 
+@pytest.mark.quick_one_in(4)
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
     extract(release / "data.tar.xz", tmp_path)
@@ -127,6 +128,7 @@ def test_reordered_classes_accept_the_positional_calls_of_each_release(release: 
             assert type(expected)(*args, **kwargs) == expected
 
 
+@pytest.mark.quick_one_in(4)
 @each_release_with_turns
 @pytest.mark.parametrize("name", ["trace", "simulated", WRONG_RULE])
 def test_recorded_turns_replay_to_the_recorded_events(release: Path, name: str) -> None:
@@ -155,6 +157,7 @@ def test_saved_branches_play_as_they_expect(release: Path, start: str) -> None:
     assert performance.good
 
 
+@pytest.mark.quick_one_in(3)
 @each_release_with_lab
 def test_lessons_pass_their_check(release: Path) -> None:
     result = call("learn", str(release / "lessons"), "--check")
@@ -171,6 +174,7 @@ def statuses_with(progress: Path, state: Path) -> dict[str, str]:
     return {lesson["id"]: lesson["status"] for lesson in lessons}
 
 
+@pytest.mark.quick_one_in(3)
 @each_release_with_lab
 def test_course_progress_is_kept(release: Path, tmp_path: Path) -> None:
     statuses = statuses_with(release / "progress.json", tmp_path)
@@ -237,6 +241,7 @@ def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_pa
         assert cluster.submit("get k0").result(60).result == str(KEYS * (ROUNDS - 1))
 
 
+@pytest.mark.quick_one_in(5)
 @each_release_with_new_disks
 @pytest.mark.parametrize("name", ["new-disks", "simulated-new-disks"])
 def test_recordings_with_new_disks_replay_whole_and_are_safe(release: Path, name: str) -> None:

@@ -31,6 +31,7 @@ def test_a_released_path_gives_the_one_module_of_that_name(name):
     assert module.__spec__.name == path
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "program",
     [

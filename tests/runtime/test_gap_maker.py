@@ -33,6 +33,7 @@ OPTIONS = [
 ]
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("options", OPTIONS, ids=str)
 async def test_empty_gap_gets_a_no_op_and_gap_with_a_vote_gets_its_value(options, tmp_path):
     if "data_dir" in options:

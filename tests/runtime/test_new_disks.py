@@ -35,6 +35,7 @@ class Counter:
         self.total = int(snapshot)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     "options",
     [

@@ -252,6 +252,7 @@ def test_full_disk_stops_only_that_node_and_reports_why(durable: Cluster, node: 
         assert len({value for _, value in converged_history(again)} - {None}) == 201
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_run_command_exits_without_a_traceback_when_disks_fill_up(tmp_path: Path) -> None:
     python = [sys.executable, "-B"]  # the limit would truncate the bytecode files that it writes

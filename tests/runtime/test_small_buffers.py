@@ -43,6 +43,7 @@ def dropped(cluster: Cluster) -> int:
     return sum(int(row[DROPS_COLUMN]) for row in rows if row[ADDRESS_COLUMN] in sockets)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="the kernel's count of drops")
 @pytest.mark.parametrize(
     ("options", "sizes"),

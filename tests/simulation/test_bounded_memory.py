@@ -115,6 +115,7 @@ def test_what_nodes_and_disks_hold_after_many_commands_is_what_they_held_after_s
     assert {name for name, factor in found.items() if factor > 1.2} == set(), found
 
 
+@pytest.mark.slow
 def test_what_view_and_checks_remember_has_a_bound_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """Their bounds are wider than what a test can fill; here they are narrow."""
     for module, bound in (

@@ -67,6 +67,7 @@ def test_the_right_rules_are_safe_in_every_state(bounds: Bounds) -> None:
     assert Counter(learnable).keys() == {0, 1, 2}, "values are learned, also under two numbers"
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("name", QUICK)
 def test_a_wrong_rule_is_found_with_a_path_that_real_nodes_can_take(name: str) -> None:
     path = searched(name)[1].path
@@ -100,6 +101,7 @@ def test_breadth_first_no_state_before_the_violation_breaks_agreement() -> None:
     assert not search.moves.agrees(last)
 
 
+@pytest.mark.slow
 def test_states_that_differ_in_acceptors_names_are_merged_and_no_others() -> None:
     bounds = Bounds(acceptors=2, rounds=1)
     plain = Search(bounds, symmetric=False)
@@ -127,6 +129,7 @@ def test_what_leaders_learn_is_asked_with_the_quorums_that_they_go_by() -> None:
     assert "leaders apply the same history" in play_path(path).broken
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("bounds", "counts_votes"),
     [

@@ -92,6 +92,7 @@ def test_quorums_that_the_user_has_chosen_stay() -> None:
         assert generate_plan(seed, quorums=quorums, liveness=True).shape.quorums == quorums
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("seed", "verdict"),
     [

@@ -52,6 +52,7 @@ class CountingWorld(NarrowWorld):
         assert self.run(self.now + 60, lambda: logs[0].state == logs[1].state)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("mbit", "size", "count"),
     [(2, 20, 300), (2, 1_000, 30), (2, 40_000, 1), (2, 40_000, 10), (100, 40_000, 40)],
@@ -60,6 +61,7 @@ def test_a_burst_takes_few_more_bytes_than_without_repeats(mbit, size, count) ->
     assert congestion.burst(mbit, size, count)[BYTES] <= 1.5
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     "option", [{"thrifty": True}, {"distinguished": True}, {"mode": "classic"}, {"batch": 8}]
 )
@@ -82,6 +84,7 @@ def test_leaders_stop_replacing_each_other_if_a_value_outlasts_the_election_time
     assert max(world.waits) < 10
 
 
+@pytest.mark.slow
 def test_revision_3_floods_the_link() -> None:
     assert congestion.burst(10, 40_000, 10, REVISION_3)[BYTES] > 3
 

@@ -33,6 +33,7 @@ def longest_wait_in_a_failover(config, size, away):
     return max(world.waits)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("away", ["L1", "L2"])
 @pytest.mark.parametrize("size", [20, 3_000, 40_000])
 def test_a_failover_under_jitter_is_quick_whichever_follower_is_away(size, away) -> None:
@@ -71,7 +72,7 @@ def test_followers_fetch_only_what_they_have_lost(config, is_frugal) -> None:
     assert (0 < world.fetched <= 2 * lost) is is_frugal
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(9)
 @pytest.mark.parametrize("round_trip", [0.1, 0.002])
 @pytest.mark.parametrize("situation", wide_links.SITUATIONS.values())
 def test_values_of_3_kb_are_little_slower_than_if_everything_is_repeated(
@@ -80,6 +81,7 @@ def test_values_of_3_kb_are_little_slower_than_if_everything_is_repeated(
     assert wide_links.compare(situation, 3_000, round_trip, range(6))[RATIO] <= 1.5
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("outage", [wide_links.lost_quorum, wide_links.cut_off_client])
 def test_large_values_follow_the_end_of_an_outage_within_a_second(outage, seed) -> None:
@@ -87,6 +89,7 @@ def test_large_values_follow_the_end_of_an_outage_within_a_second(outage, seed) 
     assert outage(world, write_of(40_000), 10) < 1
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("size", [20, 3_000])
 def test_a_minute_without_answers_does_not_delay_the_first_one(size) -> None:
     world = WideWorld(0.002)

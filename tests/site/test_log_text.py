@@ -11,6 +11,7 @@ from paxos_tui.site.log_text import EARLIER_LINES, log_text
 from tests.tui.driving import open_console, open_trace
 
 
+@pytest.mark.slow
 async def test_a_takeover_under_load_is_told_but_not_before_it_has_happened():
     async with open_console() as console:
         await console.press("w")

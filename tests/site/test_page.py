@@ -93,6 +93,7 @@ wheel.write_wheel(Path())
     assert b"as expected, safe" in subprocess.check_output(play, cwd=target)
 
 
+@pytest.mark.slow
 def test_the_keyboard_reaches_every_code_block_and_table_of_the_manual(tmp_path):
     write_manual(tmp_path, "program.whl")
     pages = "".join(page.read_text(encoding="utf-8") for page in tmp_path.glob("*.html"))

@@ -134,6 +134,7 @@ def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page,
     page.see("replay lab-A.jsonl.zst")
 
 
+@pytest.mark.slow
 def test_the_guide_follows_a_slow_load_and_its_button_fails_the_primary(page):
     def line_with(text):
         while text not in (line := page.take("guide"))["text"]:
@@ -151,6 +152,7 @@ def test_the_guide_follows_a_slow_load_and_its_button_fails_the_primary(page):
     assert f"{primary} fails" in "\n".join(page.take("log"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("view", ["live", "lab"])
 def test_a_view_that_was_opened_in_a_hidden_tab_goes_on_when_that_is_shown(page, view):
     page.send("hidden", True)
@@ -178,6 +180,7 @@ def test_the_site_has_the_lower_limit_on_temporary_files(page):
     assert page.take("limit") == 32 << 20
 
 
+@pytest.mark.slow
 def test_a_report_and_alt_change_nothing_in_the_live_cluster(page):
     assert page.open("live") == "live"
     page.see(" is primary")
@@ -196,12 +199,14 @@ def test_the_course_goes_on_where_it_was_left_and_reports_a_result(page):
     assert page.take("address") == "lesson=replace"
 
 
+@pytest.mark.slow
 def test_the_course_is_finished_without_its_optional_chapter(page):
     statuses = {lesson.scenario.id: "solved" for lesson in FIRST_TWENTY}
     assert page.open("course", statuses=statuses, last_lesson="new-disk") == "lesson=vote-promises"
     page.press("U", "You have finished the course")
 
 
+@pytest.mark.slow
 def test_a_scenario_has_an_address_under_both_rules_and_exports_are_downloads(page):
     assert page.open("wrong", "s04") == "wrong=S04"
     assert page.take("reading")["title"].startswith("S04")
@@ -214,6 +219,7 @@ def test_a_scenario_has_an_address_under_both_rules_and_exports_are_downloads(pa
     page.see("Type to filter")
 
 
+@pytest.mark.slow
 def test_a_branch_travels_in_its_address_and_can_be_undone(page):
     start = page.open("single")
     page.send("keys", ".")
@@ -223,6 +229,7 @@ def test_a_branch_travels_in_its_address_and_can_be_undone(page):
     assert page.take("address") == start
 
 
+@pytest.mark.slow
 def test_a_search_can_be_cancelled_and_quitting_tells_the_page(page):
     page.open("lab")
     page.press("B", "break it")
@@ -309,6 +316,7 @@ def test_what_a_browser_lacks_fails_these_tests(tmp_path, code, complaint):
         page.send("run", code)
 
 
+@pytest.mark.slow
 def test_a_phone_that_is_turned_and_turned_back_at_once_is_repainted(page):
     page.open("lesson", "highest", has_touch=True)
     assert page.take("buttons")["buttons"][-1]["label"] == "continue"

@@ -19,6 +19,7 @@ from tests.trace.contents import contents
 NAMES = sorted(path.stem for path in TRACES.glob("*.jsonl"))
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("name", NAMES)
 def test_a_copy_goes_on_as_the_original_would_have_and_leaves_it_alone(name: str) -> None:
     entries = list(read_trace(TRACES / f"{name}.jsonl"))

@@ -30,6 +30,7 @@ def played(path: Path, count: int) -> tuple[Cluster, ClusterView]:
     return cluster, view
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_memory")
 def test_rows_that_the_view_let_go_are_found_in_the_recording(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

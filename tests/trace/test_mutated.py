@@ -42,6 +42,7 @@ def trace(source: str, which: str | int) -> list[bytes]:
 CASES = [(source, which) for source, many in SOURCES.items() for which in many]
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("source", "which", "length", "count"),
     [

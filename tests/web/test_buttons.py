@@ -120,6 +120,7 @@ def test_the_page_can_press_every_key_that_has_a_name():
     assert {key for key in chart_keys if len(key) > 1} <= set(pressed.values())
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("name", "named"),
     [

@@ -116,6 +116,7 @@ def false_claims(lab: Lab) -> set[str]:
     return found
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("start", [Lab.single, Lab], ids=["one value", "log"])
 @seeds(2, many=200)
 def test_claims_hold_in_random_contests(start: Callable[..., Lab], seeds: range) -> None:

@@ -80,6 +80,7 @@ def test_the_series_of_a_recording_agrees_with_a_count_of_its_events(name: str) 
         assert_counts_agree(entries, ActivityWindow.whole_run(series_of(entries), 0, count))
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("seconds", [0.05, 7, 70, 700, 90_000])
 def test_merged_intervals_agree_with_a_count_of_the_events(seconds: float) -> None:
     entries = random_run(int(seconds), seconds)
@@ -89,6 +90,7 @@ def test_merged_intervals_agree_with_a_count_of_the_events(seconds: float) -> No
         assert_counts_agree(entries, ActivityWindow.recent(series, series.end, 120))
 
 
+@pytest.mark.slow
 def test_memory_is_bounded_however_long_the_run_is(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(series_module, "MAX_OUTAGES", 20)
     run = RunBuilder()

@@ -209,6 +209,7 @@ def test_the_run_of_a_seed_is_recorded_the_same_in_another_process(tmp_path: Pat
     assert here.read_bytes() == there.read_bytes()
 
 
+@pytest.mark.slow
 def test_a_single_run_that_fails_is_saved_too(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -198,6 +198,7 @@ def test_lab_opens_at_the_marked_step_or_at_the_start(
     assert "add --single" in call("lab", "--code", path).stderr
 
 
+@pytest.mark.slow
 def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
         lab = Lab.single(rules_of(program))
@@ -214,6 +215,7 @@ def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
     assert "L1 learned X, which is not chosen" in " ".join(done.stdout.split())
 
 
+@pytest.mark.slow
 async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
         story = grade(program, stages=STAGES[:1]).story

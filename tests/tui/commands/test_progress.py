@@ -25,7 +25,7 @@ def recording(tmp_path_factory: pytest.TempPathFactory) -> str:
     return str(path)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["check", "explain --node A1", "replay --ladder --width 80"])
 @pytest.mark.real_time
 def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Path) -> None:
@@ -37,6 +37,7 @@ def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Pa
     assert result.read_text(encoding="utf-8") == CliRunner().invoke(cli, arguments).output
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_progress_ends_before_the_ladder_is_printed_on_the_terminal(recording: str) -> None:
     with Terminal([*PROGRAM, "replay", "--ladder", recording]) as terminal:

@@ -76,6 +76,7 @@ def test_a_saved_failure_shows_the_same_events_to_the_byte_in_a_new_process(
     assert b"".join(expected) == plain
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_recording_opens_on_a_terminal_at_its_violation_and_q_leaves(tmp_path: Path) -> None:
     with Terminal([*PROGRAM, "replay", str(saved(tmp_path / "f.jsonl.zst"))]) as terminal:

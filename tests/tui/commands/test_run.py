@@ -112,6 +112,7 @@ def test_commands_with_a_data_directory_are_explained_under_each_name(tmp_path: 
     assert "is chosen in #" in call("explain", str(second), "--command", f"{client}#2").stdout
 
 
+@pytest.mark.slow
 def test_the_latencies_of_a_long_run_are_not_only_those_of_its_start(monkeypatch) -> None:
     monkeypatch.setattr(run, "MAX_LATENCY_SAMPLES", 10)
     with new_cluster() as cluster:

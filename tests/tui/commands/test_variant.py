@@ -128,6 +128,7 @@ def test_chains_of_takeovers_find_harm_that_needs_five_acceptors(tmp_path: Path)
     assert 'as expected, broken: "at most one value is chosen"' in played.stdout
 
 
+@pytest.mark.slow
 def test_the_example_that_stalls_is_stuck() -> None:
     one_run = ("--runs", "1", "--seed", "28", "--record", "run.jsonl")
     code, report = judge(str(EXAMPLES / "votes_once.py"), *one_run)

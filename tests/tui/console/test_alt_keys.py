@@ -15,6 +15,7 @@ from tests.tui.driving import open_console, open_trace
 from tests.tui.lab_driving import open_lab
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("opens", ["s", "/", ":"])
 async def test_alt_moves_by_words_and_deletes_them_in_every_field(opens):
     async with open_console() as console:
@@ -44,6 +45,7 @@ async def test_no_key_after_escape_changes_the_cluster_or_quits():
         await console.wait_for_node("A2", "failed")
 
 
+@pytest.mark.slow
 async def test_escape_and_a_key_still_move_about_and_open_a_prompt():
     async with open_console() as console:
         await console.send("sunsaid\x1bsdropped\r")
@@ -82,6 +84,7 @@ async def test_alt_makes_no_fault_in_the_lab():
         assert not console.timeline.moves
 
 
+@pytest.mark.slow
 async def test_alt_q_closes_the_help_but_not_the_console():
     async with open_trace() as console:
         await console.send("?\x1bq")

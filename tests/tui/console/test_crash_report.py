@@ -47,7 +47,7 @@ def lab_with_a_move() -> LabTimeline:
     return LabTimeline(lab)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "ready", "keys", "bug", "error"),
     [

@@ -50,6 +50,7 @@ def test_a_load_that_slow_frames_hold_back_does_not_pile_up() -> None:
     assert sum(submitted_per_frame(2 * BURST_CHUNK, slow + quick)[10:]) < 2 * BURST_CHUNK
 
 
+@pytest.mark.slow
 async def test_a_jump_to_events_that_were_not_stored_names_the_cause(monkeypatch) -> None:
     monkeypatch.setattr(BlockStore, "_write", Mock(side_effect=DISK_FULL))
     monkeypatch.setattr(archive, "BLOCK_ENTRIES", 50)

@@ -134,6 +134,7 @@ async def test_a_long_seek_rests_while_a_key_waits():
         assert slices == [1]
 
 
+@pytest.mark.slow
 async def test_keys_wait_for_a_job_but_quitting_does_not():
     async with open_lab() as console:
         app = console.app
@@ -152,6 +153,7 @@ async def test_keys_wait_for_a_job_but_quitting_does_not():
         assert len(console.timeline.moves) == 2
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize(("ignores_keys", "moves"), [(False, 1), (True, 0)])
 async def test_a_job_that_can_be_cancelled_keeps_other_keys_but_takes_q(ignores_keys, moves):
     async with open_lab() as console:

@@ -186,6 +186,7 @@ def running_rate(console):
     return found and int(found[1])
 
 
+@pytest.mark.slow
 async def test_the_status_line_names_both_rates_and_the_limit_but_not_in_an_outage(monkeypatch):
     monkeypatch.setattr(load_pacer, "START_RATE", 70)
     async with open_console(size=(80, 24)) as console:
@@ -217,6 +218,7 @@ async def test_slow_indexing_slows_the_load_though_the_process_gets_little_cpu(m
         assert running_rate(console) < START_RATE
 
 
+@pytest.mark.slow
 async def test_slow_disks_hold_a_high_load_back_and_the_status_line_keeps_saying_so(monkeypatch):
     monkeypatch.setattr(load_pacer, "MAX_BACKLOG", 60)
     async with open_console(size=(80, 24)) as console:

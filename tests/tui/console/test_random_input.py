@@ -43,7 +43,7 @@ async def test_no_key_ends_the_console_in_an_outage(make_app: MakeApp, mode: str
         await user.press_every_key()
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", OUTAGES)
 async def test_no_move_in_a_list_ends_the_console(make_app: MakeApp, mode: str) -> None:
     async with random_user(make_app(mode, 0), mode, mode) as user:

@@ -141,6 +141,7 @@ def test_the_console_follows_the_size_of_its_terminal_and_goes_on_when_it_is_con
         assert terminal.is_restored
 
 
+@pytest.mark.slow
 def test_ctrl_z_gives_the_shell_back_and_fg_returns_to_the_console() -> None:
     with Terminal(["sh", "-i"], size=(120, 36)) as terminal:
         terminal.type(f"{shlex.join([*PROGRAM, 'play', 'S04'])}\n")

@@ -106,6 +106,7 @@ async def test_a_returning_visitor_gets_a_skipped_lesson_before_the_optional_cha
         assert console.app.timeline.session.lesson.scenario.id == "duel"
 
 
+@pytest.mark.slow
 async def test_progress_goes_to_the_server_and_the_screen_moves_without_keys(tmp_path):
     async with visit(statuses={"majority": "solved"}, last="majority") as console:
         assert console.app.timeline.session.lesson.number == 3

@@ -44,7 +44,7 @@ async def read_introduction(
     pytest.fail(f"the task does not begin:\n{console.screen()}")
 
 
-@pytest.mark.quick_one_in(10)
+@pytest.mark.quick_one_in(30)
 @pytest.mark.parametrize("name", [lesson.scenario.id for lesson in COURSE.lessons])
 async def test_a_lesson_is_solved_by_keys_and_shows_nothing_too_early(name: str) -> None:
     assert name in SOLUTIONS, "add the keys that solve this lesson to SOLUTIONS"
@@ -244,6 +244,7 @@ async def test_one_enter_too_many_points_to_the_first_move() -> None:
         await console.wait_for_status("Press the . key to make the first move.")
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("screen", SCREENS)
 def test_snapshot(snap_compare: Any, screen: str) -> None:
     app = new_console(timeline=lesson("highest"))
@@ -257,6 +258,7 @@ def test_snapshot(snap_compare: Any, screen: str) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=press)
 
 
+@pytest.mark.slow
 async def test_the_course_resumes_with_the_lesson_that_was_left() -> None:
     async with open_lab(lesson("4")) as console:
         await console.keys("J")
@@ -268,6 +270,7 @@ async def test_the_course_resumes_with_the_lesson_that_was_left() -> None:
     assert CourseProgress(COURSE).lesson_to_resume().label == "1"
 
 
+@pytest.mark.slow
 async def test_the_keys_of_the_solution_work_after_home() -> None:
     async with open_lab(at_task("disk").timeline) as console:
         assert "home restart" in console.screen()

@@ -64,7 +64,7 @@ def make_random_move(lab, rng):
             make_move(lab, key, row, message)
 
 
-@pytest.mark.quick_one_in(13)
+@pytest.mark.quick_one_in(39)
 @pytest.mark.parametrize("keys", [["."], [">"], RANDOM_KEYS], ids=["dot", "row", "random"])
 @pytest.mark.parametrize("name", NAMES)
 def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, keys):
@@ -98,6 +98,7 @@ def test_the_solution_meets_no_warning_and_no_offer(name):
     assert session.is_solved
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("name", "keys"),
     [

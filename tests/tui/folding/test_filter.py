@@ -104,6 +104,7 @@ def entries(virtual_time):
     return six_faults()
 
 
+@pytest.mark.slow
 async def test_the_console_finds_explains_and_exports_a_lost_quorum(entries, tmp_path):
     async with open_trace(entries, (80, 24)) as console:
         await console.press("y", "slash")

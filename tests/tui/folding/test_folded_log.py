@@ -74,7 +74,7 @@ def test_messages_to_a_failed_node_do_not_count_as_lost():
     assert sum(total.retries for total in totals) > 0
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize("height", [7, 11, 22])
 @pytest.mark.parametrize("run", [calm_takeover, hostile_takeover])
 def test_the_failure_and_the_new_primary_stay_in_every_frame(run, height):
@@ -157,6 +157,7 @@ def test_every_row_is_reached_by_opening_folds_and_stepping_down():
     assert reached == [row.seq for row in ladder.rows]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 def test_a_swipe_in_an_opened_fold_stops_at_the_rows_that_are_not_read_yet():
     timeline = indexed(calm_takeover())

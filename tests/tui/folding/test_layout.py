@@ -112,6 +112,7 @@ def test_an_incident_with_too_many_rows_for_the_room_keeps_its_sentence():
     assert "A1 A2 were down for 2.0 s: no quorum" in text(page(timeline, 10))
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("step", [-1, 1])
 def test_stepping_and_the_filter_reach_every_fault(step):
     timeline = at_end(six_faults()) if step < 0 else indexed(six_faults())
@@ -163,6 +164,7 @@ def test_a_frame_makes_no_more_calls_after_many_incidents():
     assert max(costs[-5:]) <= 1.03 * max(costs[half : half + 5])
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("max_lines", [2, 2_000])
 def test_a_violation_is_never_folded(monkeypatch, max_lines):
     monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", max_lines)

@@ -170,6 +170,7 @@ def test_every_frame_fits_and_begins_at_the_start_of_the_run(seed):
             assert min(line.seq for line in lines + omitted) == timeline.latest_ladder.rows[0].seq
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_opening_all_folds_gives_every_row_once(seed):
     timeline = indexed(random_run(seed))

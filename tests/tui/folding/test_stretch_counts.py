@@ -129,7 +129,7 @@ def test_a_node_makes_up_for_instances_whose_cells_are_evicted(node: str, fault:
     assert count_stretch(view, 1, 20).shares[node] == Share(held=20)
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_the_stretches_do_not_depend_on_how_the_cursor_got_there(seed: int) -> None:
     entries = random_run(seed)

@@ -74,6 +74,7 @@ def test_a_plain_ladder_is_ascii_but_for_what_somebody_submitted(zoe: Path) -> N
         assert max(map(len, shown.splitlines())) <= int(width)
 
 
+@pytest.mark.slow
 async def test_a_plain_console_is_ascii_on_every_screen_and_in_every_list(zoe: Path) -> None:
     async with open_trace([*read_trace(zoe)], size=(80, 24), glyphs=ASCII) as console:
         main = console.app.main

@@ -283,6 +283,7 @@ def test_entries_appended_to_an_open_trace_are_found(tmp_path: Path) -> None:
     assert_cursor_at(playback, entries, 28)
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("jump", [Cursor.go_home, Cursor.go_to_end])
 def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None]) -> None:
     entries = entries_of("adversarial")

@@ -27,6 +27,7 @@ def jump(timeline, seq: int) -> None:
     timeline.finish_seek()
 
 
+@pytest.mark.slow
 def test_the_events_that_a_seek_applies_do_not_grow_with_the_age_of_its_target(monkeypatch):
     timeline, entries = run_with_faults(10, QUOTA.journal_bytes)
     assert len(entries) > 15 * PACKED_GAP

@@ -24,6 +24,7 @@ def stops(entries):
     return names[:-1]
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("rate", [1, 20])
 @pytest.mark.parametrize("mode", ["multi", "classic"])
 def test_the_commands_of_the_steady_load_are_skipped(mode, rate):

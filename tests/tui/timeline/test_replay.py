@@ -148,6 +148,7 @@ async def test_seek_goes_to_an_existing_event_instance_or_time() -> None:
         await console.until(lambda: console.position == 48)
 
 
+@pytest.mark.slow
 async def test_time_passes_and_stands_still_and_the_speed_is_shown() -> None:
     async with open_run("gap") as console:
         await console.press("plus", "plus", "minus")

@@ -151,6 +151,7 @@ async def test_playing_waits_at_each_line_until_it_is_read_or_space_goes_on(
             await console.press("space", "space")
 
 
+@pytest.mark.slow
 async def test_the_i_key_shows_the_description_of_the_scenario() -> None:
     run = story(wrong=True)
     async with open_run(run, size=(80, 24)) as console:
@@ -167,6 +168,7 @@ async def test_the_i_key_shows_the_description_of_the_scenario() -> None:
         assert console.app.screen is console.app.main
 
 
+@pytest.mark.slow
 async def test_an_expectation_that_is_not_met_is_told_as_that() -> None:
     run = story()
     first, *others = run.performance.checks
@@ -197,6 +199,7 @@ async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_small
             assert console.cursor_row()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "instance"), one_in(2, [("S08", 4), ("S01", 4)]))
 async def test_going_to_an_instance_selects_and_explains_it(name: str, instance: int) -> None:
     """In S01 the instance is in the middle of a row that covers five."""

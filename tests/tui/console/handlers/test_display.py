@@ -129,6 +129,7 @@ async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
             await console.wait_for_status(f"The {what} cannot be saved: ")
 
 
+@pytest.mark.slow
 async def test_the_next_theme_is_worn_at_once() -> None:
     async with open_trace("fresh") as console:
         heads = console.app.main.picture.heads
@@ -184,6 +185,7 @@ async def test_a_narrow_top_line_leaves_out_its_hint_before_a_fault(monkeypatch)
         assert " s AGO " in console.top()
 
 
+@pytest.mark.slow
 async def test_one_message_is_shown_at_a_time_and_a_refusal_stays_longer() -> None:
     async with open_trace("fresh", notice="4 acceptors: 3 make a quorum") as console:
         talk = console.app.dialogs
@@ -237,6 +239,7 @@ def test_a_screen_that_is_behind_says_by_how_much() -> None:
     cluster.stop()
 
 
+@pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize(
     ("opening", "key"), [("number_sign", "ctrl+c"), ("question_mark", "ctrl+q")]
 )
@@ -289,6 +292,7 @@ async def test_a_click_on_a_word_of_the_footer_does_what_its_key_does() -> None:
 # --- sizes -----------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_read() -> None:
     async with open_trace("gap", size=(160, 48)) as console:
         main = console.app.main
@@ -322,6 +326,7 @@ async def test_the_layout_follows_the_size_and_no_key_acts_where_nothing_can_be_
 # --- screens ---------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 async def test_help_scrolls_by_keys_and_by_the_wheel() -> None:
     async with open_run("fresh", size=(60, 16)) as console:
         await console.press("f1")
@@ -349,6 +354,7 @@ async def test_help_scrolls_by_keys_and_by_the_wheel() -> None:
         assert not isinstance(console.app.screen, HelpScreen)
 
 
+@pytest.mark.slow
 async def test_saved_rows_have_the_words_that_a_small_screen_leaves_out(tmp_path):
     async with open_trace("gap", (80, 24)) as console:
         await console.press("c", "y")

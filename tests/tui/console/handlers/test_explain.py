@@ -21,6 +21,7 @@ def story(scenario: str, *, wrong: bool = False) -> NarratedScenario:
     return NarratedScenario(played(scenario, wrong))
 
 
+@pytest.mark.slow
 async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> None:
     async with open_trace(story("S04")) as console:
         await console.go_up_to("promise 2 of 3")
@@ -65,7 +66,7 @@ async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
         assert "every number below 2.L2" in explanation
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trace", "places"),
     [

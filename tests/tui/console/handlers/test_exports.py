@@ -124,6 +124,7 @@ async def test_a_key_that_reads_the_cursor_waits_for_the_end_of_a_long_seek(
         assert done == [True]
 
 
+@pytest.mark.slow
 async def test_a_waiting_key_does_not_take_the_focus_from_a_later_filter(request, monkeypatch):
     async with open_trace("gap") as console:
         await console.press("home")

@@ -276,6 +276,7 @@ async def test_the_history_stays_one_whatever_is_done_to_the_network() -> None:
         assert console.app.timeline.is_now, "what a key does has to be seen"
 
 
+@pytest.mark.slow
 async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still() -> None:
     config = ClusterConfig(gap_fill_after=3600, past_bytes=1 << 24, **FAST_FAILOVER)
     async with open_console(config=config) as console:

@@ -43,6 +43,7 @@ async def test_twelve_keys_let_another_value_take_the_instance() -> None:
         assert console.lab.chosen() == {2: "Y", 3: "X"}
 
 
+@pytest.mark.slow
 async def test_eight_keys_choose_two_values_under_own_value_and_one_under_the_right_rules() -> None:
     async with open_lab() as console:
         await console.keys("R enter")
@@ -168,6 +169,7 @@ async def test_break_it_plays_what_it_finds(monkeypatch: pytest.MonkeyPatch) -> 
         assert console.lab.wrong_rule == "half-is-enough"
 
 
+@pytest.mark.slow
 async def test_a_search_shows_progress_and_can_be_cancelled(virtual_time: VirtualTime) -> None:
     virtual_time.call_seconds = 2
     async with open_lab() as console:
@@ -180,6 +182,7 @@ async def test_a_search_shows_progress_and_can_be_cancelled(virtual_time: Virtua
         assert console.lab.moves == ()
 
 
+@pytest.mark.slow
 async def test_keys_wait_for_a_long_move(virtual_time: VirtualTime) -> None:
     virtual_time.call_seconds = 1
     async with open_lab() as console:
@@ -204,6 +207,7 @@ async def test_saving_asks_before_it_replaces_a_file(tmp_path: Path) -> None:
     assert perform(read_scenario(path)).good
 
 
+@pytest.mark.slow
 async def test_a_vote_that_a_wrong_rule_forgets_is_not_shown() -> None:
     lab = Lab("forget-votes")
     for move in ("deliver accept L1->A1,A2", "crash A1", "restart A1", "claim L2"):
@@ -269,6 +273,7 @@ async def test_textbook_a_proposer_that_tries_again_is_in_phase_1_and_can_fail_t
             assert reason in console.last_message()
 
 
+@pytest.mark.slow
 async def test_exports_of_two_branches_do_not_replace_each_other(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

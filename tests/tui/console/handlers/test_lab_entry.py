@@ -118,6 +118,7 @@ async def test_escape_closes_a_filter_that_was_opened_over_an_explanation() -> N
         assert not console.app.main.query_one("#filter").display
 
 
+@pytest.mark.slow
 async def test_a_value_that_is_begun_during_a_long_rebuild_arrives_whole(virtual_time) -> None:
     async with open_console((80, 24)) as live:
         console = LabDriver(live.app, live.pilot)
@@ -132,6 +133,7 @@ async def test_a_value_that_is_begun_during_a_long_rebuild_arrives_whole(virtual
         assert "set quorum 1" in move
 
 
+@pytest.mark.slow
 async def test_a_cancelled_rebuild_leaves_no_key_for_the_cluster(virtual_time) -> None:
     async with open_console((80, 24)) as console:
         virtual_time.call_seconds = entry.TYPE_AHEAD_SECONDS + 1

@@ -13,6 +13,7 @@ from tests.tui.lab_driving import open_lab
 from tests.variant_files import OWN_VALUE, write_variant
 
 
+@pytest.mark.slow
 async def test_r_and_b_offer_the_variant_first(tmp_path: Path) -> None:
     async with open_lab(Lab(write_variant(tmp_path, "leader_protocol", OWN_VALUE))) as console:
         assert "VARIANT: mine.py" in console.top()

@@ -96,7 +96,7 @@ async def test_no_key_for_the_selected_node_fails_on_a_client() -> None:
             await console.wait_for_status("C1 is a client. Select a leader or an acceptor.")
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("key", "CK")
 async def test_under_load_the_question_before_a_crash_stands_still(key: str) -> None:
     async with open_console(size=(80, 24)) as console:
@@ -119,7 +119,7 @@ async def test_without_load_the_question_lists_what_is_not_on_disk() -> None:
         await console.wait_for_question("1 accepted value not yet on disk")
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.slow
 @pytest.mark.parametrize(("node", "key"), [("L2", "C"), ("L1", "K"), ("A1", "C"), ("A1", "K")])
 async def test_capital_d_offers_to_wipe_a_crashed_node(tmp_path: Path, node: str, key: str) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST_FAILOVER)

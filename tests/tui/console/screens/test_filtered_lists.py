@@ -20,7 +20,7 @@ def click_on_option(options: OptionList, index: int) -> events.Click:
     return click
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "words"),
     [("o", "disk"), ("R", "own"), ("colon", "theme")],

@@ -55,6 +55,7 @@ def test_the_legend_prefers_the_glyphs_on_screen(used: str, width: int, legend: 
     assert instance_legend(used, GLYPHS, width, verbose=False) == legend
 
 
+@pytest.mark.slow
 async def test_typing_filters_the_scenarios_and_a_finished_one_offers_the_next() -> None:
     async with open_run("fresh", (80, 24)) as console:
         await console.press("o")

@@ -11,6 +11,7 @@ VIEWS = {"80x24": ("at",), "160x45": (), "200x50": (), "200x50 whole": ("at", "d
 """The keys to press at each size. From 160 columns on, the panes need none."""
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("glyphs", [GLYPHS, ASCII], ids=["unicode", "ascii"])
 @pytest.mark.parametrize("view", VIEWS)
 def test_the_panes_of_the_nodes(snap_compare, view, glyphs):

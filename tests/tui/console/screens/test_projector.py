@@ -143,6 +143,7 @@ async def test_a_fault_without_a_column_is_named_from_its_line_on(name, words, f
         assert fault not in picture(console)
 
 
+@pytest.mark.slow
 async def test_later_rows_are_only_those_that_the_cursor_has_reached():
     async with open_story("S04", size=(100, 50)) as console:
         await console.press("pagedown", "pageup")
@@ -155,6 +156,7 @@ async def test_later_rows_are_only_those_that_the_cursor_has_reached():
         assert "promise" in picture(console).partition("── later")[2]
 
 
+@pytest.mark.slow
 async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it():
     def takeovers():
         return re.search(".*T chart", picture(console))[0].count("★")
@@ -169,6 +171,7 @@ async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it()
         assert takeovers() == 2
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("name", "words", "shown", "not_shown"),
     [

@@ -79,6 +79,7 @@ def test_looking_back(snap_compare: Any) -> None:
     assert snap_compare(console("S04"), terminal_size=(120, 36), run_before=look_back)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("theme", ["paxos-light", "paxos-contrast", "paxos-safe"])
 def test_every_other_theme_once(snap_compare: Any, theme: str) -> None:
     app = console("no_quorum", theme=theme)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from tests.tui.driving import lines_of, open_console
 
 
@@ -33,6 +35,7 @@ async def test_the_table_and_the_chart_grow_but_not_while_the_user_reads():
         assert main.ladder.region.bottom <= main.why.region.y
 
 
+@pytest.mark.slow
 async def test_a_resize_keeps_an_opened_incident_open():
     async with open_console((80, 24)) as console:
         await console.press("w")

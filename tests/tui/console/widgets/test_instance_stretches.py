@@ -51,6 +51,7 @@ async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
         assert console.pane("instances").stretch_at_cursor == range(12, 22)
 
 
+@pytest.mark.slow
 async def test_a_merged_stretch_opens_and_closes_one_level_at_a_time() -> None:
     async with open_trace(outage_run(), (80, 24)) as console:
         table = console.pane("instances")
@@ -78,6 +79,7 @@ async def test_an_explanation_that_cites_no_event_opens_at_its_title() -> None:
         assert pane.scroll_y == 0
 
 
+@pytest.mark.slow
 async def test_the_legend_stands_still_while_values_are_under_way() -> None:
     async with open_console((120, 24), ClusterConfig(seed=3, profile="jittery")) as console:
         await console.press("w")
@@ -110,7 +112,7 @@ async def test_the_mouse_opens_a_stretch_and_any_instance_can_be_reached() -> No
         assert table.follow, "a selection ends when time moves"
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("pane", ["instances", "node", "log"])
 async def test_a_list_that_has_stopped_says_so_and_follows_once_it_is_left(
     pane: str, monkeypatch
@@ -133,6 +135,7 @@ async def test_a_list_that_has_stopped_says_so_and_follows_once_it_is_left(
             assert STOPPED not in painted(console)
 
 
+@pytest.mark.slow
 async def test_before_a_load_each_instance_has_a_row_and_the_wheel_holds_them() -> None:
     actions = {9: methodcaller("submit", "work-1")}
     async with open_trace(loaded_run(10, 1, actions, "set x {}".format), (80, 24)) as console:

@@ -34,6 +34,7 @@ async def fail_over(console, seconds):
     await asyncio.sleep(seconds)
 
 
+@pytest.mark.slow
 async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reached():
     async with open_console(SMALL, DEFAULTS) as console:
         await fail_over(console, 5)
@@ -68,6 +69,7 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
         assert "L1 leads" in console.cursor_row()
 
 
+@pytest.mark.slow
 async def test_a_typed_value_stays_amid_the_load_of_another_program():
     async with open_console(SMALL, DEFAULTS) as console:
 
@@ -102,6 +104,7 @@ async def test_a_burst_is_folded_but_a_filter_and_an_export_have_all_rows(tmp_pa
         assert not log(console).strip()
 
 
+@pytest.mark.slow
 async def test_a_recording_is_folded_while_it_plays():
     entries = loaded_run(7, actions={1: fail_primary})
     async with open_run(entries, SMALL) as console:
@@ -115,6 +118,7 @@ async def test_a_recording_is_folded_while_it_plays():
         assert console.ladder()[:-4] == outline
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 async def test_a_fault_that_is_older_than_the_rows_in_memory_is_found_explained_and_exported(
     tmp_path, monkeypatch
@@ -158,6 +162,7 @@ async def test_under_a_filter_the_marker_moves_with_the_time():
         assert "L1 leads" in console.cursor_row()
 
 
+@pytest.mark.slow
 async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(monkeypatch):
     async with open_run(loaded_run(7, actions={1: fail_primary}), SMALL) as console:
         await console.press("end")
@@ -184,6 +189,7 @@ async def test_the_queued_steps_of_a_swipe_are_one_move():
         assert cursor.moves == moves + 1
 
 
+@pytest.mark.slow
 async def test_the_load_after_clearing_the_log_is_one_fold():
     async with open_run(loaded_run(4), SMALL) as console:
         await console.send("#2s\r")
@@ -219,6 +225,7 @@ async def test_enter_opens_one_level_at_a_time_and_escape_closes_it():
             assert console.cursor_row() == line
 
 
+@pytest.mark.slow
 async def test_the_rows_of_the_load_are_quieter_than_a_fault():
     async with open_console(SMALL, DEFAULTS) as console:
         await fail_over(console, 1)

@@ -86,6 +86,7 @@ async def test_however_many_messages_a_row_has_it_stays_in_sight_when_it_opens()
         assert re.search(r"  \d+ further messages", opened[-1])
 
 
+@pytest.mark.slow
 async def test_a_full_row_does_not_claim_to_know_how_many_messages_it_has(monkeypatch) -> None:
     for module in ("paxos_engine.ladder.rounds", "paxos_tui.console.widgets.ladder_lines"):
         monkeypatch.setattr(f"{module}.MAX_MESSAGES_PER_ROW", 20)
@@ -126,6 +127,7 @@ async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown
         await console.until(lambda: rows(console) == everything)
 
 
+@pytest.mark.slow
 async def test_the_filter_finds_a_value_in_rows_that_only_count_their_values() -> None:
     def value(number):
         return "set mine 1" if number == 50 else f"work-{number}"
