@@ -148,6 +148,8 @@ class Environment:
             self._run_module("ensurepip", "--default-pip")
         if self._is_foreign:
             self._add_to_foreign(project)
+        elif extra == "test":  # the tests compile the few modules that they import
+            self._run_module("pip", *_INSTALL, "--no-compile", "--editable", project)
         else:
             self._run_module("pip", *_INSTALL, "--editable", project)
         for installed in ("", extra, *INCLUDED_EXTRAS.get(extra, ())):
