@@ -115,8 +115,11 @@ def count_promises(evidence: Evidence, takeover: Takeover, heard: Heard) -> Reas
         kind = "was promised" if heard.is_certain else "promised"
     elif takeover.became_primary is not None and not evidence.view.skipped:
         kind = "led too early"
+    elif heard.is_certain:
+        kind = "promised so far"
     else:
-        kind = "promised so far" if heard.is_certain else "promised by few"
+        has_late_promises = any(entry.node not in heard.acceptors for entry in takeover.promises)
+        kind = "promised in time" if has_late_promises else "promised by few"
     sizes = {"count": count, "needed": needed}
     return because(kind, heard.entries, acceptors=heard.acceptors, **sizes, **fields)
 

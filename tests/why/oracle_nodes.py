@@ -100,6 +100,23 @@ def _promised_by_few(moment: TracePrefix, given: SentenceFields) -> bool:
     return sizes and promisers(moment, given) == names
 
 
+@confirms("promised in time")
+def _promised_in_time(moment: TracePrefix, given: SentenceFields) -> bool:
+    """Say whether the leader gave up between the named promises and all others."""
+    names = set(given["acceptors"])
+    others = promisers(moment, given) - names
+    made = [entry for entry, event in moment.all(ev.Promised) if event.number == given["number"]]
+    last_named = max(min(it.seq for it in made if it.node == name) for name in names)
+    first_other = min((it.seq for it in made if it.node in others), default=0)
+    has_given_up = any(
+        entry.node == given["leader"] and last_named < entry.seq < first_other
+        for kind in (ev.Crashed, ev.Yielded, ev.Prepared, ev.BecamePrimary)
+        for entry, _ in moment.all(kind)
+    )
+    sizes = (given["count"], given["needed"]) == (len(names), promises_needed(moment, given))
+    return sizes and has_given_up
+
+
 @confirms("no promise yet")
 def _no_promise_yet(moment: TracePrefix, given: SentenceFields) -> bool:
     return not promisers(moment, given)

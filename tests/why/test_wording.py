@@ -181,6 +181,16 @@ def test_a_report_that_the_leader_has_not_heard_binds_it_to_nothing(move: str, f
     ]
 
 
+def test_without_messages_a_promise_after_the_leaders_crash_is_not_denied() -> None:
+    lab, _ = played("claim L2", "deliver prepare L2->A1", "crash L2", "deliver prepare L2->A2")
+    messages = ev.Sent | ev.Delivered | ev.Lost
+    entries = [it for it in (*lab.history(), *lab.entries) if not isinstance(it.event, messages)]
+    view = ClusterView()
+    view.apply_all(entries)
+    in_time = "Only A1 promised before this attempt was over: 1 of the 2 that it needs."
+    assert in_time in last_takeover(lab, Evidence(view, entries))
+
+
 def test_promises_under_way_are_no_quorum() -> None:
     lab, evidence = played(*X_AT_A1, *L2_ASKS, "deliver promise A2->L2")
     so_far = [

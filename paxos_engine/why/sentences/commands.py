@@ -78,6 +78,10 @@ SENTENCES: Final = {
     ),
     "promised": "{acceptors} promised, which is a quorum.",
     "promised by few": "{acceptors} promised: {count} of the {needed} that it needs.",
+    "promised in time": (
+        "Only {acceptors} promised before this attempt was over: {count} of the {needed} that it"
+        " needs."
+    ),
     "reports": "#{instance}: {acceptors} had accepted {value} under {number}.",
     "must repeat one": (
         "So {leader} has to propose {value}[ for #{instance}] again. It may be chosen, and {leader}"
