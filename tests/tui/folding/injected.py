@@ -83,6 +83,7 @@ class InjectedRun:
             self.quorums.append((cluster.now, self._has_quorum(cluster)))
             cluster.submit(f"work-{tick}")
             cluster.runner.sleep(TICK / 2)
+        cluster.runner.sleep(TICK)  # repairs within a tenth of a second would count as one change
         for fault in self._lasting[self._rng.randrange(2) :]:  # one may never end
             self._repair(cluster, fault)
         cluster.runner.sleep(CALM_TICKS * TICK)
