@@ -226,7 +226,11 @@ def test_stated_causes_are_the_injected_faults(seed: int, tmp_path) -> None:
     for outage in series.outages(series.end):
         causes = " ".join(outage.causes)
         faults = [it for it in truth.run.faults if it.touches(outage.start, outage.end)]
-        states = {fault.state for fault in faults}
+        # A fault that is just over counts if it has met the commands that still wait.
+        since = min(
+            start for start, end in truth.waits.values() if start <= outage.start + SLACK < end
+        )
+        states = {it.state for it in truth.run.faults if it.touches(since, outage.end)}
         assert not re.search("cut", causes) or "cut off" in states
         assert "network" not in causes or "bad network" in states
         assert "down" not in causes or states & {"down", "paused"}
