@@ -26,8 +26,11 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
 @pytest.mark.parametrize(
     ("sentence", "row"),
     [
-        ("A single command takes {} ms", "| `latency` | a single command | {} ms |"),
-        ("a cluster chooses {} a second", "| `throughput` | 256 outstanding | {}/s |"),
+        (
+            "takes {} ms in memory, and one in a hundred takes {} ms",
+            "| five acceptors | {} ms | {} ms |",
+        ),
+        ("a cluster chooses {} a second", "| the default | {}/s |"),
         ("or {} with `--batch 32`", "#choosing-a-batch) | {}/s |"),
         ("up to {} commands a second, or {} while", "| at `W 5000` | {}, {} |"),
     ],
