@@ -23,7 +23,7 @@ from paxos_engine.storage import high_water
 from paxos_engine.storage.datadir import disk_record
 from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.manifest import read_manifest
-from tests.distributed.harness import TIMEOUT, LocalCluster
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import stored
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
@@ -201,6 +201,8 @@ def answer_without_a3(directory: Path, *, admit: bool) -> None:
         cluster.submit("incr n").result(TIMEOUT)
         cluster.crash("A1", "wipe")
         admission = cluster.new_disk("A1")
+        node = cluster._parts.running["A1"].node
+        wait_for(lambda: node.disk_number == 2)  # its thread writes the disk, unless stopped first
         if admit:
             cluster.recover("A3")
             admission.result(TIMEOUT)
