@@ -20,6 +20,7 @@ from paxos_engine.simulation.world import World
 from tests.work_budget import one_in
 
 KINDS = ("get {k}", "get {k}", "set {k} {n}", "incr {k}.n", "get {k}.n", "cas {k} {m} {n}")
+STORM_SECONDS = 16.0
 
 
 class AnswersFromItsOwnState(PaxosLeader):
@@ -39,7 +40,8 @@ def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     """Return a plan in which primaries change, and a leader returns that has missed much.
 
     L3 is paused as primary and goes on with old ideas; L1 is away while the logs are dropped, and
-    then is the only one left to lead.
+    then is the only one left to lead, twice. The first time, it may still lack the snapshot that
+    only the crashed leaders have.
     """
     rng = random.Random(seed)
     config = ProtocolConfig(
@@ -48,7 +50,7 @@ def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     asks = []
     for number in range(240):
         value = rng.choice(KINDS).format(k=rng.choice("ab"), n=number, m=rng.randrange(240))
-        asks.append(PlannedCommand(rng.uniform(0.0, 12.0), rng.choice(config.client_names), value))
+        asks.append(PlannedCommand(rng.uniform(0.0, 15.0), rng.choice(config.client_names), value))
     acts = (
         PlannedFault(2.0, "pause", ("L3",)),
         PlannedFault(3.0, "fail", ("L1",)),
@@ -58,9 +60,13 @@ def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
         PlannedFault(8.3, "crash", ("L2",)),
         PlannedFault(11.0, "recover", ("L2",)),
         PlannedFault(11.0, "recover", ("L3",)),
+        PlannedFault(12.5, "crash", ("L3",)),
+        PlannedFault(12.5, "crash", ("L2",)),
+        PlannedFault(15.0, "recover", ("L2",)),
+        PlannedFault(15.0, "recover", ("L3",)),
     )
     faults = LinkFaults(delay=0.02, longest=0.5, loss=0.05, duplicate=0.1, reorder=0.1, gap=0.1)
-    return SimulationPlan(seed, config, faults, acts, tuple(sorted(asks)), storm=13.0)
+    return SimulationPlan(seed, config, faults, acts, tuple(sorted(asks)), storm=STORM_SECONDS)
 
 
 @pytest.mark.parametrize("seed", one_in(4, range(4)))
@@ -80,7 +86,7 @@ def test_reads_that_bypass_the_log_are_caught() -> None:
 
     def is_caught(seed: int) -> bool:
         entries: list[Entry] = []
-        World(plan(seed, rules), (entries.append,)).run(13.0)  # nobody stops it
+        World(plan(seed, rules), (entries.append,)).run(STORM_SECONDS)  # nobody stops it
         return check_linearizable(entries) is not None
 
     assert any(map(is_caught, range(4)))
