@@ -19,6 +19,7 @@ from paxos_engine.distributed.spec import CLUSTER_FILE, MIN_EVENT_BYTES, Options
 from paxos_engine.roles.events import AcceptedValue, Synced
 from paxos_engine.roles.values import Command, ProposalNumber
 from paxos_tui.commands.reports.check import check_file
+from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import follow
 
@@ -123,6 +124,7 @@ def test_random_kills_under_load_give_a_complete_and_safe_recording(tmp_path: Pa
     rng = random.Random(1)
     record = tmp_path / "run.jsonl"
     with (
+        lasting_contact(),
         LocalCluster(tmp_path / "c", options=Options(snapshot_every=50)) as nodes,
         AttachedCluster(nodes.directory, record=record, catch_up=300) as cluster,
     ):

@@ -26,6 +26,7 @@ from msgspec.structs import replace
 from paxos_engine import judge_trace
 from paxos_engine.checks.linearization_search import NEVER, Operation
 from tests.distributed import workload
+from tests.distributed.contact import PROGRAM_WITH_LASTING_CONTACT
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.histories import linearizable
 from tests.distributed.inspection import has_ended
@@ -302,8 +303,8 @@ def test_a_console_on_a_fourth_machine_shows_the_takeover(site: Site, tmp_path: 
     old, pids = site.wait_until_healthy()
     process = psutil.Process(pids[old])
     site.run("submit", "incr n")
-    command = site.operator.command(*PROGRAM, "attach", site.directory, "--record", recording)
-    with Terminal(command, size=(160, 50)) as terminal:
+    words = (*PROGRAM_WITH_LASTING_CONTACT, "attach", site.directory, "--record", recording)
+    with Terminal(site.operator.command(*words), size=(160, 50)) as terminal:
         terminal.expect(f"{old} is primary")
         terminal.type("n" * (int(old[1:]) - 1) + "C")
         terminal.expect(old, "SIGKILL")

@@ -20,6 +20,7 @@ from paxos_engine.distributed.spec import Options, load_spec
 from paxos_engine.roles.events import Admitted, Crashed, NewDisk
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.timeline.attached import AttachedTimeline
+from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow, stored
 from tests.distributed.machines import NODE_FILES, Machine, Program, start_machines
@@ -108,7 +109,7 @@ def test_a_program_learns_that_the_only_sound_leader_waits(tmp_path: Path) -> No
 )
 def test_consoles_follow_a_replacement(tmp_path: Path, node: str, kinds: list[str]) -> None:
     """One console stays, one comes while the node waits, and one afterwards."""
-    with ExitStack() as stack:
+    with lasting_contact(), ExitStack() as stack:
         machine = one_machine(tmp_path, stack)
         consoles = []
         views = []

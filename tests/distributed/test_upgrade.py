@@ -16,6 +16,7 @@ from paxos_engine import Connection, connect
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from tests.distributed.commands import run
+from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow
 from tests.distributed.load import Load
@@ -109,12 +110,13 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
         for machine in machines:
             old.up(machine)
         assert versions(directory) == [False] * 3
-        console = stack.push(AttachedCluster(directory))
-        view = follow(console)
-        connection = stack.enter_context(connect(directory, TIMEOUT))
-        assert run("restart", directory, "A1", "L3").exit_code == 0
-        wait_for(lambda: view().primaries and console.lag < 1)
-        assert not console.checked, "it has read every event of the old nodes"
+        with lasting_contact():
+            console = stack.push(AttachedCluster(directory))
+            view = follow(console)
+            connection = stack.enter_context(connect(directory, TIMEOUT))
+            assert run("restart", directory, "A1", "L3").exit_code == 0
+            wait_for(lambda: view().primaries and console.lag < 1)
+            assert not console.checked, "it has read every event of the old nodes"
         program = stack.enter_context(closing(Program(connection)))
 
         for number, machine in enumerate(machines):

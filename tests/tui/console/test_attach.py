@@ -18,6 +18,7 @@ from paxos_tui.console.restrictions import READ_ONLY
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.timeline import sources
 from paxos_tui.timeline.attached import AttachedTimeline
+from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import LocalCluster
 from tests.tui.driving import ConsoleDriver, new_console
 
@@ -97,7 +98,10 @@ async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_
 ) -> None:
     monkeypatch.setattr(sources, "RECENT", 20)  # so that looking back needs the archive
     record = tmp_path / "run.jsonl"
-    with LocalCluster(tmp_path / "c", leaders=2, acceptors=1, clients=1) as nodes:
+    with (
+        lasting_contact(),
+        LocalCluster(tmp_path / "c", leaders=2, acceptors=1, clients=1) as nodes,
+    ):
         async with attach(nodes, record=record) as console:
             killed = await kill_the_primary(console, nodes)
             await use_the_other_keys(console)
