@@ -15,11 +15,15 @@ class Tab(Page):
 
     def __init__(self, browser, session):
         super().__init__(browser, session)
-        self.output = ""  # of the console, since the last key
+        self.output = ""  # of the console, since the last key or new socket
         self.sent = []
+        self.sockets_opened = 0
 
     def note(self, method, params):
-        if method == "Network.webSocketFrameReceived" and params["response"]["opcode"] == 2:
+        if method == "Network.webSocketCreated":
+            self.sockets_opened += 1
+            self.output = ""
+        elif method == "Network.webSocketFrameReceived" and params["response"]["opcode"] == 2:
             self.output += plain(base64.b64decode(params["response"]["payloadData"]))
         elif method == "Network.webSocketFrameSent":
             if (message := json.loads(params["response"]["payloadData"])) != ["ping"]:
@@ -58,8 +62,10 @@ class Tab(Page):
         await super().press(key, ctrl=ctrl)
 
     async def reload(self):
-        self.output = ""
+        """Wait for the new page's socket, since the old page may still be getting output."""
+        before = self.sockets_opened
         await self.call("Page.reload")
+        await until(lambda: self.sockets_opened > before)
 
     async def screenshot(self, path):
         await self.call("Page.bringToFront")

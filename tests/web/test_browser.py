@@ -16,7 +16,7 @@ from tests.web.phone import on_phone
 
 pytestmark = [
     pytest.mark.real_time,
-    pytest.mark.soak,
+    pytest.mark.slow,
     pytest.mark.skipif(CHROMIUM is None, reason="there is no chromium on the PATH"),
 ]
 
@@ -39,7 +39,7 @@ CanvasRenderingContext2D.prototype.getImageData = function (...area) {
 
 
 def sizes_sent(tab):
-    return [size for kind, size in tab.sent if kind == "resize"]
+    return [arguments[0] for kind, *arguments in tab.sent if kind == "resize"]
 
 
 async def read_the_introduction(tab, lesson="two-phases"):
