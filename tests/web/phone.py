@@ -53,8 +53,8 @@ class Phone(Page):
                 while not (found := await self.evaluate(expression)):
                     await asyncio.sleep(0.05)
         except TimeoutError:
-            screen = await self.evaluate("document.querySelector('#mirror')?.innerText")
-            raise AssertionError((expression, screen, self.errors)) from None
+            page = await self.evaluate("[location.href, document.body.innerText]")
+            raise AssertionError((expression, page, self.errors)) from None
         return found
 
     async def see(self, pattern):
