@@ -61,6 +61,7 @@ from paxos_tui.console.textual_private.compositor import (
 )
 from paxos_tui.console.textual_private.driver import HangupSafeDriver
 from paxos_tui.console.textual_private.stylesheet import IncrementalStylesheet
+from paxos_tui.console.textual_private.timers import LateTimersApp
 from paxos_tui.console.themes import DEFAULT_VARIABLES, load_shipped, stylesheet
 from paxos_tui.console.view_spec import view_spec
 from paxos_tui.console.viewer import Viewer
@@ -89,7 +90,7 @@ ON_ANY_SCREEN: Final = ("look.screenshot", "look.redraw")
 """The actions that also work while a dialog is open, such as that of a violation."""
 
 
-class PaxosApp(PaintingApp, CrashReportingApp):
+class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
     """The console for a running cluster, a recording or a scenario.
 
     Args:

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+
+import textual._time
 from textual.events import Resize
 from textual.geometry import Size
 
@@ -26,6 +29,24 @@ async def test_two_waiting_sizes_end_in_the_latest(monkeypatch) -> None:
             screen.post_message(Resize(size, size))
         await console.settle()
         assert {*layouts} - {None} == {console.app.size}
+
+
+async def test_a_stall_while_a_resize_starts_its_timer_loses_no_size(monkeypatch) -> None:
+    async with open_trace("fresh") as console:
+        clock = textual._time.get_time
+        stalls = []
+
+        def stalling_clock():
+            if asyncio.current_task().get_name().startswith("set_timer") and len(stalls) < 2:
+                stalls.append(0.02)
+            return clock() + sum(stalls)
+
+        monkeypatch.setattr(textual._time, "get_time", stalling_clock)
+        for size in (Size(64, 46), Size(64, 25)):
+            console.app.post_message(Resize(size, size))
+            await asyncio.sleep(1)
+            assert console.app.main.outer_size == size  # as it was laid out
+        assert stalls
 
 
 async def test_the_message_log_gets_the_rows_that_other_panes_do_not_use() -> None:

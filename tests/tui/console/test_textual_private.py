@@ -56,6 +56,7 @@ FINGERPRINTS = {
     ("textual.screen", "_screen_resized"): "bcb180132c79",
     ("textual.screen", "_scroll_required"): "61a7f2fd02a3",
     ("textual.strip", "divide"): "216d79cbb12b",
+    ("textual.timer", "_skip"): "d6fb59e61f5d",
     ("textual.widget", "_scroll_update"): "d3ef861e191b",
     ("textual.widget", "_set_dirty"): "894875bbbbee",
     ("textual.widgets._input", "_position_to_cell"): "b6d0d949ccfc",
