@@ -191,7 +191,7 @@ async def test_every_lesson_is_solved_by_taps(site, tmp_path):
         for lesson in COURSE.lessons:
             if lesson.is_optional and lesson is COURSE.chapter(lesson.chapter)[0]:
                 # The console grows into the room of the lesson's text, which moves the lines.
-                await phone.see("[^]*".join(rf"\n{each.label} " for each in COURSE.lessons))
+                await phone.see("[^]*".join(rf"\n{listed.label} " for listed in COURSE.lessons))
                 await phone.tap_line(f"{lesson.label} {lesson.scenario.title}")
             await phone.see(f"^lesson {lesson.label} ")
             await phone.solve(SOLUTIONS[lesson.scenario.id][0])
