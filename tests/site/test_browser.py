@@ -187,17 +187,18 @@ async def test_a_lesson_is_solved_by_taps(site, tmp_path):
 @pytest.mark.soak
 @pytest.mark.timeout(900)  # the buttons ignore taps for half a second on each new page
 async def test_every_lesson_is_solved_by_taps(site, tmp_path):
+    # The list fits only once the console has grown into the room of the lesson's text.
+    whole_list = "(?:\\n.*)*?".join(rf"\n{lesson.label} .*" for lesson in COURSE.lessons)
     async with on_phone(tmp_path, f"{site}#course") as phone:
         for lesson in COURSE.lessons:
             if lesson.is_optional and lesson is COURSE.chapter(lesson.chapter)[0]:
-                # The console grows into the room of the lesson's text, which moves the lines.
-                await phone.see("[^]*".join(rf"\n{listed.label} " for listed in COURSE.lessons))
+                await phone.see(whole_list)
                 await phone.tap_line(f"{lesson.label} {lesson.scenario.title}")
             await phone.see(f"^lesson {lesson.label} ")
             await phone.solve(SOLUTIONS[lesson.scenario.id][0])
             await phone.finish()
         await phone.see(f"the course: {len(COURSE.required)} of {len(COURSE.required)} done")
-        assert (await phone.see("[^]+"))[0].count(" solved") == len(COURSE.lessons)
+        assert (await phone.see(whole_list))[0].count(" solved") == len(COURSE.lessons)
 
 
 @pytest.mark.soak
