@@ -6,7 +6,6 @@ import ast
 import contextlib
 import re
 import shlex
-import shutil
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
@@ -16,7 +15,6 @@ from typing import Any, Final, TypeAlias
 
 from rich.cells import cell_len
 from rich.console import Console
-from rich.text import Text
 
 from paxos_engine.grader.alone.doubts import Doubt
 from paxos_engine.grader.alone.rules import Rule
@@ -40,6 +38,7 @@ from paxos_engine.grader.stages import Grade, Searched, Stage, grade, stages_of
 from paxos_engine.grader.story import MAX_TIMEOUTS, play_alone, replay
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.text import visible
+from paxos_tui.wrapping import output_width, wrap
 
 EXIT_CODES: Final = {"passed": 0, "unsafe": 1, "stuck": 1, "broken": 1, "incomplete": 3}
 
@@ -219,7 +218,7 @@ class GradeReport:
 
     def lines(self, *, with_command: bool = True) -> Iterator[str]:
         """Yield the text report. Whatever comes from the user's code is escaped."""
-        yield from wrapped("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
+        yield from labelled("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
             yield from _story_lines(self.narration, self.program)
             yield from self._focus_lines(self.narration)
@@ -233,14 +232,14 @@ class GradeReport:
             yield from self._rule_lines()
             yield from self._search_lines()
             if with_command and self.program.is_log and self.grade.verdict == "passed":
-                yield from wrapped("", effort_hint(self.effort))
+                yield from labelled("", effort_hint(self.effort))
 
     def _rule_lines(self) -> Iterator[str]:
         for rule, doubt in self.doubts.items():
-            yield from wrapped("doubt    ", f"These steps break the rule that {rule}:")
+            yield from labelled("doubt    ", f"These steps break the rule that {rule}:")
             yield from _table(self.steps_of(doubt), {}, self.program.sources)
         if self.doubts:
-            yield from wrapped(
+            yield from labelled(
                 " " * 9,
                 "That did no harm in the clusters that were tried, so another node may make up for"
                 " it. Check that one does.",
@@ -248,7 +247,7 @@ class GradeReport:
         kept = list(map(self._rule_text, self.grade.rules_kept))
         heading = ["in slot 1:"] if kept and self.program.is_log else []
         for index, text in enumerate(heading + kept):
-            yield from wrapped(f"{'' if index else 'kept':9}", text)
+            yield from labelled(f"{'' if index else 'kept':9}", text)
 
     def _search_lines(self) -> Iterator[str]:
         result = self.grade
@@ -258,21 +257,21 @@ class GradeReport:
             if not is_complete:
                 amount = f"first {amount}" if size else "left out"
             row = f"{'' if index else 'searched':9}{stage.title:{width}}  {amount}"
-            yield from [row] if _fits(row) else wrapped(row[:9], f"{stage.title}: {amount}")
+            yield from [row] if _fits(row) else labelled(row[:9], f"{stage.title}: {amount}")
         if result.limit:
             advice = "A pass needs more runs. Does the code send many messages in one call?"
-            yield from wrapped("", advice)
+            yield from labelled("", advice)
             return
         is_log = self.program.is_log
         nodes = "In slot 1, an acceptor and a leader" if is_log else "An acceptor and a proposer"
-        yield from wrapped(
+        yield from labelled(
             "",
             f"{nodes} are each tried alone against all that correct peers could"
             " send, with crashes and with lost, late and repeated messages. Numbers are proposal"
             " numbers, and rivals are other proposals that a promise may report.",
         )
         if is_log:
-            yield from wrapped(
+            yield from labelled(
                 "",
                 "The runs of the log add more slots, up to 3 leaders, and clients that retry. Many"
                 " end on a perfect network, where a leader has to apply every command.",
@@ -281,23 +280,23 @@ class GradeReport:
             cause = "Your nodes have more states than the budget allows for"
             if result.growing:
                 cause = f"The states are endless, since {result.growing} keeps taking new values"
-            yield from wrapped("", f"{cause}. That is no fault, and the random runs go further.")
-        yield from wrapped("", "This is no proof for larger clusters or longer runs.")
+            yield from labelled("", f"{cause}. That is no fault, and the random runs go further.")
+        yield from labelled("", "This is no proof for larger clusters or longer runs.")
 
     def _focus_lines(self, narration: Narration) -> Iterator[str]:
         focus = narration.focus
         if focus.kind == "error":
-            yield from wrapped("", f"Step {focus.step} fails, {focus.where}.")
+            yield from labelled("", f"Step {focus.step} fails, {focus.where}.")
         elif focus.kind == "forgotten":
             advice = "compare what is saved with what is restored"
-            yield from wrapped("", f"Step {focus.step} shows the cause: {advice}.")
-            yield from wrapped("  ", f"{focus.detail}.")
+            yield from labelled("", f"Step {focus.step} shows the cause: {advice}.")
+            yield from labelled("  ", f"{focus.detail}.")
         else:
-            yield from wrapped("", f"Step {focus.step} is the cause, {focus.where}.")
-            yield from wrapped("  ", f"{focus.detail}.")
+            yield from labelled("", f"Step {focus.step} is the cause, {focus.where}.")
+            yield from labelled("  ", f"{focus.detail}.")
         yield from self._source_line(focus.line)
         if focus.rule:
-            yield from wrapped("  the rule    ", focus.rule)
+            yield from labelled("  the rule    ", focus.rule)
         breach = narration.breach
         if breach and breach.step == focus.step and breach.slot:
             yield f"  the slot    #{breach.slot}"
@@ -305,7 +304,7 @@ class GradeReport:
         yield from _node_lines(focus)
         if breach and breach.step != focus.step:
             text = f"Step {breach.step} is the first to break the rule that {breach.rule}."
-            yield from wrapped("", text)
+            yield from labelled("", text)
             if breach.slot:
                 yield f"  the slot    #{breach.slot}"
             if self.program.is_log:
@@ -317,7 +316,7 @@ class GradeReport:
 
     def _lines_run(self, step: StepText) -> Iterator[str]:
         if step.lines:
-            yield from wrapped("  lines run   ", self.program.sources.ranges(step.lines))
+            yield from labelled("  lines run   ", self.program.sources.ranges(step.lines))
 
     def _command_lines(self) -> Iterator[str]:
         name = visible(shlex.quote(str(self.program.path)), full=True)
@@ -332,7 +331,7 @@ class GradeReport:
                 yield text
             else:
                 yield place
-                yield from wrapped("    ", visible(code))
+                yield from labelled("    ", visible(code))
 
 
 def effort_option(effort: int) -> str:
@@ -351,7 +350,7 @@ def _labelled_command(label: str, command: str) -> Iterator[str]:
     if _fits(line := f"{label} {command}"):
         yield line
     else:
-        yield from wrapped("", label)
+        yield from labelled("", label)
         yield f"  {command}"  # a command that is wrapped cannot be copied
 
 
@@ -361,7 +360,7 @@ def _lesson_lines(narration: Narration, *, with_command: bool) -> Iterator[str]:
         if with_command:
             yield from _labelled_command(f"{text}:", f"paxos-tui learn {lesson.id}")
         else:
-            yield from wrapped("", f"{text}.")
+            yield from labelled("", f"{text}.")
 
 
 def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
@@ -370,7 +369,7 @@ def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
     is_log = program.is_log
     role, votes = ("leader", "votes") if is_log else ("proposer", "vote")
     on_its_own = "are left out" if is_log else "learn nothing either"
-    yield from wrapped("cluster  ", f"{story.proposers} {role}s, {story.acceptors} acceptors")
+    yield from labelled("cluster  ", f"{story.proposers} {role}s, {story.acceptors} acceptors")
     legend = ["#1 is slot 1."] if narration.slots else []
     if narration.has_report:
         legend.append(f"A promise has the {votes} that it reports in brackets.")
@@ -379,7 +378,7 @@ def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
             "The budget for shortening this story ran out, so it may have needless steps."
         )
     if legend:
-        yield from wrapped(" " * 9, " ".join(legend))
+        yield from labelled(" " * 9, " ".join(legend))
     marks = {narration.breach.step: "!"} if narration.breach else {}
     marks[narration.focus.step] = ">"
     shown = _shown_steps(narration, is_log)
@@ -412,12 +411,12 @@ def _repeat_note(repeat: Repeat) -> str:
 def _log_lines(narration: Narration) -> Iterator[str]:
     """Yield the log as it is at the end of a story."""
     slots = [f"#{n} {' and '.join(chosen) or 'nothing'}" for n, chosen in narration.slots.items()]
-    yield from wrapped("chosen   ", ", ".join(slots) or "nothing")
+    yield from labelled("chosen   ", ", ".join(slots) or "nothing")
     leaders = (
         f"{name}: {', '.join(commands) or 'nothing'}"
         for name, commands in narration.applied.items()
     )
-    yield from wrapped("applied  ", "; ".join(leaders))
+    yield from labelled("applied  ", "; ".join(leaders))
 
 
 def _table(
@@ -434,7 +433,7 @@ def _table(
     events = max((len(step.event) for step in steps if len(step.event) <= room), default=room)
     for step in steps:
         if notes and step.step in notes:
-            yield from wrapped(" " * 5, notes[step.step])
+            yield from labelled(" " * 5, notes[step.step])
         yield from _step_lines(step, marks.get(step.step, " "), (events, sends), sources)
 
 
@@ -481,18 +480,18 @@ def _step_lines(
     if cells and len(head) == len(indent) and _fits(head + cells[0]):
         yield (head + cells.pop(0)).rstrip()
     else:
-        yield from wrapped(label, step.event)
+        yield from labelled(label, step.event)
     for cell in map(str.rstrip, cells):
         if _fits(indent + cell):
             yield indent + cell
         else:
-            yield from wrapped(" " * (len(label) + 2), " ".join(cell.split()))
+            yield from labelled(" " * (len(label) + 2), " ".join(cell.split()))
     yield from _printed(step.printed)
 
 
 def _printed(lines: Sequence[str]) -> Iterator[str]:
     for line in filter(str.strip, lines):
-        yield from wrapped("        | ", line.expandtabs())
+        yield from labelled("        | ", line.expandtabs())
 
 
 def _node_lines(focus: Focus) -> Iterator[str]:
@@ -501,7 +500,7 @@ def _node_lines(focus: Focus) -> Iterator[str]:
     if before is not None:
         yield from _state_lines(focus.node, "before", before)
         if focus.method == "__init__":
-            yield from wrapped("  saved       ", before.durable)
+            yield from labelled("  saved       ", before.durable)
             if after and focus.kind != "error":
                 yield from _state_lines(focus.node, "after", after)
         elif after and (changed := list(_changes(dict(before.attributes), dict(after.attributes)))):
@@ -512,13 +511,13 @@ def _node_lines(focus: Focus) -> Iterator[str]:
             text += f", and restarts with saved={node.durable}"
             if node.disk != node.durable:
                 text += ". Its last save came after a send, and is lost"
-        yield from wrapped("  crash       ", f"{text}.")
+        yield from labelled("  crash       ", f"{text}.")
 
 
 def _state_lines(node: str, when: str, state: NodeText) -> Iterator[str]:
     if state.attributes:
         return _attribute_lines(f"  {node} {when:9}", state.attributes)
-    return wrapped("  ", f"{node} has no state {when} this step.")
+    return labelled("  ", f"{node} has no state {when} this step.")
 
 
 def _changes(before: dict[str, str], after: dict[str, str]) -> Iterator[tuple[str, str]]:
@@ -560,13 +559,13 @@ def _attribute_lines(label: str, attributes: Sequence[tuple[str, str]]) -> Itera
         else:
             rows.append(text)
     for index, row in enumerate(rows, 1):
-        yield from wrapped(label, f"{row}," if index < len(rows) else row)
+        yield from labelled(label, f"{row}," if index < len(rows) else row)
         label = " " * len(label)
 
 
 def report_width() -> int:
     """Return the columns that a report may use."""
-    columns = shutil.get_terminal_size().columns if sys.stdout.isatty() else MAX_WIDTH
+    columns = output_width(MAX_WIDTH)
     return _fixed_width.get() or max(MIN_WIDTH, min(MAX_WIDTH, columns))
 
 
@@ -584,11 +583,11 @@ def _fits(line: str) -> bool:
     return cell_len(line) <= report_width()
 
 
-def wrapped(label: str, text: str) -> Iterator[str]:
+def labelled(label: str, text: str) -> Iterator[str]:
     """Yield escaped text beside a label, in rows that fit."""
-    for row in Text(visible(text, full=True)).wrap(Console(), report_width() - len(label)):
-        yield (label + row.plain).rstrip()
-        label = " " * len(label)
+    row = label + visible(text, full=True)
+    for line in wrap(row, len(label), width=report_width(), break_long_words=True):
+        yield line.rstrip()
 
 
 def _search_data(searched: Searched) -> dict[str, Any]:

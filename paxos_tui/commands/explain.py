@@ -42,12 +42,13 @@ def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: A
     from paxos_engine.why.glossary import TERMS
     from paxos_tui.commands.reports.explain import answer_from, question_of, show
     from paxos_tui.picture.legend import meanings
+    from paxos_tui.wrapping import fit
 
     if word is not None:
         if not meanings(word):
             known = ", ".join(TERMS)
             raise click.ClickException(f"{word!r} is not explained here: choose from {known}")
-        click.echo("\n".join(meanings(word)))
+        click.echo("\n".join(fit(meanings(word))))
         return
     if not files:
         raise click.ClickException("which recording? give a FILE; --record makes one")

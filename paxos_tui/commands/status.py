@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import math
 import sys
-import textwrap
 from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -18,7 +17,8 @@ from paxos_tui.commands.shared.cluster_dir import (
     one_line_errors,
     timeout_option,
 )
-from paxos_tui.commands.shared.steps import output_width, steps_text
+from paxos_tui.commands.shared.steps import steps_text
+from paxos_tui.wrapping import fit, output_width, wrap
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.control import NodeStatus
@@ -77,20 +77,24 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     else:
         click.echo("\n".join(table_lines(nodes, output_width())))
         if note := _reach_note(spec, found):
-            click.echo(f"\n{textwrap.fill(note, output_width(), break_on_hyphens=False)}")
+            _echo("", note)
         if steps:
             click.echo(steps_text("What helps:", steps))
         if found.can_choose:
-            click.echo(f"\nThe cluster can choose: {found.primary} is the primary.")
+            _echo("", f"The cluster can choose: {found.primary} is the primary.")
         elif found.is_unknown and not retired:
-            click.echo(f"\nIt is not known whether the cluster can choose: {printable(reason)}")
+            _echo("", f"It is not known whether the cluster can choose: {printable(reason)}")
         else:
-            click.echo(f"\nThe cluster cannot choose: {printable(reason)}")
+            _echo("", f"The cluster cannot choose: {printable(reason)}")
         for risk in found.unchecked if strict else ():
-            click.echo(f"Not checked: {risk.text}.")
+            _echo(f"Not checked: {risk.text}.")
         for risk in found.warnings:
             click.echo(f"paxos-tui: warning: {printable(risk.text)}", err=True)
     sys.exit(0 if found.can_choose and not (strict and found.warnings) else 1)
+
+
+def _echo(*lines: str) -> None:
+    click.echo("\n".join(fit(lines)))
 
 
 def _reach_note(spec: ClusterSpec, cluster: ClusterStatus) -> str:
@@ -146,7 +150,7 @@ def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
         heading, *lines = _aligned(nodes, COLUMNS)
         for version in dict.fromkeys(node["version"] for node in nodes if node["version"]):
             names = " ".join(node["name"] for node in nodes if node["version"] == version)
-            below += textwrap.wrap(f"Version {version}: {names}", width, subsequent_indent="  ")
+            below += wrap(f"Version {version}: {names}", 2, width=width)
     if any(node["version"] == TOO_OLD for node in nodes):
         below.append(f'"{TOO_OLD}" means that a node is too old to report its version.')
     table = [heading.rstrip()]

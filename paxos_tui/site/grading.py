@@ -17,7 +17,7 @@ from paxos_tui.grade_report import (
     GradeReport,
     fixed_width,
     grade_with_progress,
-    wrapped,
+    labelled,
 )
 from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
@@ -122,5 +122,5 @@ def _level_text(report: GradeReport, send: Send) -> str:
 
 def _report_text(report: GradeReport, level: str, columns: int) -> str:
     with fixed_width(columns):
-        heading = wrapped("level    ", level) if level else ()
+        heading = labelled("level    ", level) if level else ()
         return "\n".join([*heading, *report.lines(with_command=False)])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 import sys
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import nullcontext, redirect_stderr, redirect_stdout
 from io import StringIO
 from typing import NamedTuple
 from unittest.mock import patch
@@ -24,14 +24,20 @@ class CliResult(NamedTuple):
     stderr: str
 
 
-def call(*arguments: str) -> CliResult:
-    """Run the program without a terminal, on the test's clock."""
+class _Terminal(StringIO):
+    def isatty(self) -> bool:
+        return True
+
+
+def call(*arguments: str, columns: int = 0) -> CliResult:
+    """Run the program on the test's clock. With `columns`, its output goes to a terminal."""
     before = gc.get_threshold()
     code = 0
     with (
         patch.object(sys, "argv", ["paxos-tui", *arguments]),
         patch.object(sys, "stdin", StringIO()),
-        redirect_stdout(StringIO()) as out,
+        patch.dict("os.environ", COLUMNS=str(columns)) if columns else nullcontext(),
+        redirect_stdout(_Terminal() if columns else StringIO()) as out,
         redirect_stderr(StringIO()) as err,
     ):
         try:

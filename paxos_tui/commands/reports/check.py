@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
@@ -16,13 +15,14 @@ from paxos_engine.checks.offline import Proof, judge_recording
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.progress import event_progress
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
+from paxos_tui.wrapping import Verbatim, fit, output_width, wrap
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not checked": 3}
 """The exit code for each verdict. Code 2 is for bad input, such as a file that is no trace."""
 
 ALL_RULES: Final = (*SafetyChecker.INVARIANTS, LINEARIZABLE)
 MAX_OTHER_RULES: Final = 5
-WIDTH: Final = 100
+PIPED_WIDTH: Final = 100
 INDENT: Final = " " * 11
 
 
@@ -40,7 +40,7 @@ def check_file(*paths: Path) -> Judgement:
 
 def show(paths: Sequence[Path], judgement: Judgement, *, as_json: bool) -> None:
     """Print the result as text or JSON."""
-    output = [json.dumps(as_data(paths, judgement))] if as_json else lines(paths, judgement)
+    output = [json.dumps(as_data(paths, judgement))] if as_json else fit(lines(paths, judgement))
     for line in output:
         click.echo(line)
 
@@ -50,7 +50,7 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     header = judgement.header
     yield f"recording  {', '.join(map(str, paths))}"
     if header.command:
-        yield f"made by    {header.command}"
+        yield Verbatim(f"made by    {header.command}")
     yield (
         f"cluster    {counted(len(header.leaders), 'leader')},"
         f" {counted(len(header.acceptors), 'acceptor')}, quorums of"
@@ -60,7 +60,7 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     yield f"instances  {_chosen(judgement)}"
     yield f"checks     {_checks(judgement)}"
     for line in _skipped_checks(judgement):
-        yield from _wrapped(line, INDENT)
+        yield from wrap(INDENT + line, len(INDENT) + 2, piped_width=PIPED_WIDTH)
     if damage := judgement.damage:
         if judgement.verdict == "not checked" and damage.reason in judgement.why_unchecked:
             damage = replace(damage, reason="the rest of it was not read")
@@ -129,34 +129,25 @@ def _violated(judgement: Judgement) -> Iterator[str]:
     yield f"verdict    VIOLATED{by}: {first.rule}"
     for rule in ALL_RULES:
         if rule.name == first.rule:
-            yield from _wrapped(f"{rule.sentence} ({rule.source})")
-    yield from _wrapped(f"Here, {first.text}.")
+            yield from wrap(f"{rule.sentence} ({rule.source})", 2, piped_width=PIPED_WIDTH)
+    yield from wrap(f"Here, {first.text}.", 2, piped_width=PIPED_WIDTH)
     if judgement.hole:
-        yield from _wrapped(warn_of(judgement.hole))
+        yield from wrap(warn_of(judgement.hole), 2, piped_width=PIPED_WIDTH)
     for proof in judgement.proof:
-        yield from _wrapped(str(proof), "  ")
+        yield from wrap(f"  {proof}", 4, piped_width=PIPED_WIDTH)
     if others:
         names = dict.fromkeys(violation.rule for violation in others)
         named = "; ".join(list(names)[:MAX_OTHER_RULES])
         more = "; ..." if len(names) > MAX_OTHER_RULES else ""
         count = len(others) + judgement.omitted_violations
-        yield from _wrapped(f"{counted(count, 'more violation')} later: {named}{more}.")
+        later = f"{counted(count, 'more violation')} later: {named}{more}."
+        yield from wrap(later, 2, piped_width=PIPED_WIDTH)
 
 
 def _labelled(label: str, text: str) -> list[str]:
     """Return a row of the report, wrapped under its label. Paths stay whole."""
-    return textwrap.wrap(
-        visible(text, full=True),
-        WIDTH,
-        initial_indent=label.ljust(len(INDENT)),
-        subsequent_indent=INDENT,
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
-
-
-def _wrapped(text: str, indent: str = "") -> list[str]:
-    return textwrap.wrap(text, WIDTH, initial_indent=indent, subsequent_indent=indent + "  ")
+    row = label.ljust(len(INDENT)) + visible(text, full=True)
+    return wrap(row, len(INDENT), width=output_width(PIPED_WIDTH))
 
 
 def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:

@@ -17,8 +17,9 @@ from paxos_engine import RIGHT, RecorderError, write_trace
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.scenarios import BEYOND, NEED_A_CRASH, WRONG_RULES
 from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_path
-from paxos_tui.commands.reports.explore_text import wrapped
+from paxos_tui.commands.reports.explore_text import WIDTH
 from paxos_tui.text import counted
+from paxos_tui.wrapping import fit, wrap
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
 """The exit code for each verdict. Code 2 is for bad input."""
@@ -88,7 +89,7 @@ def exhaustive_command(
             except RecorderError as error:
                 raise click.ClickException(str(error)) from error
             data["trace"] = str(record)
-    for line in [json.dumps(data)] if as_json else lines(data):
+    for line in [json.dumps(data)] if as_json else fit(lines(data)):
         click.echo(line)
     return EXIT_CODES[result.verdict]
 
@@ -137,7 +138,7 @@ def lines(data: dict[str, Any]) -> Iterator[str]:
         yield f"quorums    {data['phase1']} must promise, {data['phase2']} must accept"
     rule = data["rule"]
     words = f"{rule}: {WRONG_RULES[rule].wrong}" if rule else "the right ones"
-    yield from wrapped(f"rule       {words}", 11)
+    yield from wrap(f"rule       {words}", 11, piped_width=WIDTH)
     depth = counted(data["depth"], "turn")
     yield f"states     {data['states']:,}, up to {depth} away from the start"
     yield f"turns      {data['transitions']:,}, of {data['role_steps']:,} different steps of roles"
@@ -157,7 +158,7 @@ def _violated(data: dict[str, Any]) -> Iterator[str]:
     refusals = f"with {counted(data['refusals'], 'refusal')} " if data["refusals"] else ""
     yield f"The path, {refusals}and how two leaders then learn:"
     for number, line in enumerate(data["path"], 1):
-        yield from wrapped(f"{number:3}. {line}", 5)
+        yield from wrap(f"{number:3}. {line}", 5, piped_width=WIDTH)
     yield ""
     yield "Real nodes that take these turns break:"
     for rule in data["broken"]:

@@ -33,6 +33,7 @@ from paxos_engine.why.reason import because
 from paxos_engine.why.sentences import breaches, unseen
 from paxos_tui.commands.shared import traces
 from paxos_tui.text import visible
+from paxos_tui.wrapping import wrap
 
 EVIDENCE_ENTRIES: Final = 50_000
 """Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
@@ -189,16 +190,21 @@ def show(answer: Answer, *, as_json: bool) -> None:
         extra = {key: told for key, told in (("not_seen", notes), ("place", place)) if told}
         click.echo(json.dumps({**explanation.to_plain(), **extra}))
         return
-    for note in notes:
-        click.echo(visible(note, full=True))
-    for at, reason in enumerate(explanation.lines):
+    click.echo("\n".join(_lines(answer)))
+
+
+def _lines(answer: Answer) -> Iterator[str]:
+    for note in answer.notes:
+        yield from wrap(visible(note, full=True))
+    for at, reason in enumerate(answer.explanation.lines):
         events = ", ".join(map(str, reason.events[:6]))
         more = ", ..." if len(reason.events) > 6 else ""
         noun = "event" if len(reason.events) == 1 else "events"
         shown = f"  [{noun} {events}{more}]" if events else ""
-        click.echo(f"{'  ' if at else ''}{visible(reason.text, full=True)}{shown}")
-    if place:
-        click.echo(f"  This event is in {visible(place, full=True)}.")
+        sentence = visible(reason.text, full=True) + shown
+        yield from wrap(f"  {sentence}", 4) if at else wrap(sentence)
+    if answer.place:
+        yield from wrap(f"  This event is in {visible(answer.place, full=True)}.", 4)
 
 
 def _names_a_wrong_rule(files: traces.Files) -> bool | None:

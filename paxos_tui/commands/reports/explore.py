@@ -46,6 +46,7 @@ from paxos_engine.simulation import (
 from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
 from paxos_tui.commands.reports.explore_text import lines
 from paxos_tui.signals import handle_signals
+from paxos_tui.wrapping import fit
 
 MAX_SAVED: Final = 8
 """Maximum failing runs saved: one per violated rule, the most frequent rules first."""
@@ -394,6 +395,6 @@ def explore_command(
     except OSError as error:
         text = f"cannot write {error.filename or record or save}: {error.strerror or error}"
         raise click.ClickException(text) from error
-    for line in [json.dumps(report.as_data())] if as_json else lines(report):
+    for line in [json.dumps(report.as_data())] if as_json else fit(lines(report)):
         click.echo(line)
     return report.exit_code

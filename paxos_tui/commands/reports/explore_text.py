@@ -1,9 +1,8 @@
-"""Formats a campaign report as text, in 80 columns."""
+"""Formats a campaign report as text."""
 
 from __future__ import annotations
 
 import shlex
-import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
@@ -12,8 +11,10 @@ from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import PATTERNS, PHASES, Coverage, Failures, Tally
 from paxos_tui.commands.reports.explore_report import CampaignReport
 from paxos_tui.text import counted
+from paxos_tui.wrapping import Verbatim, wrap
 
 WIDTH: Final = 80
+"""The columns of the report in a file or a pipe."""
 
 MAX_UNSEEN_NAMES: Final = 12
 """Maximum number of uncovered items listed per coverage category."""
@@ -52,7 +53,9 @@ def _head(report: CampaignReport) -> Iterator[str]:
     if request.liveness:
         yield "liveness   lasting faults, takeovers, and bursts on narrow links"
     if request.rule:
-        yield from wrapped(f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11)
+        yield from wrap(
+            f"rule       {request.rule}: {WRONG_RULES[request.rule].wrong}", 11, piped_width=WIDTH
+        )
     else:
         yield "rule       the right ones"
     yield f"events     {tally.events:,}, in {_duration(tally.milliseconds / 1000)} of virtual time"
@@ -68,7 +71,7 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
     if report.signal:
         yield "stopped    before the end: these are the results so far"
     if report.abort_reason:
-        yield from wrapped(f"BROKEN OFF {report.abort_reason}", 11)
+        yield from wrap(f"BROKEN OFF {report.abort_reason}", 11, piped_width=WIDTH)
     if not tally.failed:
         yield f"verdict    {_good(tally, report.request.liveness)}"
         return
@@ -80,9 +83,9 @@ def _verdict(report: CampaignReport) -> Iterator[str]:
         if saved := files.get(broken):
             yield f"  saved    {saved.file}"
             if saved.size:
-                yield from wrapped(f"  size     {saved.size}", 11)
+                yield from wrap(f"  size     {saved.size}", 11, piped_width=WIDTH)
             yield f"  again    {report.request.command(saved.seed, shrunk=bool(saved.size))} \\"
-            yield f"             --record {shlex.quote(Path(saved.file).name)}"
+            yield Verbatim(f"             --record {shlex.quote(Path(saved.file).name)}")
 
 
 def _good(tally: Tally, liveness: bool) -> str:
@@ -99,11 +102,11 @@ def _good(tally: Tally, liveness: bool) -> str:
 
 def _failure(broken: str, failures: Failures) -> Iterator[str]:
     count = counted(failures.count, "run")
-    yield from wrapped(f"{broken}: {count}", 2)
+    yield from wrap(f"{broken}: {count}", 2, piped_width=WIDTH)
     seeds = ", ".join(str(seed) for seed in failures.seeds)
     more = ", ..." if failures.count > len(failures.seeds) else ""
-    yield from wrapped(f"  seeds    {seeds}{more}", 11)
-    yield from wrapped(f"  first    {failures.text}", 11)
+    yield from wrap(f"  seeds    {seeds}{more}", 11, piped_width=WIDTH)
+    yield from wrap(f"  first    {failures.text}", 11, piped_width=WIDTH)
 
 
 # --- coverage --------------------------------------------------------------------------------
@@ -131,7 +134,9 @@ def _coverage(coverage: Coverage) -> Iterator[str]:
                 if len(names) > MAX_UNSEEN_NAMES
                 else ""
             )
-            yield from wrapped(f"  {sort:<9}{', '.join(names[:MAX_UNSEEN_NAMES])}{more}", 11)
+            yield from wrap(
+                f"  {sort:<9}{', '.join(names[:MAX_UNSEEN_NAMES])}{more}", 11, piped_width=WIDTH
+            )
     if not any(unseen.values()):
         yield "  nothing: everything was seen"
 
@@ -193,8 +198,3 @@ def _duration(seconds: float) -> str:
         if seconds >= 2 * size:
             return f"{seconds / size:.1f} {unit}"
     return f"{seconds:.1f} s"
-
-
-def wrapped(text: str, indent: int) -> list[str]:
-    """Wrap `text` to the width of the report, and indent all lines but the first."""
-    return textwrap.wrap(text, WIDTH, subsequent_indent=" " * indent)

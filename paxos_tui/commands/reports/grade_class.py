@@ -19,8 +19,8 @@ from paxos_tui.grade_report import (
     HEADLINES,
     effort_hint,
     effort_option,
+    labelled,
     report_width,
-    wrapped,
 )
 from paxos_tui.marking.canvas import may_be_group
 from paxos_tui.marking.exercise import DESCRIPTIONS, Exercise, choose_exercise
@@ -152,7 +152,7 @@ class ClassReport:
         warnings = [*found.warnings, *self.exercise_warnings()]
         hints = _hints(rows, self.effort)
         for text in (_layout_text(found), *warnings, *_file_texts(found), *hints):
-            yield from wrapped("", text)
+            yield from labelled("", text)
 
     def exercise_warnings(self) -> Iterator[str]:
         """Yield which exercise is marked and why, if the class has both and no option chooses."""
@@ -183,14 +183,14 @@ class ClassReport:
         for row, *cells in zip(rows, *columns.values(), strict=True):
             long = [n for n, cell in enumerate(cells) if cell_len(cell) > widths[n]]
             if long:
-                yield from wrapped("", _GAP.join(cells[: long[-1] + 1]))
+                yield from labelled("", _GAP.join(cells[: long[-1] + 1]))
                 cells[: long[-1] + 1] = [""] * (long[-1] + 1)
             mark = row.mark
             verdict = _columns(VERDICTS[mark.verdict], _level_text(mark), mark.line or "")
             yield (_GAP.join(map(fit, cells, widths)) + verdict).rstrip()
             yield from _cause_lines(mark)
             for note in self._notes(row):
-                yield from wrapped("    ", note)
+                yield from labelled("    ", note)
 
     def _label(self, solution: Solution) -> str:
         """Return a solution's name in the table, where a student's name may stand beside it."""
@@ -260,24 +260,24 @@ def _cause_lines(mark: Mark) -> Iterator[str]:
     if mark.verdict != "passed" or mark.doubts:
         # The cause of a file that does not load begins with its place.
         place = f"{mark.line_file}:{mark.line}: " if mark.line_file and mark.level else ""
-        yield from wrapped("    ", f"{place}{mark.cause}")
+        yield from labelled("    ", f"{place}{mark.cause}")
     for doubt in mark.doubts:
-        yield from wrapped("    ", doubt)
+        yield from labelled("    ", doubt)
     if mark.level_cause:
         label = f"Level {mark.missed}: " if mark.is_final else ""
-        yield from wrapped("    ", label + mark.level_cause)
+        yield from labelled("    ", label + mark.level_cause)
 
 
 def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
     yield "level  students at this level or higher"
     for level, meaning in LEVELS.items():
-        yield from wrapped(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
+        yield from labelled(f"{level:5}  {sum(m.level >= level for m in marks):5}  ", meaning)
     yield ""
     counts = Counter("skeleton" if mark.skeleton_of else mark.verdict for mark in marks)
     parts = [f"{counts[verdict]} {word}" for verdict, word in TOTALS.items() if counts[verdict]]
-    yield from wrapped("", f"{counted(len(marks), 'student')}: {', '.join(parts)}.")
+    yield from labelled("", f"{counted(len(marks), 'student')}: {', '.join(parts)}.")
     if not all(mark.is_final for mark in marks):
-        yield from wrapped(
+        yield from labelled(
             "", "A + marks a level that may be higher, since grading did not finish."
         )
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from paxos_engine.trace.wording import counted
-from paxos_tui.grade_report import wrapped
+from paxos_tui.grade_report import labelled
 from paxos_tui.marking.rosters import Enrolled
 from paxos_tui.marking.student import Student
 from paxos_tui.marking.transfer import Difference, Notice, Transfer
@@ -59,20 +59,20 @@ class GradebookReport:
         transfer = self.transfer
         gradebook = transfer.gradebook
         marks = counted(len(transfer.scores), "mark")
-        yield from wrapped(
+        yield from labelled(
             "",
             f"Wrote {self.path} for {gradebook.system}, with {marks}"
             f' in "{gradebook.title}", out of {gradebook.points.normalize():f} points.',
         )
         for title, entries in self._lists().items():
-            yield from wrapped("", f"{title}:")
+            yield from labelled("", f"{title}:")
             for entry in entries:
-                yield from wrapped("    ", entry)
+                yield from labelled("    ", entry)
         if transfer.by_name:
             count = counted(len(transfer.by_name), "student")
-            yield from wrapped("", f"Matched by name, without an id: {count}.")
+            yield from labelled("", f"Matched by name, without an id: {count}.")
         for warning in self._warnings():
-            yield from wrapped("", warning)
+            yield from labelled("", warning)
 
     def _lists(self) -> dict[str, list[str]]:
         """Return the entries of each list that is not empty, by its title."""

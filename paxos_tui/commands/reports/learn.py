@@ -15,6 +15,7 @@ from paxos_engine.scenarios import ScenarioError
 from paxos_engine.trace.wording import counted
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.prose import readable
+from paxos_tui.wrapping import fit
 
 
 def select(arguments: Sequence[str], *, tolerant: bool) -> tuple[Course, Lesson | None]:
@@ -94,8 +95,8 @@ def check_lessons(course: Course, lessons: Sequence[Lesson]) -> int:
             moves = counted(len(lesson.puzzle.solution), "move")
             lines.append(f"ok   {lesson.scenario.id}: solved in {moves}")
             good += 1
-    for line in lines:
-        click.echo(readable(line))
+    for line in fit(map(readable, lines)):
+        click.echo(line)
     for file, reason in course.skipped.items():
         click.echo(readable(f"skip {file}: {reason}"))
     click.echo(f"{good} of {counted(len(lines), 'lesson')} passed")

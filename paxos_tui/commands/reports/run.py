@@ -29,6 +29,7 @@ from paxos_engine.trace.value_text import text_of
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
+from paxos_tui.wrapping import fit
 
 TAIL = 5
 """Instances of each history that are printed, unless all are asked for."""
@@ -114,33 +115,35 @@ class RunReport:
         if as_json:
             click.echo(json.dumps(self.as_data()))
             return
+        for line in fit(self._lines(full=full)):
+            click.echo(line)
+
+    def _lines(self, *, full: bool) -> Iterator[str]:
         for leader, history in self.histories.items():
             shown = history if full else history[-TAIL:]
             reached = f"up to instance {history[-1][0]:,}" if history else "nothing"
-            click.echo(f"{leader}: {reached}")
+            yield f"{leader}: {reached}"
             if len(shown) < len(history):
-                click.echo("  ...")
+                yield "  ..."
             elif len(history) == MAX_HISTORY:
-                click.echo(f"  ... (a report has only the last {MAX_HISTORY:,} instances)")
+                yield f"  ... (a report has only the last {MAX_HISTORY:,} instances)"
             for instance, value in shown:
-                click.echo(f"  {instance:>6}  {'no-op' if value is None else repr(value)}")
-        click.echo(f"commands chosen   {self.chosen} of {self.commands}")
-        click.echo(f"histories agree   {'yes' if self.agree else 'NO'}")
-        for line in self._safety_lines():
-            click.echo(line)
+                yield f"  {instance:>6}  {'no-op' if value is None else repr(value)}"
+        yield f"commands chosen   {self.chosen} of {self.commands}"
+        yield f"histories agree   {'yes' if self.agree else 'NO'}"
+        yield from self._safety_lines()
         for leader, state in self.states.items():
-            click.echo(f"state of {leader}       {state}")
+            yield f"state of {leader}       {state}"
         for size in self.growth:
-            click.echo(f"after {size.commands:<11,} {size}")
-        click.echo(f"commits a second  {self.commits_per_second:.0f}")
+            yield f"after {size.commands:<11,} {size}"
+        yield f"commits a second  {self.commits_per_second:.0f}"
         if self.latency_ms:
             latency = ", ".join(f"{name} {ms:.1f} ms" for name, ms in self.latency_ms.items())
-            click.echo(f"latency           {latency}")
-            click.echo(f"                  {self.latency_note}")
+            yield f"latency           {latency}"
+            yield f"                  {self.latency_note}"
         for node, reason in self.broken.items():
-            click.echo(f"{node} broken{' ' * (11 - len(node))}{reason}")
-        for line in self._problem_lines():
-            click.echo(line)
+            yield f"{node} broken{' ' * (11 - len(node))}{reason}"
+        yield from self._problem_lines()
 
     def _safety_lines(self) -> Iterator[str]:
         """Yield the summary of the safety check, or the node counters if there was none."""

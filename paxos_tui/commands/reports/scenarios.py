@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-import textwrap
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -25,10 +25,13 @@ from paxos_engine.scenarios.shipped import scenarios_by_topic
 from paxos_tui.commands.shared.files import source
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
+from paxos_tui.wrapping import fit, wrap
 
-WIDTH: Final = 100
+PIPED_WIDTH: Final = 100
 LABEL_WIDTH: Final = 12
 """Width of the label column on the left."""
+
+ID_WIDTH: Final = 6
 
 
 def find_scenario(name: str) -> Scenario:
@@ -63,18 +66,17 @@ def list_scenarios(*, as_json: bool) -> None:
         return
     for position, (topic, group) in enumerate(scenarios_by_topic().items()):
         click.echo(("\n" if position else "") + topic.upper())
-        _print_scenarios(group)
-
-
-def _print_scenarios(scenarios: list[Scenario]) -> None:
-    for scenario in scenarios:
-        click.echo(f"{scenario.id:6}{scenario.title}")
-        for line in _wrapped(scenario.question, 6):
+        for line in _scenario_lines(group):
             click.echo(line)
+
+
+def _scenario_lines(scenarios: list[Scenario]) -> Iterator[str]:
+    for scenario in scenarios:
+        yield from wrap(f"{scenario.id:{ID_WIDTH}}{scenario.title}", ID_WIDTH)
+        yield from _labelled("", scenario.question, ID_WIDTH)
         if scenario.wrong_rule:
             rule = WRONG_RULES[scenario.wrong_rule]
-            for line in _wrapped(f"wrong rule {rule.name}: {rule.wrong}", 6):
-                click.echo(line)
+            yield from _labelled("", f"wrong rule {rule.name}: {rule.wrong}", ID_WIDTH)
 
 
 def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
@@ -84,8 +86,8 @@ def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
         RecorderError: the trace cannot be written.
     """
     performance = run_and_record(scenario, wrong, record)
-    for line in report_lines(performance):
-        click.echo(readable(line))
+    for line in fit(map(readable, report_lines(performance))):
+        click.echo(line)
     return performance.good
 
 
@@ -157,12 +159,6 @@ def _rules(performance: Performance) -> str:
     return f"WRONG, {rule.name}: {rule.wrong}. Right: {rule.right}"
 
 
-def _labelled(label: str, text: str) -> Iterator[str]:
-    first, *rest = _wrapped(text, LABEL_WIDTH)
-    yield f"{label:{LABEL_WIDTH}}{first.strip()}"
-    yield from rest
-
-
-def _wrapped(text: str, indent: int) -> list[str]:
-    margin = " " * indent
-    return textwrap.wrap(text, WIDTH, initial_indent=margin, subsequent_indent=margin)
+def _labelled(label: str, text: str, indent: int = LABEL_WIDTH) -> list[str]:
+    paragraph = re.sub("[\t-\r]", " ", text.strip())  # a file's text may span lines
+    return wrap(label.ljust(indent) + paragraph, indent, piped_width=PIPED_WIDTH)

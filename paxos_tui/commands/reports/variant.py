@@ -56,6 +56,7 @@ from paxos_tui.commands.reports.explore_report import CampaignRequest
 from paxos_tui.commands.reports.variant_report import Finding, Takeovers, VariantReport
 from paxos_tui.commands.reports.variant_story import tell_branch, tell_plan, tell_run
 from paxos_tui.commands.reports.variant_text import lines
+from paxos_tui.wrapping import fit
 
 FIRST_STAGE: Final = 50
 """The random runs of the first stage. Each later stage doubles the total."""
@@ -404,6 +405,6 @@ def variant_command(
     report.seconds = time.monotonic() - began
     if report.refusal:
         raise click.ClickException(report.refusal)
-    for line in [json.dumps(report.as_data())] if as_json else lines(report):
+    for line in [json.dumps(report.as_data())] if as_json else fit(lines(report)):
         click.echo(line)
     return report.exit_code

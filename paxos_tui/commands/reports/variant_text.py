@@ -1,4 +1,4 @@
-"""Formats the report on a variant as text, in 80 columns."""
+"""Formats the report on a variant as text."""
 
 from __future__ import annotations
 
@@ -11,9 +11,10 @@ from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.value_text import with_session_names
-from paxos_tui.commands.reports.explore_text import wrapped
+from paxos_tui.commands.reports.explore_text import WIDTH
 from paxos_tui.commands.reports.variant_report import Finding, VariantReport
 from paxos_tui.text import counted, visible
+from paxos_tui.wrapping import wrap
 
 INDENT: Final = 11
 
@@ -47,14 +48,14 @@ def lines(report: VariantReport) -> Iterator[str]:
 
 
 def _labelled(label: str, text: str) -> list[str]:
-    return wrapped(f"{label:{INDENT}}{visible(text, full=True)}", INDENT)
+    return wrap(f"{label:{INDENT}}{visible(text, full=True)}", INDENT, piped_width=WIDTH)
 
 
 def _searches(report: VariantReport) -> Iterator[str]:
     if report.searches:
         yield "searched   one instance in every order, for two learned values:"
     for search in report.searches:
-        yield from wrapped(f"{'':{INDENT}}{_search(search)}", INDENT + 2)
+        yield from wrap(f"{'':{INDENT}}{_search(search)}", INDENT + 2, piped_width=WIDTH)
     if report.search_refusal:
         reason = f"no exhaustive search applies: {report.search_refusal}"
         yield from _labelled("SKIPPED", reason)
@@ -140,7 +141,7 @@ def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
         yield ""
         yield f"{finding.heading}:"
         for number, line in enumerate(finding.story, 1):
-            yield from wrapped(f"{number:3}. {visible(line, full=True)}", 5)
+            yield from wrap(f"{number:3}. {visible(line, full=True)}", 5, piped_width=WIDTH)
         yield ""
     if finding.file:
         is_branch = finding.file.endswith(".toml")

@@ -2,19 +2,13 @@
 
 from __future__ import annotations
 
-import shutil
-import sys
-import textwrap
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from paxos_tui.wrapping import output_width, wrap
+
 if TYPE_CHECKING:
     from paxos_engine.distributed.advice_text import Step
-
-
-def output_width() -> int:
-    """Return the terminal's width. Lines for a file or a pipe are not wrapped."""
-    return shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
 
 
 def steps_text(heading: str, steps: Iterable[Step]) -> str:
@@ -30,6 +24,6 @@ def step_lines(steps: Iterable[Step], width: int) -> Iterator[str]:
         if len(line := f"- {step}") <= width:
             yield line
             continue
-        yield from textwrap.wrap(f"- {step.text}", width, subsequent_indent="  ")
+        yield from wrap(f"- {step.text}", 2, width=width)
         if step.command:
             yield f"  {step.command}"
