@@ -163,9 +163,10 @@ class PaxosAcceptor(Role):
                 case PromiseRecord(number=number, first=first, last=None):
                     self._promise_range(first, number)
                 case PromiseRecord(number=number, first=first):
-                    self._promise_one(Prepare(number, first, first, first))
+                    self._replay(first, Prepare(number, first, first, first))
                 case AcceptRecord(number=number, instance=instance, value=value):
-                    self._vote(self._load(instance), Accept(number, instance, value, 0))
+                    assert not self.is_dropped(instance), "a dropped instance gets no further vote"
+                    self._replay(instance, Accept(number, instance, value, 0))
                 case CompactedRecord(up_to=up_to):
                     self._truncate(up_to)
                 case DisksRecord(disks=disks, is_joining=is_joining):
@@ -173,6 +174,18 @@ class PaxosAcceptor(Role):
                     self.is_joining = is_joining
         self._rounds.raise_to(self.highest.round)
         self._instances.raise_to(max(self.compacted, self._votes.last))
+
+    def _replay(self, instance: int, message: Prepare | Accept) -> None:
+        """Restore the promise or vote that `message` got before the restart."""
+        protocol = self._load(instance)
+        if not protocol.transition(message):
+            # A checkpoint leaves out the promises that led up to a record. A subclass with a
+            # stricter rule may miss them, but it cannot take back what it has answered.
+            protocol = PaxosAcceptorProtocol(instance, protocol.promised)
+            succeeded = protocol.transition(message)
+            assert succeeded, "no record is below an earlier promise"
+        self.highest = max(self.highest, message.number)
+        self._store(protocol)
 
     def checkpoint(self) -> list[Record]:
         """Return records that rebuild this state: votes first, since later promises are higher."""

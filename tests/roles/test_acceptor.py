@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.roles.acceptor import PAGE_BYTES, PaxosAcceptor
+from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
 from paxos_engine.roles.effects import AcceptRecord, CompactedRecord, PromiseRecord
 from paxos_engine.roles.events import Refused
 from paxos_engine.roles.messages import (
@@ -52,3 +53,27 @@ def test_every_command_of_a_batch_counts_towards_the_size_of_a_page() -> None:
     batch = Batch((Command("C1", 1, "x"), Command("C1", 2, "x" * PAGE_BYTES)))
     acceptor = restored("A1", [AcceptRecord(ONE, instance, batch) for instance in (1, 2)])
     assert sent(give(acceptor, "L1", Prepare(TWO, 1, None, 1)), Promise)["L1"].covers_to == 1
+
+
+class Strict(PaxosAcceptorProtocol):
+    """Skips no round, and accepts only the number that it has promised."""
+
+    def may_promise(self, number):
+        return number >= self.promised and number.round <= self.promised.round + 1
+
+    def may_accept(self, number):
+        return number == self.promised
+
+
+def test_a_stricter_rule_gets_its_vote_and_promise_back_from_a_checkpoint() -> None:
+    numbers = [ProposalNumber(round_, 1) for round_ in (1, 2, 3)]
+    before = PaxosAcceptor("A1", ["L1"], protocol=Strict)
+    for number in numbers:
+        give(before, "L1", Prepare(number, 1, 1, 1))
+        give(before, "L1", Accept(numbers[0], 1, NOOP, 0))
+
+    after = PaxosAcceptor("A1", ["L1"], protocol=Strict)
+    after.restore(before.checkpoint(), 4)
+    state = after.instance_state(1)
+    assert (state.accepted_number, state.promised) == (numbers[0], numbers[-1])
+    assert after.highest == numbers[-1]
