@@ -9,6 +9,9 @@ from msgspec import Struct
 SILENCE_SECONDS: Final = 3.0
 """So long without a new row is a silence."""
 
+PAUSE_SECONDS: Final = 0.5
+"""So long without an unanswered command is a pause."""
+
 
 class SlowAnswer(NamedTuple):
     """How long an answered command had waited, and how many rows there were by then."""
@@ -33,6 +36,9 @@ class Totals(Struct, gc=False):
         skips: how often events were missing.
         waiting_since: when the oldest unanswered command was submitted.
         slow_answers: those that were slower than all later ones, oldest first.
+        last_waiting_at: when the last row began during which a command was unanswered.
+        resumed_at: when the first command after the last pause was submitted.
+        chosen_before_pause: the instances that were chosen by then.
     """
 
     rows: int = 0
@@ -47,11 +53,19 @@ class Totals(Struct, gc=False):
     waiting_since: float | None = None
     slow_answers: tuple[SlowAnswer, ...] = ()
     busy_since: float = 0.0
+    last_waiting_at: float = 0.0
+    resumed_at: float = 0.0
+    chosen_before_pause: int = 0
 
     def add_row(self, t: float) -> None:
         """Count a row that begins at time `t`."""
         if t - self.last_row_at >= SILENCE_SECONDS:
             self.busy_since = t
+        if self.waiting_since is not None:
+            if self.waiting_since - self.last_waiting_at >= PAUSE_SECONDS:
+                self.resumed_at = self.waiting_since
+                self.chosen_before_pause = self.chosen
+            self.last_waiting_at = t
         self.rows += 1
         self.last_row_at = t
 

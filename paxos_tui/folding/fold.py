@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rows import Row
-from paxos_engine.ladder.totals import SILENCE_SECONDS
+from paxos_engine.ladder.totals import PAUSE_SECONDS, SILENCE_SECONDS
 from paxos_engine.trace.view.incidents.incident import Incident
 
 MIN_CHOSEN: Final = 10
@@ -20,7 +20,7 @@ class Summary(NamedTuple):
     """The figures of a fold.
 
     Args:
-        seconds: the time from its first row to its last; 0 if a silence lies between them.
+        seconds: the time from its first command to its last row; 0 if that would mislead.
         rows: the number of rows.
         chosen: the number of instances that were chosen.
         chosen_up_to: the last of them if they are known to form a range, else 0.
@@ -117,7 +117,7 @@ class Fold:
         silence = self.following.t - after.last_row_at
         is_idle = self.following.is_round and self.stalled_seconds < MIN_STALLED_SECONDS
         return Summary(
-            seconds=after.last_row_at - self.t if after.busy_since <= self.t else 0.0,
+            seconds=self._busy_seconds(),
             rows=after.rows - self.first.totals.rows,
             chosen=chosen,
             chosen_up_to=highest if is_range else 0,
@@ -129,6 +129,22 @@ class Fold:
             failures=after.failures - before.failures,
             idle_seconds=silence if is_idle and silence >= SILENCE_SECONDS else 0.0,
         )
+
+    def _busy_seconds(self) -> float:
+        """Return its duration without a pause at its start; 0 if a silence lies within it.
+
+        Beside a few instances a duration reads as their latency, so there a pause also gives 0.
+        """
+        after = self.following.totals
+        if after.busy_since > self.t:
+            return 0.0
+        start = self.t
+        if after.chosen_before_pause <= self.counted_from.totals.chosen:
+            start = max(start, after.resumed_at)
+        ends_with_pause = after.last_row_at - after.last_waiting_at >= PAUSE_SECONDS
+        if self.chosen < MIN_CHOSEN and (after.resumed_at > start or ends_with_pause):
+            return 0.0
+        return after.last_row_at - start
 
 
 def _waited_by(row: Row) -> float:
