@@ -17,11 +17,10 @@ from benchmarks.measuring.harness import Progress, Table
 from benchmarks.measuring.scale import Scale
 from benchmarks.protocol.congestion import THREE_HOSTS, NarrowWorld, table_with_worst, write_of
 from paxos_engine.faults.profiles import LinkFaults
-from paxos_engine.journal.revisions import EarlierConfig
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.simulation.plan import PlannedFault
 
-REPEATS_EVERYTHING: Final = EarlierConfig(leaders=3, acceptors=3, revision=3)
+REPEATS_EVERYTHING: Final = replace(THREE_HOSTS, revision=3)
 MBIT: Final = 10_000
 """With any bandwidth, the simulator loses single datagrams, as a real network does."""
 

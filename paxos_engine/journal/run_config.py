@@ -8,10 +8,10 @@ from typing import Any, Final, get_type_hints
 import msgspec
 
 from paxos_engine.journal.codec import JournalError, version_error
-from paxos_engine.journal.revisions import CURRENT_REVISION, FIRST_REVISION, EarlierConfig
 from paxos_engine.node.cycle import Publish, Transport
 from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.trace.store.packed import Shared
 from paxos_engine.wire.codec import COALESCE_BYTES, Codec
 from paxos_engine.wire.sender import Sender
@@ -46,7 +46,6 @@ class RunConfig(Shared):
             del protocol["page_bytes"]
         if not self.shape.paired_clients:
             del protocol["paired_clients"]
-        protocol.setdefault("revision", CURRENT_REVISION)
         plain = {f.name: getattr(self, f.name) for f in fields(self)}
         return {**plain, "shape": protocol, "wrong_rules": wrong_rules(self.shape.rules)}
 
@@ -66,16 +65,13 @@ class RunConfig(Shared):
         except msgspec.ValidationError as error:
             raise version_error(f"no setting of a run: {error}") from error
         options = msgspec.structs.asdict(parsed.shape)
-        revision = options.pop("revision")
         protocol = ProtocolConfig(**options, rules=rules)
         if not all(
             1 <= n <= MAX_NODES for n in (protocol.leaders, protocol.acceptors, protocol.clients)
         ):
             raise JournalError(f"a cluster has 1 to {MAX_NODES} nodes of each kind")
-        if not FIRST_REVISION <= revision <= CURRENT_REVISION:
-            raise version_error(f"revision {revision} of the protocol")
-        if revision < CURRENT_REVISION:
-            protocol = EarlierConfig(**options, rules=rules, revision=revision)
+        if not FIRST_REVISION <= protocol.revision <= CURRENT_REVISION:
+            raise version_error(f"revision {protocol.revision} of the protocol")
         if parsed.wrong_rules != wrong_rules(rules):
             used = ", ".join(parsed.wrong_rules) or "the right rules"
             raise JournalError(f"it was played under {used}: give the rules that were played")
@@ -107,12 +103,14 @@ MAX_NODES: Final = 99
 
 _REQUIRED: Final = ("leaders", "acceptors", "clients")
 
+_OLDEST: Final = ProtocolConfig(revision=FIRST_REVISION)
+
 # A field that an older recording lacks gets its default, which must keep the old behaviour.
 _ProtocolForm: Final = msgspec.defstruct(
     "_ProtocolForm",
     [
-        (name, hint) if name in _REQUIRED else (name, hint, getattr(EarlierConfig(), name))
-        for name, hint in get_type_hints(EarlierConfig).items()
+        (name, hint) if name in _REQUIRED else (name, hint, getattr(_OLDEST, name))
+        for name, hint in get_type_hints(ProtocolConfig).items()
         if name != "rules"
     ],
 )

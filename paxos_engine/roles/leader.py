@@ -31,7 +31,6 @@ from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.leading.election import Election, LeaderState
 from paxos_engine.roles.leading.gaps import GapTimer
 from paxos_engine.roles.leading.heartbeat import HeartbeatTracker
-from paxos_engine.roles.leading.lenient import LenientDetector, LenientPoll, LenientTracker
 from paxos_engine.roles.leading.pre_vote import PreVotePoll, Recheck
 from paxos_engine.roles.leading.proposer import Proposals
 from paxos_engine.roles.leading.quorum_probe import PhaseOneRequest, QuorumProbe
@@ -116,13 +115,8 @@ class PaxosLeader(Role):
         self.number = ZERO
         rank = everyone.index(name) + 1
         self.election = election(name, rank, len(everyone), timing, rng)
-        if config.strict_elections:
-            self._pre_vote = PreVotePoll(self.election, quorums, rng)
-            self._heartbeats = HeartbeatTracker(quorums, timing, config.mode == "classic")
-        else:
-            self._pre_vote = LenientPoll(self.election, quorums, rng, config.final_veto)
-            self._heartbeats = LenientTracker(quorums, timing)
-            self.election.failure_detector = LenientDetector(timing)
+        self._pre_vote = self._make_pre_vote()
+        self._heartbeats = self._make_heartbeat_tracker(config)
 
         # What is chosen. Every leader keeps this up to date, in every state.
         self.learner = learner(quorums, self.peers, config, log, protocol)
@@ -499,6 +493,12 @@ class PaxosLeader(Role):
             self._phase_two.fill_pipeline(self.number, now, effects)
 
     # --- leading -------------------------------------------------------------------------
+
+    def _make_pre_vote(self) -> PreVotePoll:
+        return PreVotePoll(self.election, self.quorums, self._rng)
+
+    def _make_heartbeat_tracker(self, config: Parameters) -> HeartbeatTracker:
+        return HeartbeatTracker(self.quorums, self.timing, config.mode == "classic")
 
     def _on_heartbeat(
         self, sender: str, heartbeat: Heartbeat, now: float, effects: Effects

@@ -122,7 +122,7 @@ class Learner:
         self._pages: RequestWindow | None = None  # of a catch-up with large values
         self._eager_bytes = config.eager_bytes
         self._page_timer = PageTimer(config.eager_bytes)
-        self.poll = PeerPoll(peers if config.polls_peers else (), config.timing)
+        self.poll = PeerPoll(peers, config.timing)
         self._sender = SnapshotSender()
         self.records: dict[int, InstanceRecord] = {}
         self.ask_at: float | None = None  # when the catch-up timer expires

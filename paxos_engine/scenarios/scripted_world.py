@@ -13,7 +13,7 @@ from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState, Timing
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.roles.network.resend import ALWAYS_EAGER
+from paxos_engine.roles.revisions.selection import SCENARIO_REVISION
 from paxos_engine.scenarios.actions import (
     Action,
     Cut,
@@ -320,12 +320,7 @@ class ScriptedWorld(World):
 def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
     """Return the plan for the cluster that `start` describes."""
     config = ProtocolConfig(
-        # Saved steps name repeated messages and event numbers, so these must stay the same.
-        eager_bytes=ALWAYS_EAGER,
-        polls_peers=False,
-        final_veto=False,
-        asks_all_leaders=False,
-        strict_elections=False,
+        revision=SCENARIO_REVISION,
         leaders=start.leaders,
         acceptors=start.acceptors,
         clients=start.clients,

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import random
+import re
 from dataclasses import replace
 
 import pytest
 
-from paxos_engine.journal.revisions import CURRENT_REVISION, EarlierConfig, StopAndWaitLearner
 from paxos_engine.journal.run_config import RunConfig
 from paxos_engine.lab import Lab
-from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
+from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import DisksRecord, Effects
 from paxos_engine.roles.events import Admitted
 from paxos_engine.roles.messages import (
@@ -20,17 +22,19 @@ from paxos_engine.roles.messages import (
     SnapshotChunk,
     SnapshotRequest,
 )
+from paxos_engine.roles.revisions.revision2 import StopAndWaitLearner
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION, KEYWORDS
 from paxos_engine.scenarios import WRONG_RULES
 from tests.journal.released_recording import RECORDING
+from tests.layers import ENGINE
 from tests.roles.by_hand import NEW_L2, TWO, give, primary, restored, sent
 from tests.roles.link import Link, Network
 
 
 @pytest.mark.parametrize("revision", range(1, CURRENT_REVISION + 1))
 def test_a_configuration_keeps_its_revision_when_it_is_stored_again(revision: int) -> None:
-    plain = RunConfig(ProtocolConfig()).to_plain()
-    assert plain["shape"]["revision"] == CURRENT_REVISION
-    plain["shape"]["revision"] = revision
+    plain = RunConfig(ProtocolConfig(revision=revision)).to_plain()
+    assert plain["shape"]["revision"] == revision
     assert RunConfig.from_plain(plain).to_plain() == plain
 
 
@@ -38,7 +42,7 @@ def test_a_configuration_keeps_its_revision_when_it_is_stored_again(revision: in
 def test_only_revision_1_admits_a_leader_without_the_history(
     revision: int, is_admitted: bool
 ) -> None:
-    leader = restored("L2", [DisksRecord(NEW_L2, True)], EarlierConfig(revision=revision))
+    leader = restored("L2", [DisksRecord(NEW_L2, True)], ProtocolConfig(revision=revision))
     effects = give(leader, "L1", Admit(TWO, 5, NEW_L2))
     admitted = Admitted(2, TWO, 5, effects.mark, has_history=False)
     assert effects.events == ([admitted] if is_admitted else [])
@@ -48,7 +52,7 @@ def test_only_revision_1_admits_a_leader_without_the_history(
 def test_only_revision_1_begins_a_larger_phase_one_without_a_probe(
     revision: int, prepares: bool
 ) -> None:
-    leader = primary(EarlierConfig(acceptors=4, phase1=3, phase2=2, revision=revision))
+    leader = primary(ProtocolConfig(acceptors=4, phase1=3, phase2=2, revision=revision))
     assert bool(sent(give(leader, "L2", Rejoin(2)), Prepare)) is prepares
 
 
@@ -80,7 +84,7 @@ def test_revision_2_does_not_ask_for_the_log_as_soon_as_it_has_the_snapshot() ->
 
 
 def test_revision_2_does_not_wait_longer_for_a_large_snapshot() -> None:
-    learner = EarlierConfig(revision=2).make("L1", 1).learner
+    learner = ProtocolConfig(revision=2).make("L1", 1).learner
     chunk = SnapshotChunk(9, "0" * 16, 50_000_000, b"", 0, b"x")
     learner.on_snapshot_chunk("L2", "L2.1", chunk, 0.0, Effects())
     learner.tick(None, 5.0, effects := Effects())
@@ -94,3 +98,48 @@ def test_a_lab_from_an_old_recording_keeps_the_revision_under_a_wrong_leader() -
     assert lab.config == replace(lab.config, rules=rule.rules, revision=1)
     assert isinstance(lab.role("L1"), rule.rules.leader)
     assert type(lab.role("L1")) is lab.config.classes.leader
+
+
+def earlier_subclasses(role) -> set[str]:
+    bases = type(role).__mro__[1:]
+    return {base.__name__ for base in bases if ".revisions." in base.__module__}
+
+
+def test_the_current_revision_uses_the_classes_as_they_are() -> None:
+    assert ProtocolConfig().classes == RIGHT
+
+
+def test_no_role_reads_a_released_argument_or_the_revision() -> None:
+    switch = re.compile("|".join([*KEYWORDS, "ignores_outages", r"\brevision\b"]))
+    paths = [path for path in (ENGINE / "roles").rglob("*.py") if path.parent.name != "revisions"]
+    assert [path.name for path in paths if switch.search(path.read_text("utf-8"))] == ["config.py"]
+
+
+@pytest.mark.parametrize("name", ["L1", "C1"])
+def test_the_released_arguments_together_choose_revision_3(name: str) -> None:
+    by_arguments = ProtocolConfig(**dict.fromkeys(KEYWORDS, False))
+    assert type(by_arguments.make(name, 1)) is type(ProtocolConfig(revision=3).make(name, 1))
+
+
+@pytest.mark.parametrize(
+    ("keyword", "subclass"),
+    [("asks_all_leaders", "OneFallbackClient"), ("ignores_outages", "LenientClient")],
+)
+def test_a_client_still_takes_its_released_arguments(keyword: str, subclass: str) -> None:
+    def make(**options):
+        return PaxosClient("C1", ["L1"], random.Random(0), **options)
+
+    chosen = earlier_subclasses(make(**{keyword: False}))
+    assert chosen & {"OneFallbackClient", "LenientClient"} == {subclass}
+    assert type(make(**{keyword: True})) is PaxosClient
+    with pytest.raises(TypeError, match="windw"):
+        make(windw=1)
+
+
+def test_a_variant_overrides_an_earlier_revision_and_inherits_from_it() -> None:
+    class AlsoAsksThePrimary(PaxosClient):
+        def _fallback_leaders(self, timeouts):
+            return [*super()._fallback_leaders(timeouts), self.preferred_leader]
+
+    config = ProtocolConfig(leaders=3, rules=Rules(client=AlsoAsksThePrimary), revision=3)
+    assert config.make("C1", 1)._fallback_leaders(2) == ["L1", "L3"]

@@ -7,7 +7,6 @@ from collections.abc import Callable
 
 import pytest
 
-from paxos_engine.journal.revisions import StopAndWaitLearner
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.history import transfer
@@ -23,6 +22,7 @@ from paxos_engine.roles.messages import (
     SnapshotChunk,
     SnapshotRequest,
 )
+from paxos_engine.roles.revisions.revision2 import StopAndWaitLearner
 from paxos_engine.roles.values import NOOP, ProposalNumber
 from tests.roles.link import Link, Network
 

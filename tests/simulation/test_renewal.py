@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine.journal.revisions import Revision1Leader
 from paxos_engine.roles.assembly.config import Rules
+from paxos_engine.roles.revisions.revision1 import Revision1Leader
 from tests.simulation.renewal import Renewal, Stuck
 from tests.work_budget import seeds
 

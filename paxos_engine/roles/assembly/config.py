@@ -9,6 +9,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
+from typing import TypeVar
 
 from paxos_engine.roles.acceptor import PAGE_BYTES, PaxosAcceptor
 from paxos_engine.roles.acceptor_protocol import PaxosAcceptorProtocol
@@ -23,6 +24,14 @@ from paxos_engine.roles.leading.election import Election, PortElection
 from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.new_disks.recovery import RecoveryCheck
 from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.revisions.selection import (
+    CURRENT_REVISION,
+    KEYWORDS,
+    class_for,
+    implied_parameters,
+)
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,17 +64,37 @@ class ProtocolConfig(Parameters):
         page_bytes: the approximate limit on value bytes in one page of a promise.
         paired_clients: whether each client begins with an open session, and asks the leader of its
             own rank first. Their commands then compete for instance 1.
+        revision: the revision of the protocol; recordings and scenarios may need an earlier one.
     """
 
     rules: Rules = RIGHT
     run: str = ""
     page_bytes: int = PAGE_BYTES
     paired_clients: bool = field(default=False, kw_only=True)
+    revision: int = field(default=CURRENT_REVISION, kw_only=True)
+    # Released arguments, which recordings store. No role reads them: False chooses a subclass.
+    polls_peers: bool = field(default=True, kw_only=True)
+    final_veto: bool = field(default=True, kw_only=True)
+    asks_all_leaders: bool = field(default=True, kw_only=True)
+    strict_elections: bool = field(default=True, kw_only=True)
+
+    def __post_init__(self) -> None:
+        for name, value in implied_parameters(self.revision).items():
+            object.__setattr__(self, name, value)
 
     @property
     def classes(self) -> Rules:
-        """The classes from which the roles are made."""
-        return self.rules
+        """The classes from which the roles are made: `rules`, as they act in the revision."""
+        return replace(
+            self.rules,
+            leader=self._in_revision(self.rules.leader),
+            client=self._in_revision(self.rules.client),
+            phase_one=self._in_revision(self.rules.phase_one),
+        )
+
+    def _in_revision(self, role: type[T]) -> type[T]:
+        disabled = frozenset(keyword for keyword in KEYWORDS if not getattr(self, keyword))
+        return class_for(role, self.revision, disabled)
 
     def with_acceptors(self, count: int) -> ProtocolConfig:
         """Return this configuration with fewer acceptors, and quorums that still intersect."""
@@ -91,8 +120,7 @@ class ProtocolConfig(Parameters):
                 distinguished=self.distinguished,
                 page_bytes=self.page_bytes,
             )
-            if self.strict_elections:
-                acceptor.last_heartbeat = LastHeartbeat(self.timing)
+            acceptor.last_heartbeat = self._in_revision(LastHeartbeat)(self.timing)
             return acceptor
         rng = random.Random(f"{self.seed}/{name}/{incarnation}")
         if name in self.client_names:
@@ -107,8 +135,6 @@ class ProtocolConfig(Parameters):
                 room=self.room,
                 client=client,
                 eager_bytes=self.eager_bytes,
-                asks_all_leaders=self.asks_all_leaders,
-                ignores_outages=self.strict_elections,
             )
         leader = rules.leader(
             name,

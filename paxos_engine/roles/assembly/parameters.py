@@ -34,11 +34,6 @@ class Parameters:
         phase1: the phase 1 quorum size; 0 for a majority.
         phase2: the phase 2 quorum size; 0 for a majority.
         eager_bytes: the most bytes that are sent again without evidence of their loss.
-        polls_peers: whether a leader that hears no primary asks its peers what is chosen.
-        final_veto: whether a veto calls off an overdue claim even without `strict_elections`.
-        asks_all_leaders: whether a client's second retry goes to every leader.
-        strict_elections: whether only fresh news, from enough acceptors for both phases, decides
-            who leads, and how soon a client looks for another primary.
     """
 
     leaders: int = 2
@@ -58,10 +53,6 @@ class Parameters:
     phase1: int = 0
     phase2: int = 0
     eager_bytes: int = field(default=EAGER_BYTES, kw_only=True)
-    polls_peers: bool = field(default=True, kw_only=True)
-    final_veto: bool = field(default=True, kw_only=True)
-    asks_all_leaders: bool = field(default=True, kw_only=True)
-    strict_elections: bool = field(default=True, kw_only=True)
 
     @property
     def leader_names(self) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ import heapq
 import random
 from collections import deque
 from collections.abc import Iterable, Sequence
+from importlib import import_module
 from typing import Final
 
 from msgspec import Struct
@@ -76,8 +77,7 @@ class PaxosClient(Role):
         client: the client id in commands; defaults to `name`. Each new client of an existing log
             needs a fresh id, because its sequence numbers start at 1 again.
         eager_bytes: see `Parameters`.
-        asks_all_leaders: see `Parameters`.
-        ignores_outages: whether the wait for an outage is no sample of the RTT.
+        released: arguments of earlier releases, which choose a subclass from `revisions/`.
     """
 
     def __init__(
@@ -93,16 +93,17 @@ class PaxosClient(Role):
         session: int = 0,
         client: str = "",
         eager_bytes: int = EAGER_BYTES,
-        asks_all_leaders: bool = True,
-        ignores_outages: bool = True,
+        **released: bool,
     ) -> None:
+        if released:  # imported only now, because its classes inherit from this one
+            selection = import_module("paxos_engine.roles.revisions.selection")
+            self.__class__ = selection.client_class_for(type(self), **released)
         self.name = name
         self.client = client or name
         self.leaders = tuple(leaders)
         self._rng = rng
-        self._asks_all_leaders = asks_all_leaders
         self.flow = FlowControl(retry_after, max_backoff, window, room)
-        self._outages = OutageFilter(max_backoff) if ignores_outages else None
+        self._outages = OutageFilter(max_backoff)
         # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
         self._losses = LossDetector(eager_bytes, early_probes=max(1, len(self.leaders) - 1))
         self._probe_count = 0
@@ -339,13 +340,8 @@ class PaxosClient(Role):
 
     def _round_trip(self, answered: Outstanding, now: float) -> float | None:
         """Return the RTT that a reply shows; None if it shows none."""
-        outages = self._outages
-        if outages is not None:
-            oldest = next(iter(self._in_flight.values()), answered)
-            oldest_sent_at = min(oldest.first_sent, answered.first_sent)
-            outages.on_reply(oldest_sent_at, not answered.timeouts, now)
-            if outages.has_delayed(answered.first_sent):
-                return None
+        if self._has_waited_for_outage(answered, now):
+            return None
         if answered.was_held:
             return None  # it has waited for a queue or for evidence, not for a round trip
         if answered.acknowledged:
@@ -353,6 +349,13 @@ class PaxosClient(Role):
         if answered.timeouts:
             return None  # the reply may answer any copy of the request (Karn and Partridge, 1987)
         return now - answered.sent_at
+
+    def _has_waited_for_outage(self, answered: Outstanding, now: float) -> bool:
+        """Tell the `OutageFilter` of a reply; return whether an outage has delayed it."""
+        oldest = next(iter(self._in_flight.values()), answered)
+        oldest_sent_at = min(oldest.first_sent, answered.first_sent)
+        self._outages.on_reply(oldest_sent_at, not answered.timeouts, now)
+        return self._outages.has_delayed(answered.first_sent)
 
     def _note_answer(self, pending: Outstanding, now: float) -> None:
         ends_probe = self._losses.on_answer(self._transmission(pending), now)
@@ -462,15 +465,9 @@ class PaxosClient(Role):
         self._retry_heap = live_timers
 
     def _fallback_leaders(self, timeouts: int) -> list[str]:
-        """Return the leaders to try besides the primary: the next one, and later all.
-
-        A follower forwards a request to the primary on receiving it a second time (see
-        `Forwarder`). So without `asks_all_leaders`, each is tried twice in turn.
-        """
+        """Return the leaders to try besides the primary: the next one, and later all."""
         others = self._other_leaders()
-        if not others or (self._asks_all_leaders and timeouts > 1):
-            return others
-        return [others[(timeouts - 1) // 2 % len(others)]]
+        return others if timeouts > 1 else others[:1]
 
     def _other_leaders(self) -> list[str]:
         """Return all leaders but the primary, beginning with the one after it."""

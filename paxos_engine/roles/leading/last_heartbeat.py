@@ -19,13 +19,13 @@ class LastHeartbeat:
     since. They were sent an interval apart, so each proves only one more interval of life.
 
     Args:
-        timing: the leaders' intervals and timeouts; None to date each heartbeat by its arrival.
+        timing: the leaders' intervals and timeouts; None for the defaults.
     """
 
     __slots__ = ("_active_at", "_heard_at", "_number", "_timing", "_woke_at")
 
     def __init__(self, timing: Timing | None = None) -> None:
-        self._timing = timing
+        self._timing = timing or Timing()
         self._number = ZERO
         self._heard_at = 0.0
         self._active_at = math.inf  # the time of the last message of any kind
@@ -33,14 +33,14 @@ class LastHeartbeat:
 
     def on_message(self, now: float) -> None:
         """Record that the acceptor runs."""
-        if self._timing is not None and now - self._active_at > self._timing.election_timeout:
+        if now - self._active_at > self._timing.election_timeout:
             self._woke_at = now
         self._active_at = now
 
     def on_heartbeat(self, number: ProposalNumber, now: float) -> None:
         """Record a heartbeat under `number`, after `on_message`."""
         timing = self._timing
-        if timing is not None and self._may_be_queued(number, now, timing):
+        if self._may_be_queued(number, now, timing):
             self._heard_at = min(now, self._heard_at + timing.heartbeat_every)
         else:
             self._heard_at = now

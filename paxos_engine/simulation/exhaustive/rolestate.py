@@ -55,7 +55,7 @@ TIMER_FIELDS: Final[dict[type, set[str]]] = {
 CONSTANT_FIELDS: Final[dict[type, set[str]]] = {
     PaxosLeader: {"peers", "quorums", "timing", "_admissions", "_disk", "_eager_bytes", "_rng"},
     PaxosAcceptor: {"leaders", "disks", "is_joining"},
-    PaxosClient: {"leaders", "_asks_all_leaders", "_rng"},
+    PaxosClient: {"leaders", "_rng"},
     PaxosLeaderProtocol: {"quorums"},
     Election: {"timing", "_rng"},
     Learner: {"_eager_bytes", "_max_held", "_quorums", "_timing", "_window"},

@@ -1,10 +1,9 @@
-"""The roles of revision 4. Their timers and detectors stand in for those of today."""
+"""How the roles of revision 4 (version 0.8.0) sent again. Its elections are in `lenient.py`."""
 
 from __future__ import annotations
 
 from typing import Any, cast
 
-from paxos_engine.journal.revision4.resend import Revision4Detector, Revision4PageTimer
 from paxos_engine.roles.clients.client import Outstanding, PaxosClient
 from paxos_engine.roles.effects import Effects
 from paxos_engine.roles.history.catch_up import page_size
@@ -15,6 +14,7 @@ from paxos_engine.roles.network.resend import EAGER_BYTES, LossDetector, Transmi
 from paxos_engine.roles.network.rtt import MIN_JITTER_FACTOR, NEARLY_DUE_FRACTION
 from paxos_engine.roles.network.transfer_time import PageTimer
 from paxos_engine.roles.phase_one import PhaseOne
+from paxos_engine.roles.revisions.revision4_resend import Revision4Detector, Revision4PageTimer
 
 
 class Revision4Learner(Learner):
@@ -49,6 +49,14 @@ class Revision4Leader(PaxosLeader):
         super().__init__(*arguments, **options)
         for timer in self._proposals.retransmit_timers.values():
             timer.losses = cast("LossDetector", Revision4Detector(self._eager_bytes))
+
+
+class OneFallbackClient(PaxosClient):
+    """Tries one other leader at a time, each twice, because a follower forwards only a repeat."""
+
+    def _fallback_leaders(self, timeouts: int) -> list[str]:
+        others = self._other_leaders()
+        return [others[(timeouts - 1) // 2 % len(others)]] if others else []
 
 
 class Revision4Client(PaxosClient):

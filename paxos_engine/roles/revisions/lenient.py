@@ -1,18 +1,18 @@
-"""The elections of scenarios and older recordings, which run without `strict_elections`.
-
-Their saved steps depend on every message, so they still take old news for evidence.
-"""
+"""The elections up to revision 4, in which all roles took old news for evidence."""
 
 from __future__ import annotations
 
-import random
+from typing import ClassVar
 
+from paxos_engine.roles.assembly.parameters import Parameters
+from paxos_engine.roles.clients.client import Outstanding, PaxosClient
 from paxos_engine.roles.effects import Effects
-from paxos_engine.roles.leading.election import Election, FailureDetector
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leading.election import FailureDetector
 from paxos_engine.roles.leading.heartbeat import HeartbeatTracker
+from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.leading.pre_vote import PreVotePoll
 from paxos_engine.roles.messages import PreVoteReply
-from paxos_engine.roles.quorum import Quorums
 
 
 class LenientDetector(FailureDetector):
@@ -40,20 +40,7 @@ class LenientTracker(HeartbeatTracker):
 
 
 class LenientPoll(PreVotePoll):
-    """Counts every reply for ever, up to a quorum of phase 1, and its result never lapses.
-
-    Args:
-        election: the leader's election state.
-        quorums: the acceptors and the quorum sizes.
-        rng: the source of jitter.
-        final_veto: see `Parameters`.
-    """
-
-    def __init__(
-        self, election: Election, quorums: Quorums, rng: random.Random, final_veto: bool
-    ) -> None:
-        super().__init__(election, quorums, rng)
-        self._final_veto = final_veto
+    """Counts every reply for ever, up to a quorum of phase 1, and its result never lapses."""
 
     def on_history_restored(self) -> None:
         """Judge by the rounds alone whether the cluster is new."""
@@ -66,16 +53,49 @@ class LenientPoll(PreVotePoll):
         """Count any reply without a newer heartbeat, even if its poll is over."""
         election = self._election
         if election.on_indirect_heartbeat(reply.number, now - reply.ago / 1000):
-            if self._final_veto:
-                self._attempts = 0
+            self._on_veto()
             return True
         self._silences[acceptor] = now
         if self._attempts and self._has_quorum(now):
             self._defer_to(min(now, election.suspect_at))
         return False
 
+    def _on_veto(self) -> None:
+        """Call off an overdue claim."""
+        self._attempts = 0
+
     def _has_quorum(self, now: float) -> bool:
         return len(self._silences) >= self._quorums.phase1
 
     def on_claim(self, now: float) -> None:
         """Let the prepares leave however late."""
+
+
+class LenientLeader(PaxosLeader):
+    """Runs for primary with the lenient detector, poll and tracker."""
+
+    _poll_class: ClassVar[type[LenientPoll]] = LenientPoll
+
+    def _make_pre_vote(self) -> PreVotePoll:
+        # Set here, because a variant's `__init__` may bypass ours.
+        self.election.failure_detector = LenientDetector(self.timing)
+        return self._poll_class(self.election, self.quorums, self._rng)
+
+    def _make_heartbeat_tracker(self, config: Parameters) -> HeartbeatTracker:
+        return LenientTracker(self.quorums, self.timing)
+
+
+class LenientClient(PaxosClient):
+    """Takes the wait for an outage for a sample of the RTT."""
+
+    def _has_waited_for_outage(self, answered: Outstanding, now: float) -> bool:
+        return False
+
+
+class DatedByArrival(LastHeartbeat):
+    """Takes a heartbeat for fresh, however long it has waited in the acceptor's queue."""
+
+    __slots__ = ()
+
+    def on_message(self, now: float) -> None:
+        """Notice no stall."""

@@ -1,1 +1,0 @@
-"""Revision 4 of the protocol, as far as it differs from the next in what it sends again."""
