@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import combinations
 from typing import Final, NamedTuple
 
 from paxos_engine import ClusterView
@@ -147,6 +148,7 @@ def _absent(view: ClusterView, stretch: Stretch, names: Sequence[str], state: st
     who = " ".join(names)
     faults = frozenset((state, name) for name in names)
     if len(names) > 1:
+        state += _timing(view, stretch, names)
         return _Clause(
             f"{who} were {state}", f"{who} {state}", f"{len(names)} were {state}", faults
         )
@@ -156,6 +158,28 @@ def _absent(view: ClusterView, stretch: Stretch, names: Sequence[str], state: st
         missed = f"{miss_verb(view)} {share.missed:,}"
         return _Clause(f"{plain}, {missed}", f"{who} {missed}", plain, faults)
     return _Clause(plain, shortest=f"{who} {state}", faults=faults)
+
+
+def _timing(view: ClusterView, stretch: Stretch, names: Sequence[str]) -> str:
+    """Return " in turn" or " at times" if these nodes were not absent together; otherwise ""."""
+    absences = [[it for it in _absences(stretch) if name in it.nodes] for name in names]
+    overlaps = [_any_overlap(*pair) for pair in combinations(absences, 2)]
+    if all(absences) and not any(overlaps):
+        return " in turn"
+    return "" if all(overlaps) and not _seems_impossible(view, stretch) else " at times"
+
+
+def _any_overlap(these: Sequence[Incident], those: Sequence[Incident]) -> bool:
+    return any(one.overlaps(other) for one in these for other in those)
+
+
+def _seems_impossible(view: ClusterView, stretch: Stretch) -> bool:
+    """Return whether values were chosen, although less than a quorum was present throughout."""
+    if view.header is None or not stretch.chosen:
+        return False
+    absent = {name for incident in _absences(stretch) for name in incident.nodes}
+    absent &= {name for name, share in stretch.shares.items() if share.missed}
+    return len(set(view.header.acceptors) - absent) < view.header.quorum[1]
 
 
 def _counts(view: ClusterView, stretch: Stretch, names: Sequence[str]) -> Iterator[_Clause]:
