@@ -43,7 +43,7 @@ become one `IncidentFold`, and `detail.py` gets the other four:
 
     3.0   ▸ A1 was down for 6.0 s         the record's incident, which has no effects
     12.0  L2 fails                        a row
-    12.0  ≈ commands wait for 0.5 s       the totals of "L1 leads" less those of "L2 fails"
+    12.0  ≈ commands wait, 0.5 s so far   the totals of "L1 leads" less those of "L2 fails"
     12.5  L1 leads                        a row
     12.5  ≈ 150 chosen in 7.5 s           the totals at the anchor less those of "L1 leads"
 """

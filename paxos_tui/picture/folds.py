@@ -106,7 +106,7 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
         yield _chosen(summary)
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
-        yield _Fact(f"commands wait for {seconds}", f"commands wait {seconds}", "fault")
+        yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")
     elif not summary.chosen and (summary.idle_seconds or not summary.lost):
         yield _Fact("more messages", "more messages")
     if summary.failures:

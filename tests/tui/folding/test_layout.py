@@ -46,7 +46,7 @@ def test_a_small_screen_tells_six_faults_in_order():
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
         "A1 has been paused since then",
         r"L\d fails",
-        "commands wait for .*",
+        "commands wait, .* so far",
         r"L\d leads",
         ".* chosen in .*",
     ]

@@ -38,10 +38,10 @@ def test_a_fold_has_the_columns_of_the_nodes():
     ("width", "totals", "label"),
     [
         (80, {}, "more messages"),
-        (80, {"waiting_seconds": 5.0}, "commands wait for 5.0 s"),
+        (80, {"waiting_seconds": 5.0}, "commands wait, 5.0 s so far"),
         (80, {"waiting_seconds": 0.1}, "more messages"),
-        (80, {"waiting_seconds": 0.1, "retries": 6}, "commands wait for 0.1 s"),
-        (80, {**CHOSEN, "waiting_seconds": 5.0}, "133 chosen, commands wait 5.0 s"),
+        (80, {"waiting_seconds": 0.1, "retries": 6}, "commands wait, 0.1 s so far"),
+        (80, {**CHOSEN, "waiting_seconds": 5.0}, "133 chosen, wait 5.0 s so far"),
         (80, {"lost": 22}, "22 messages lost"),
         (80, {"chosen": 130}, "130 instances chosen in 7.6 s"),
         (80, {**CHOSEN, "lost": 31, "retries": 5}, "133 chosen, 31 messages lost"),
@@ -85,7 +85,7 @@ def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
     answering = Summary(5.7, 300, **CHOSEN, waited_before=6.0, longest_wait=6.3)
     assert "wait" not in text_of([*fold_label(catching_up, 100), *fold_label(answering, 100)])
     still_stuck = Summary(5.0, 300, **CHOSEN, waited_before=60.0, waiting_seconds=65.0)
-    assert "commands wait for 65.0 s" in text_of(fold_label(still_stuck, 100))
+    assert "commands wait, 65.0 s so far" in text_of(fold_label(still_stuck, 100))
 
 
 def sentence(width, seconds_waited, partners=()):
