@@ -92,6 +92,21 @@ class LinkFaults:
         return replace(cls(), **raw)
 
 
+def describe_delay(faults: LinkFaults) -> str:
+    """Return the range of a link's delays, with reordering, as in "10-380 ms"; "" for none."""
+    scale = min(faults.delay, faults.longest)
+    shortest = scale if faults.distribution in ("fixed", "pareto") else 0.0
+    longest = (
+        faults.longest if scale and faults.distribution in ("exponential", "pareto") else scale
+    )
+    if faults.reorder:
+        longest += faults.gap
+    if not longest:
+        return ""
+    start = f"{shortest * 1000:g}-" if shortest < longest else ""
+    return f"{start}{longest * 1000:g} ms"
+
+
 def _within(value: object, maximum: float) -> bool:
     return type(value) in (int, float) and 0 <= value <= maximum  # type: ignore[operator]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Final
 
+from paxos_engine.faults.profiles import describe_delay
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.incidents.causes import Mechanism
 from paxos_engine.trace.view.incidents.kinds import (
@@ -17,6 +18,7 @@ from paxos_engine.trace.view.incidents.kinds import (
 from paxos_engine.trace.view.incidents.summary import describe_cause, name_cause
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.reachability import LOSSY, count_live_acceptors, smallest_quorum
+from paxos_engine.trace.wording import counted
 from paxos_engine.why.admission_causes import admission_cause, never_admitted
 from paxos_engine.why.cause import Cause, recovery_remedy, status_entries, status_reasons
 from paxos_engine.why.reason import Reason, because
@@ -105,13 +107,35 @@ def _slow_disks(wait: WaitContext) -> Cause:
 def _bad_network(wait: WaitContext) -> Cause:
     rules = wait.view.fault_rules
     links = [rules.everywhere, *rules.links.values()]
-    loss = max(link.loss for link in links)
-    if loss >= LOSSY:
-        reason = wait.fault_reason("lossy", percent=round(100 * loss))
+    worst = max(links, key=lambda link: link.loss)
+    percent = round(100 * worst.loss)
+    duplicated = round(100 * worst.duplicate)
+    if worst.loss < LOSSY:
+        seconds = max(link.delay for link in links)
+        reason = wait.fault_reason("slow network", seconds=f"{seconds:g} s")
+    elif delay := describe_delay(worst):
+        reason = wait.fault_reason(
+            "unreliable", percent=percent, duplicated=duplicated, delay=delay
+        )
     else:
-        delay = max(link.delay for link in links)
-        reason = wait.fault_reason("slow network", seconds=f"{delay:g} s")
-    return _delay(wait, reason, IncidentKind.BAD_NETWORK)
+        reason = wait.fault_reason("lossy", percent=percent)
+    cause = _delay(wait, reason, IncidentKind.BAD_NETWORK)
+    has_messages = any(node.counters["sent"] for node in wait.view.nodes.values())
+    if wait.view.skipped or not has_messages:
+        return cause
+    return cause._replace(details=(*cause.details, _network_totals(wait.view)))
+
+
+def _network_totals(view: ClusterView) -> Reason:
+    def total(fate: str) -> int:
+        return sum(node.counters[fate] for node in view.nodes.values())
+
+    return because(
+        "network totals",
+        delays=counted(total("delayed"), "delay"),
+        duplicates=counted(total("duplicated"), "duplicate"),
+        losses=counted(total("lost"), "lost message"),
+    )
 
 
 def _narrow_links(wait: WaitContext) -> Cause:

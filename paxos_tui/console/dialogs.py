@@ -44,18 +44,26 @@ class Dialogs:
         self._expires_at = 0.0
         self._guide: Callable[[], str] | None = None
 
-    def show_status(self, text: str, *, warning: bool = False, background: bool = False) -> None:
+    def show_status(
+        self,
+        text: str,
+        *,
+        warning: bool = False,
+        background: bool = False,
+        seconds: float = MESSAGE_SECONDS,
+    ) -> None:
         """Replace the status message.
 
         Args:
             text: one line, never parsed as markup.
             warning: whether the message reports that an action failed.
             background: the message is no response to a key, so it must not replace a warning.
+            seconds: how long the message stays, unless it is a warning.
         """
         if background and self.status_message.paint == "fault":
             return
         self._message = Part(text, "fault" if warning else "result" if background else "strong")
-        self._expires_at = self._clock() + (WARNING_SECONDS if warning else MESSAGE_SECONDS)
+        self._expires_at = self._clock() + (WARNING_SECONDS if warning else seconds)
         self._redraw()
 
     def warn(self, text: str) -> None:

@@ -189,6 +189,20 @@ def _lossy(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["percent"] in [round(100 * link["loss"]) for link in links(moment)]
 
 
+@confirms("unreliable")
+def _unreliable(moment: TracePrefix, given: SentenceFields) -> bool:
+    rates = [(round(100 * it["loss"]), round(100 * it.get("duplicate", 0))) for it in links(moment)]
+    return (given["percent"], given["duplicated"]) in rates
+
+
+@confirms("network totals")
+def _network_totals(moment: TracePrefix, given: SentenceFields) -> bool:
+    kinds = {"delays": ev.Delayed, "duplicates": ev.Duplicated, "losses": ev.Lost}
+    return all(
+        given[name].startswith(f"{len(moment.all(kind)):,} ") for name, kind in kinds.items()
+    )
+
+
 @confirms("slow network")
 def _slow_network(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["seconds"] in [f"{link['delay']:g} s" for link in links(moment)]

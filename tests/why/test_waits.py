@@ -155,6 +155,7 @@ CASES = [
         has_history=False,
     ),
     Case("lossy", ("calm",), lambda cluster: cluster.network(loss=0.9)),
+    Case("unreliable", ("calm",), lambda it: it.network(loss=0.9, delay=0.01, duplicate=0.1)),
     Case("slow network", ("calm",), lambda cluster: cluster.network(delay=5.0)),
     Case("narrow links", ("widen",), flood_narrow_links),
     Case("open gap", ("fill gaps",), lose("L2", "A1 A2 A3 L1"), NO_RETRANSMIT),

@@ -74,6 +74,11 @@ CAUSES: Final = {
         "The network loses {percent}% of messages, and they have to be sent again.",
         "the network loses {percent}% of messages",
     ),
+    "unreliable": (
+        "The network delays messages by {delay}, duplicates {duplicated}% and loses {percent}%."
+        " Lost ones have to be sent again.",
+        "network delays, {percent}% loss, {duplicated}% duplicates",
+    ),
     "slow network": (
         "The network delays messages by about {seconds}, and a command needs several in a row.",
         "the network delays messages by about {seconds}",
@@ -111,6 +116,9 @@ CAUSES: Final = {
 
 SENTENCES: Final = {
     **{kind: full for kind, (full, _) in CAUSES.items()},
+    "network totals": (
+        "So far this run has had {delays}, {duplicates} and {losses}, heartbeats included."
+    ),
     "whole cause": "The cause: {faults}.",
     "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",

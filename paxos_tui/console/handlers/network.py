@@ -5,8 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Sequence
 from functools import partial
+from typing import Final
 
 from paxos_engine import PROFILES
+from paxos_engine.faults.profiles import describe_delay
 from paxos_engine.roles.clients.flow import MIN_WINDOW
 from paxos_engine.roles.events import GapFilled
 from paxos_engine.runtime.gap_maker import (
@@ -17,12 +19,16 @@ from paxos_engine.runtime.gap_maker import (
     check_can_make_gap,
     make_gap,
 )
+from paxos_engine.trace.wording import listed
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
 from paxos_tui.timeline.timeline import Timeline
+
+PROFILE_MESSAGE_SECONDS: Final = 8.0
+"""Long enough to read the figures of a profile."""
 
 
 class NetworkHandler(ClusterHandler):
@@ -36,17 +42,19 @@ class NetworkHandler(ClusterHandler):
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
-        calm = self.cluster.faults.profile == "calm"
-        self._set_profile("hostile" if calm else "calm")
+        if self.cluster.faults.profile == "calm":
+            self._set_profile("hostile", "Press A twice for delays without loss.")
+        else:
+            self._set_profile("calm", "Press A for delays without loss.")
 
     def next_profile(self) -> None:
         """Step to the next fault profile."""
         self._set_profile(profile_after(self.cluster.faults.profile))
 
-    def _set_profile(self, name: str) -> None:
+    def _set_profile(self, name: str, hint: str = "") -> None:
         self.cluster.faults.set_profile(name)
-        state = "off" if name == "calm" else "on"
-        self.dialogs.show_status(f"The adversary is {state}: the network is {name}.")
+        text = f"{_describe_profile(name)} {hint}".rstrip()
+        self.dialogs.show_status(text, seconds=PROFILE_MESSAGE_SECONDS)
 
     def isolate(self) -> None:
         """Cut the primary off with a minority of the acceptors."""
@@ -164,6 +172,19 @@ def gap_guide(
         )
     value = "a no-op" if filled.outcome == "no-op" else GAP_VALUE
     return f"{gap} is filled with {value}. End returns."
+
+
+def _describe_profile(name: str) -> str:
+    """Return a sentence that says what a fault profile does to messages."""
+    if name == "calm":
+        return "The adversary is off: the network is calm."
+    faults = PROFILES[name]
+    rates = {"reorders": faults.reorder, "duplicates": faults.duplicate, "loses": faults.loss}
+    effects = [f"delays messages by {describe_delay(faults)}"]
+    effects += [f"{verb} {rate:.0%}" for verb, rate in rates.items() if rate]
+    if not faults.loss:
+        effects.append("loses none")
+    return f"The adversary is on: a {name} network {listed(effects)}."
 
 
 def profile_after(name: str) -> str:
