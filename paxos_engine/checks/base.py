@@ -189,4 +189,6 @@ def digest(value: Value) -> int:
     if type(value) is Command:
         # Python gives a text and the bytes of that text the same hash.
         return hash((value, type(value.value) is bytes))
-    return hash(tuple(map(digest, commands_of(value))))  # the no-op has no commands
+    commands = commands_of(value)  # the no-op has none
+    binary = [type(command.value) is bytes for command in commands]
+    return hash((commands, bytes(binary)))

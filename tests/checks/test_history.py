@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.checks.agreement import AgreementChecker
+from paxos_engine.checks.base import digest
 from paxos_engine.checks.history import (
     ANSWER_IS_TRUE,
     APPLIED_ONCE,
@@ -18,7 +19,7 @@ from paxos_engine.checks.history import (
     ReplyOnceCheck,
 )
 from paxos_engine.roles.events import Applied, Crashed, Restarted
-from paxos_engine.roles.values import Batch
+from paxos_engine.roles.values import Batch, commands_of
 from tests.checks.histories import QUORUMS, History, cmd, n, rules
 
 X = cmd("x", 1)
@@ -167,6 +168,29 @@ def test_an_answer_names_the_instance_that_holds_its_command_among_others() -> N
     assert not answering(history.answer(Y, 1).answer(X, 1))
     other = History().submit(X).submit(Z).choose(1, Batch((X, Y)))
     assert answering(other.answer(Z, 1)) == {ANSWER_IS_TRUE}
+
+
+def test_an_answer_is_not_taken_from_the_batch_that_was_answered_before() -> None:
+    history = History().submit(X).submit(Y).submit(Z).choose(1, Batch((X, Y))).choose(2, Z)
+    assert answering(history.answer(X, 1).answer(Y, 2)) == {ANSWER_IS_TRUE}
+
+
+def test_a_batch_is_scanned_once_for_all_its_answers(monkeypatch) -> None:
+    scanned = []
+
+    def scan(value):
+        scanned.append(value)
+        return commands_of(value)
+
+    monkeypatch.setattr("paxos_engine.checks.history.commands_of", scan)
+    history = History().submit(X).submit(Y).submit(Z).choose(1, Batch((X, Y, Z)))
+    assert not answering(history.answer(X, 1).answer(Y, 1).answer(Z, 1))
+    assert len(scanned) == 1
+
+
+def test_digests_of_batches_differ_by_order_length_and_the_type_of_each_value() -> None:
+    batches = [(X, Y), (Y, X), (X, Y, Z), (cmd(b"x", 1), Y), (X, cmd(b"y", 2))]
+    assert len({digest(Batch(commands)) for commands in batches * 2}) == len(batches)
 
 
 def test_one_true_answer_to_a_command_is_right() -> None:
