@@ -23,7 +23,7 @@ HEADLINE: Final = {
 """The rows of each case that are measured without `--long`."""
 
 TAIL_NOTE: Final = (
-    "p99: the safety checker works in batches, and a command that meets one waits for it."
+    "p99: a command may wait while the events of earlier ones are checked."
     " `--trace counters` avoids that by checking nothing."
 )
 

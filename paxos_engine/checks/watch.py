@@ -1,7 +1,13 @@
-"""Runs a safety checker on a live cluster's trace, in a background thread."""
+"""Runs a safety checker on a live cluster's trace.
+
+A background thread checks whatever has arrived, ten times a second. Under a load that is a long
+batch, for which it holds the GIL while a command waits. So a busy node loop checks its own events
+in small slices between its turns, and leaves little to the thread.
+"""
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable, Sequence
 
 from paxos_engine.checks.safety import SafetyChecker
@@ -16,6 +22,12 @@ POLL_SECONDS = 0.1
 CHUNK = 5_000
 """Maximum entries per drain; small enough to keep `backlog` nearly accurate."""
 
+MIN_SLICE = 200
+"""The backlog at which `check_slice` begins: the events of about four single commands.
+
+Smaller slices would delay the median command, and larger ones the slowest.
+"""
+
 YIELD_EVERY = 100
 """Entries checked between calls of `yield_cpu`."""
 
@@ -23,10 +35,12 @@ YIELD_EVERY = 100
 class SafetyWatch:
     """A thread that feeds every trace entry to a checker.
 
+    Callbacks and logging can run a user's code, so they happen only on this thread.
+
     Args:
         reader: a lossless reader.
         checker: the checker to run.
-        on_violation: called once, on this thread, with the first violation.
+        on_violation: called once, with the first violation.
     """
 
     def __init__(
@@ -38,9 +52,11 @@ class SafetyWatch:
         self._reader = reader
         self._checker = checker
         self._on_violation = on_violation
-        self.on_checked: Callable[[Sequence[Entry]], object] = lambda chunk: None
+        self.on_checked: Callable[[Sequence[Entry]], object] | None = None
         self.yield_cpu: Callable[[], object] = lambda: None  # lets other threads run
         self._notified = False
+        self._lock = threading.Lock()  # guards the reader and the checker
+        self._exception: Exception | None = None  # what the checker raised
         self.error = ""  # set if the checker raised an exception
         self._poller = Poller("paxos-watch", POLL_SECONDS, self._poll, self._on_failure)
 
@@ -73,6 +89,20 @@ class SafetyWatch:
         """Start the checker thread."""
         self._poller.start(runner)
 
+    def check_slice(self) -> None:
+        """Check up to `CHUNK` entries on the calling thread, if at least `MIN_SLICE` are waiting.
+
+        It never waits for the checker thread, and does not raise if the checker does. It leaves
+        all entries to that thread if `on_checked` needs them.
+        """
+        if self._reader.backlog < MIN_SLICE or self.on_checked is not None:
+            return
+        if self._lock.acquire(blocking=False):
+            try:
+                self._check(self._reader.drain(CHUNK))
+            finally:
+                self._lock.release()
+
     def stop(self) -> None:
         """Check the remaining entries and stop the thread. Idempotent."""
         self._poller.stop()
@@ -82,13 +112,27 @@ class SafetyWatch:
         self.error = f"the checker stopped: {error_text(error)}"
 
     def _poll(self) -> None:
-        while entries := self._reader.drain(CHUNK):
+        while self._check_chunk():
+            self._report()
+        self._report()  # a slice may have found something
+
+    def _check_chunk(self) -> bool:
+        """Check up to `CHUNK` entries; return whether there were any."""
+        with self._lock:
+            entries = self._reader.drain(CHUNK)
             self._check(entries)
+        if entries and self.on_checked is not None:
             self.on_checked(entries)
-            violation = self._checker.violation
-            if violation is not None and not self._notified:
-                self._notified = True
-                self._on_violation(violation)
+        return bool(entries)
+
+    def _report(self) -> None:
+        """Report the checker's exception and the first violation, each once."""
+        if self._exception is not None:
+            self._poller.fail(self._exception)
+        violation = self._checker.violation
+        if violation is not None and not self._notified:
+            self._notified = True
+            self._on_violation(violation)
 
     def _check(self, entries: Sequence[Entry]) -> None:
         """Check `entries`; if the checker raises, disable it and mark the run unchecked.
@@ -103,4 +147,5 @@ class SafetyWatch:
                 for entry in entries[start : start + YIELD_EVERY]:
                     self._checker.observe(entry)
         except Exception as error:
-            self._poller.fail(error)
+            self._exception = error
+            self._on_failure(error)

@@ -80,8 +80,9 @@ class JournalWriter:
             running.after_each = self._after_turn
 
     def follow(self, observers: Observers) -> None:
-        """Take the trace entries from the checker's thread."""
-        observers.watch.on_checked = partial(self.add_entries, observers.checker)
+        """Take the trace entries from the checker's thread, if there is a `Past` to keep them."""
+        if self.past is not None:
+            observers.watch.on_checked = partial(self.add_entries, observers.checker)
 
     def add_entries(self, checker: SafetyChecker, entries: Sequence[Entry]) -> None:
         """Queue entries that `checker` has just seen, and copy it for the lab if that is due."""

@@ -90,6 +90,7 @@ class NodeLoop:
         runner: Runner = THREADS,
     ) -> None:
         self.name = f"paxos-{name}"
+        self.between_turns: Callable[[], None] = lambda: None  # called by `run`, not by `step`
         self._ui_priority = ui_priority
         self._turn_lock = turn_lock or TurnLock()
         self._nodes = tuple(nodes)
@@ -169,6 +170,7 @@ class NodeLoop:
         try:
             while not self._stopping:
                 self._serve(self._timeout())
+                self.between_turns()
         except BaseException as error:
             for node in self._nodes:
                 node.break_down(error)

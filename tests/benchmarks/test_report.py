@@ -129,7 +129,7 @@ def test_the_headline_has_figure_reference_ratio_and_command(monkeypatch):
     ] in rows
     median = [row[2] for row in rows].index("PySyncObj: 1 us (p50)")
     assert rows[median + 1][:3] == [rows[median][0], "1 us (p99)", "PySyncObj: 1 us (p99)"]
-    assert "batches" in note
+    assert "are checked" in note
     assert "--trace counters" in note
     assert note in results["latency"][0].notes
 

@@ -9,6 +9,8 @@ import pytest
 
 from paxos_engine import ClusterConfig, Entry, read_trace
 from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.checks.watch import MIN_SLICE, SafetyWatch
 from paxos_engine.roles.events import Skipped, Violation
 from paxos_engine.trace.hub import TraceReader
 from paxos_engine.trace.recording.recorder import TraceWriter
@@ -78,3 +80,38 @@ def events_until_heartbeats(reader: TraceReader, beats: int) -> list[str]:
 
     until(enough_heartbeats)
     return names
+
+
+@pytest.fixture
+def slices(monkeypatch):
+    """Let the checker thread sleep until the end; return the sizes of the checked slices."""
+    sizes = []
+    check = SafetyWatch._check
+
+    def count(watch, entries):
+        sizes.append(len(entries))
+        check(watch, entries)
+
+    monkeypatch.setattr("paxos_engine.checks.watch.POLL_SECONDS", 3600)
+    monkeypatch.setattr(SafetyWatch, "_check", count)
+    return sizes
+
+
+@pytest.mark.real_time
+def test_single_commands_are_checked_in_small_slices_between_the_turns(slices) -> None:
+    with new_cluster() as cluster:
+        for _ in range(60):
+            cluster.submit("x").result(WAIT_TIMEOUT)
+    assert max(slices) < 3 * MIN_SLICE
+    assert sum(slices) == cluster.trace.next_seq
+    assert (cluster.violation, cluster.failures) == (None, ())
+
+
+@pytest.mark.real_time
+def test_a_checker_that_raises_between_the_turns_stops_no_node(slices, monkeypatch) -> None:
+    monkeypatch.setattr(SafetyChecker, "observe", lambda checker, entry: 1 / 0)
+    with new_cluster() as cluster:
+        for _ in range(30):
+            cluster.submit("x").result(WAIT_TIMEOUT)
+        assert len(slices) > 1
+        assert cluster.failures == ("the checker stopped: ZeroDivisionError: division by zero",)
