@@ -104,6 +104,12 @@ def test_both_shells_pass_the_same_arguments(tmp_path):
     ]
     lines = [f"printf '%s\\n' {command}" for command in simple]
     words = [word for command in simple for word in shlex.split(command)]
+    for position, word in enumerate(words):
+        if word in INTENDED_GLOBS:  # the reader has such a file, without which zsh refuses the line
+            words[position] = word.replace("*", "one")
+            file = tmp_path / words[position]
+            file.parent.mkdir(exist_ok=True)
+            file.touch()
     assert paste("bash", lines, tmp_path) == words
     assert paste("zsh", lines, tmp_path) == words
 
