@@ -19,6 +19,7 @@ from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 
 from paxos_engine.extras import install_command
 from paxos_engine.simulation.campaign import stopping
+from paxos_engine.simulation.cpu_quota import cpu_quota
 from paxos_engine.trace.wording import counted
 
 GRACE_SECONDS: Final = 1.0
@@ -109,8 +110,10 @@ class SchedulerError(Exception):
 def processors() -> int:
     """Return how many processors this process may use."""
     if hasattr(os, "sched_getaffinity"):
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
+        count = len(os.sched_getaffinity(0))
+    else:
+        count = os.cpu_count() or 1
+    return min(count, cpu_quota() or count)
 
 
 class _InlineExecutor(Executor):
