@@ -7,17 +7,18 @@ BIN := $(VENV)/bin
 NODE_MODULES := node_modules/.installed
 ARGS ?=
 PORT ?= 8000
-# One more worker than cores: tests of real clusters wait, but each worker has to collect all tests.
-JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+# tests/workers.py counts the cores that may be used.
+JOBS ?= auto
 
 RUN_PYTHON = python=$$(bash scripts/find-python $(VENV) $(PYTHON)) && "$$python"
 
 # What a newer Python deprecates is no fault of whoever runs the tests. CI sets STRICT_WARNINGS.
 WARNINGS = $(if $(STRICT_WARNINGS),,-W default::DeprecationWarning -W default::PendingDeprecationWarning)
-PYTEST = $(BIN)/pytest -n $(JOBS) --dist worksteal --durations 5 -rfEs $(WARNINGS)
+PYTEST = $(BIN)/pytest -n $(JOBS) --dist worksteal --durations 5 $(WARNINGS)
 
 HAS_NODE := $(shell bash tests/javascript/has-node && echo yes)
-LEFT_OUT = $(if $(HAS_NODE),,@echo "Left out: the linters of the JavaScript. They need npm and Node.js 20.19 or newer.")
+HAS_LINTERS = $(if $(HAS_NODE),test -f $(NODE_MODULES),false)
+LEFT_OUT = @$(HAS_LINTERS) || echo "Left out: the linters of the JavaScript. They need npm, its registry, and Node.js 20.19 or newer."
 
 # Node.js ignores the variables by which other tools trust a proxy's certificate authority.
 CA_FILE := $(or $(NODE_EXTRA_CA_CERTS),$(SSL_CERT_FILE),$(REQUESTS_CA_BUNDLE),$(PIP_CERT))
@@ -37,8 +38,7 @@ setup-%:
 	@$(RUN_PYTHON) -E -m scripts.setup_venv $(VENV) $*
 
 $(NODE_MODULES): package.json package-lock.json
-	npm ci --no-audit --no-fund --loglevel=error
-	@touch $@
+	@bash tests/javascript/install $@
 
 run: $(if $(filter serve,$(firstword $(ARGS))),setup-web,setup)
 	$(BIN)/paxos-tui $(ARGS)
@@ -75,12 +75,13 @@ lint-python: setup-test
 	$(BIN)/mypy
 
 lint-js: $(if $(HAS_NODE),$(NODE_MODULES))
-	$(if $(HAS_NODE),npm run --silent lint,@:)
+	@if $(HAS_LINTERS); then npm run --silent lint; fi
 
 format: setup-test $(if $(HAS_NODE),$(NODE_MODULES))
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
-	$(if $(HAS_NODE),npm run --silent format,$(LEFT_OUT))
+	@if $(HAS_LINTERS); then npm run --silent format; fi
+	$(LEFT_OUT)
 
 soak: setup-dev
 	$(BIN)/pytest -n $(JOBS) -m soak --timeout 3600 $(ARGS)

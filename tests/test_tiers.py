@@ -54,6 +54,28 @@ def test_each_case_is_in_one_tier_unless_it_is_for_soak(tmp_path, target, expect
     assert re.findall(r"::test_(.*)", output) == expected
 
 
+@pytest.mark.quick_one_in(6)
+@pytest.mark.parametrize(
+    ("arguments", "expected", "hint"),
+    [
+        ("", "case[1] case[4] plain", "add -m slow, or -m soak"),
+        (".", "case[1] case[2] case[3] case[4] plain slow", "add -m soak"),
+        ("-m slow", "case[2] case[3] slow", "add -m soak"),
+        ("-m soak", "case[0] soak", None),
+        ("test_cases.py::test_soak", "soak", None),
+        ("./test_cases.py::test_case[0]", "case[0]", None),
+    ],
+)
+def test_pytest_starts_a_campaign_only_if_it_is_asked_to(tmp_path, arguments, expected, hint):
+    (tmp_path / "test_cases.py").write_text(CASES)
+    (tmp_path / "pytest.ini").write_text("[pytest]\ntestpaths = .")
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-p", "tests.tiers"]
+    command += ["--collect-only", "-q", "--disable-warnings", *arguments.split()]
+    output = subprocess.check_output(command, cwd=tmp_path, text=True)
+    assert re.findall(r"::test_(.*)", output) == expected.split()
+    assert hint in output if hint else "add -m" not in output
+
+
 def test_the_javascript_is_checked_against_the_versions_that_the_site_uses():
     pinned = json.loads((ROOT / "package.json").read_bytes())["devDependencies"]
     shared = pinned.keys() & NPM.keys()
@@ -70,11 +92,13 @@ class Machine:
         self._folder = folder
         self._programs = folder / "bin"
         self._programs.mkdir()
-        for name in ("bash", "dirname", "mkdir", "touch", "expr", "getconf"):
+        for name in ("bash", "dirname", "mkdir", "touch", "rm"):
             (self._programs / name).symlink_to(shutil.which(name))
         for name in (".ci", "tests/javascript"):
             shutil.copytree(ROOT / name, folder / name)
         (folder / "log").touch()
+        (folder / ".venv").mkdir()
+        (folder / ".venv/bin").symlink_to(self._programs)
 
     def install(self, **scripts):
         for name, script in scripts.items():
@@ -102,12 +126,16 @@ def machine(tmp_path):
         pytest.skip("a source archive has no .ci")
     machine = Machine(tmp_path)
     machine.install(make="", node="", npm="", chromium="", micromamba=CONDA)
+    machine.install(python='test "$1" = -m')  # it judges the skips, and is not the newest
     return machine
 
 
 def test_ci_runs_both_tiers_and_then_the_quick_one_on_the_newest_python(machine):
     done = machine.run(".ci/run")
-    quick, slow, newest = machine.calls("make")
+    calls = [call.split(" ARGS=--skip-log=") for call in machine.calls("make")]
+    quick, slow, newest = (command for command, _ in calls)
+    (log,) = {log for _, log in calls}
+    assert machine.calls("python")[-1] == f"python -m tests.skips {log}"
     assert (done.returncode, quick, slow) == (0, "make test", "make test-slow")
     version = re.fullmatch(r"make test PYTHON=\S*-([\d.]+)/bin/python3 VENV=build/\S+", newest)[1]
     assert f"python={version}" in machine.calls("micromamba")[0]
@@ -141,7 +169,7 @@ def test_a_deprecation_fails_only_with_strict_warnings(tmp_path, warning, strict
     assert outcome in done.stdout
 
 
-@pytest.mark.parametrize("failing", ["test", "test-slow", "test PYTHON=*"])
+@pytest.mark.parametrize("failing", ["test ARGS=*", "test-slow *", "test PYTHON=*"])
 def test_ci_fails_if_any_step_does(machine, failing):
     machine.install(make=f'case "$*" in {failing.replace(" ", "?")}) exit 2;; esac')
     assert machine.run(".ci/run").returncode != 0
@@ -173,6 +201,19 @@ def test_ci_installs_chromium_only_as_root(machine, user, calls):
     assert len(machine.calls("apt-get")) == calls
 
 
+def test_ci_installs_the_tools_that_are_missing(machine):
+    machine.install(id="echo 0", apt_get="", spin="")
+    machine.run(".ci/run")
+    packages = set(machine.calls("apt-get")[-1].split())
+    assert {"zsh", "etcd-server", "zstd", "iproute2", "nftables"} <= packages
+    assert not {"spin", "chromium"} & packages
+
+
+def test_ci_fails_if_the_skips_are_not_excused(machine):
+    machine.install(python="exit 1")
+    assert machine.run(".ci/run").returncode == 1
+
+
 def make_lint(machine, folder, **variables):
     """Run `make lint` in a copy of the Makefile, with Python's linters as stubs."""
     shutil.copy(ROOT / "Makefile", folder)
@@ -196,6 +237,21 @@ def test_the_linters_work_without_npm_and_say_what_they_left_out(
     assert done.stdout.splitlines()[-1].startswith("Left out: the linters of the JavaScript")
 
 
+@pytest.mark.parametrize("npm", ["exit 1", 'test "$1" = ci'], ids=["fails", "installs nothing"])
+@pytest.mark.parametrize("strict", ["", "1"])
+def test_a_registry_out_of_reach_fails_only_ci(machine, tmp_path, npm, strict):
+    machine.install(npm=npm)
+    done = make_lint(machine, tmp_path, STRICT_WARNINGS=strict)
+    assert bool(done.returncode) == bool(strict)
+    assert done.stdout.splitlines()[-1].startswith("Left out") != bool(strict)
+
+
+@pytest.mark.parametrize("failing", ["ci", "run"])
+def test_other_failures_of_npm_fail_everywhere(machine, tmp_path, failing):
+    machine.install(npm=f'test "$1" != {failing}')
+    assert make_lint(machine, tmp_path).returncode != 0
+
+
 def test_npm_trusts_the_certificates_that_python_trusts(machine, tmp_path):
     machine.install(npm='echo "trusting $NODE_EXTRA_CA_CERTS"')
     done = make_lint(machine, tmp_path, SSL_CERT_FILE="proxy.pem")
@@ -204,7 +260,9 @@ def test_npm_trusts_the_certificates_that_python_trusts(machine, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not (ROOT / "node_modules").is_dir(), reason="`make lint` has not run npm")
+@pytest.mark.skipif(
+    not (ROOT / "node_modules/.installed").exists(), reason="`make lint` has not run npm"
+)
 def test_a_mistake_in_any_script_fails_its_linter(tmp_path):
     scripts = [
         path.relative_to(ROOT)

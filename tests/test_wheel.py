@@ -11,9 +11,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.skips import needs_dev_extra
 from tests.tui.terminals import Terminal
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, needs_dev_extra("hatchling")]
 
 ROOT = Path(__file__).parent.parent
 

@@ -42,6 +42,11 @@ jobs:
         run: |
           sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
           chromium --version
+      - name: Provide the tools without which tests are skipped
+        if: runner.os == 'Linux'
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes zsh spin etcd-server zstd nftables
       - run: make test
       - run: make test-slow
       - uses: actions/upload-artifact@v4

@@ -4,6 +4,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.skips import needs_dev_extra
+
 PROGRAM = """
 import contextlib, psutil, socket
 from benchmarks.systems import syncobj
@@ -22,6 +24,7 @@ assert not psutil.Process().children()
 """
 
 
+@needs_dev_extra("pysyncobj")
 def test_pysyncobj_and_our_cluster_bind_to_loopback():
     output = subprocess.check_output(
         [sys.executable, "-c", PROGRAM], cwd=Path(__file__).parents[2], text=True, timeout=60

@@ -13,10 +13,14 @@ from paxos_engine import connect
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from tests.distributed import applications
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+from tests.skips import needs_dev_extra
 
 FORK_WARNING = "a subscription from before the fork calls back only in the parent\n"
 
-needs_gevent = pytest.mark.skipif(not find_spec("gevent"), reason="gevent is not installed")
+if sys.version_info < (3, 15):
+    needs_gevent = needs_dev_extra("gevent")
+else:
+    needs_gevent = pytest.mark.skipif(not find_spec("gevent"), reason="no gevent for Python 3.15")
 
 
 @pytest.fixture(scope="module")

@@ -104,7 +104,7 @@ def test_commands_on_their_way_to_a_stopping_node_go_to_another(machines: list[M
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="limits another process's files")
+@pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="only Linux has prlimit")
 def test_restart_brings_back_a_node_that_broke_on_a_full_disk(
     machines: list[Machine], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -12,6 +12,7 @@ from typing import BinaryIO
 import pytest
 
 from paxos_engine.trace.recording.newfile import close_file, new_file
+from tests.skips import needs_ordinary_user
 
 
 @pytest.fixture
@@ -90,7 +91,7 @@ def test_a_link_stays_one_and_permissions_stay_as_they_are(path: Path) -> None:
     assert path.stat().st_mode & 0o777 == 0o640
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="nothing is forbidden to root")
+@needs_ordinary_user
 def test_a_file_that_may_not_be_written_is_left_alone(path: Path) -> None:
     path.chmod(0o400)
     with pytest.raises(PermissionError):

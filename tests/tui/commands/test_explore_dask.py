@@ -16,9 +16,10 @@ import pytest
 
 from paxos_engine.simulation import SchedulerError, dask_players
 from tests.layers import ROOT
+from tests.skips import needs_dev_extra
 from tests.tui.command import call
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_time]
+pytestmark = [pytest.mark.slow, pytest.mark.real_time, needs_dev_extra("distributed")]
 
 
 LOOPBACK = ("--host", "127.0.0.1", "--dashboard-address", "127.0.0.1:0")

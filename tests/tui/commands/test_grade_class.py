@@ -55,7 +55,7 @@ def _assert_ended(pids: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.real_time
-@pytest.mark.skipif(sys.platform != "linux", reason="daemons and memory are limited only there")
+@pytest.mark.skipif(sys.platform != "linux", reason="daemons and memory are limited only on Linux")
 def test_each_file_gets_its_own_result_whatever_the_others_do(tmp_path: Path) -> None:
     root = tmp_path / "class"
     pids = tmp_path / "pids"
@@ -155,7 +155,7 @@ def test_a_rerun_keeps_the_marks_that_were_typed_into_the_copy(tmp_path: Path) -
 
 @pytest.mark.slow
 @pytest.mark.real_time
-@pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only there")
+@pytest.mark.skipif(sys.platform != "linux", reason="daemons are found only on Linux")
 @pytest.mark.parametrize(
     "number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)]
 )
