@@ -150,7 +150,7 @@ def judge_recording(
     judgement.agreed = checker.agreed
     judgement.left_out = recording.left_out
     judgement.damage = recording.damage
-    judgement.slip = str(checker.slip or "")
+    judgement.slip = str(checker.format_error or "")
     judgement.why_unchecked = _why_unchecked(checker, recording)
     if first_gap and judgement.why_unchecked == first_gap:
         judgement.why_unchecked += f" ({SEQ_RULE})"
@@ -174,7 +174,7 @@ def judge_recording(
 
 
 def _why_unchecked(checker: RecordingChecker, recording: Recording) -> str:
-    if checker.slip:
+    if checker.format_error:
         return checker.unchecked
     reason = checker.unchecked
     if damage := recording.damage:

@@ -1,4 +1,4 @@
-"""`RecordingChecker`: checks a trace that another program may have written, slips included."""
+"""`RecordingChecker`: checks a trace that another program may have written."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from typing import Final
 from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
 from paxos_engine.checks.explain import explain
+from paxos_engine.checks.format_errors.causes import format_error_behind
+from paxos_engine.checks.format_errors.lines import LineValidator
+from paxos_engine.checks.format_errors.suspect import Suspect
+from paxos_engine.checks.format_errors.uncounted import UncountedVotes
 from paxos_engine.checks.numbers import ProposalNumberCheck
 from paxos_engine.checks.promises import PromiseCheck
 from paxos_engine.checks.quorums import ConfiguredQuorums, QuorumIntersectionCheck
 from paxos_engine.checks.reports import PromiseReportCheck
 from paxos_engine.checks.restarts import RestartCheck
 from paxos_engine.checks.safety import MAX_VIOLATIONS, SafetyChecker
-from paxos_engine.checks.slips.causes import slip_behind
-from paxos_engine.checks.slips.lines import LineSlips
-from paxos_engine.checks.slips.suspect import Suspect
-from paxos_engine.checks.slips.uncounted import UncountedVotes
 from paxos_engine.roles.events import Entry, Header, Skipped, Violation
 from paxos_engine.trace.level import TraceLevel
-from paxos_engine.trace.recording.reader import MERGE_NODE, EntryReader, Slip
+from paxos_engine.trace.recording.reader import MERGE_NODE, EntryReader, FormatError
 
 ORDER_FREE_CHECKS: Final = (
     RestartCheck,
@@ -39,29 +39,29 @@ ORDER_FREE_RULES: Final = frozenset(
 
 
 class RecordingChecker(SafetyChecker):
-    """A `SafetyChecker` that reports no violation which a slip of the log may have caused.
+    """A `SafetyChecker` that reports no violation which a format error may have caused.
 
-    After a slip, only two chosen values count as a violation, and only if the slip spares the
-    votes. Without one, the trace is `unchecked`.
+    After a format error, only two chosen values count as a violation, and only if the error
+    leaves the votes intact. Without such a violation, the trace is `unchecked`.
 
     Args:
         header: the first line of the trace.
-        reread: returns the trace from its start, to look for the slip behind a violation.
+        reread: returns the trace from its start, to look for the format error behind a violation.
             None for a pipe, whose violations are then taken as they are.
     """
 
     def __init__(self, header: Header, reread: Callable[[], Iterable[Entry]] | None) -> None:
         quorums = ConfiguredQuorums(header.acceptors, *header.quorum)
         super().__init__(quorums, TraceLevel(header.level))
-        self.slip: Slip | None = None  # the first
+        self.format_error: FormatError | None = None  # the first
         self.unordered = ""  # why the order between merged files is unknown
         self._header = header
         self._reread = reread
         self._is_merged = False
         self._chosen_at_violation = 0
-        self._is_slip_first = False  # whether no hole came before it
+        self._is_format_error_first = False  # whether no hole came before it
         self._are_votes_sound = True
-        self._lines = LineSlips(header)
+        self._lines = LineValidator(header)
         self._votes = UncountedVotes(header, self.agreement)
         if header.variant_file:
             self.judge_variant(quorums.phase2)
@@ -74,8 +74,8 @@ class RecordingChecker(SafetyChecker):
     @property
     def unchecked(self) -> str:
         """Why the trace cannot be declared safe; empty if it can."""
-        if self._is_slip_first:
-            return str(self.slip)
+        if self._is_format_error_first:
+            return str(self.format_error)
         return self.agreement.unchecked or self.unordered
 
     @property
@@ -85,8 +85,8 @@ class RecordingChecker(SafetyChecker):
 
     def observe(self, entry: Entry) -> Violation | None:
         """Check one entry, and return the first violation that it reveals, if any."""
-        if slip := self._lines.observe(entry):
-            self.note(slip)
+        if error := self._lines.observe(entry):
+            self.note(error)
         event = entry.event
         if type(event) in UncountedVotes.watches:
             self._votes.observe(entry)
@@ -103,7 +103,7 @@ class RecordingChecker(SafetyChecker):
 
     def follow(self, reader: EntryReader) -> None:
         """Take note of what `reader` has left out before its last entry, or before its end."""
-        if reader.slip and (self.slip is None or self._are_votes_sound):
+        if reader.slip and (self.format_error is None or self._are_votes_sound):
             self.note(reader.slip)
         if reader.skip:
             self.miss(reader.gap)
@@ -116,40 +116,40 @@ class RecordingChecker(SafetyChecker):
             yield entry
         self.finish(reader)
 
-    def note(self, slip: Slip) -> None:
-        """Take note of a slip; from here on, only agreement is checked."""
-        self._are_votes_sound &= slip.spares_votes
-        if self.slip is not None:
+    def note(self, error: FormatError) -> None:
+        """Take note of a format error; from here on, only agreement is checked."""
+        self._are_votes_sound &= error.spares_votes
+        if self.format_error is not None:
             return
-        self.slip = slip
-        self._is_slip_first = self.agreement.checked
-        if slip.taints_earlier and self.violation and self.violation.rule != ONE_VALUE:
+        self.format_error = error
+        self._is_format_error_first = self.agreement.checked
+        if error.taints_earlier and self.violation and self.violation.rule != ONE_VALUE:
             self.violations.clear()
             self.found_at.clear()
             self.omitted_violations = 0
         self._check_only(self.agreement)
 
-    def slip_at_end(self, reader: EntryReader) -> Slip | None:
-        """Return the slip that shows only if the trace ends here; a hole may explain any such."""
-        if self.slip or self.violations or reader.damage or not self.agreement.checked:
+    def format_error_at_end(self, reader: EntryReader) -> FormatError | None:
+        """Return the format error that the trace has if it ends here, unless lines are missing."""
+        if self.format_error or self.violations or reader.damage or not self.agreement.checked:
             return None
-        return self._votes.slip(reader.first_unknown, reader.left_out >= self.events)
+        return self._votes.format_error(reader.first_unknown, reader.left_out >= self.events)
 
     def finish(self, reader: EntryReader) -> None:
-        """Take note of the end of the trace, and find the line of the slip."""
+        """Take note of the end of the trace, and find the line of the format error."""
         self.follow(reader)
-        if slip := self.slip_at_end(reader):
-            self.note(slip)
-        self.locate_slip()
+        if error := self.format_error_at_end(reader):
+            self.note(error)
+        self.locate_format_error()
 
-    def locate_slip(self) -> None:
-        """Give `slip` the file and line in place of its `seq`, if the trace is read from files."""
-        if self.slip is None or self.slip.place or self._reread is None:
+    def locate_format_error(self) -> None:
+        """Find the file and line of `format_error`, if the trace is read from files."""
+        if self.format_error is None or self.format_error.place or self._reread is None:
             return
-        seq = self.slip.seq
+        seq = self.format_error.seq
         entries = self._reread()
         if isinstance(entries, EntryReader) and any(entry.seq == seq for entry in entries):
-            self.slip = replace(self.slip, place=entries.place)
+            self.format_error = replace(self.format_error, place=entries.place)
 
     def _lose_order(self, reason: str) -> None:
         self.unordered = reason
@@ -163,17 +163,17 @@ class RecordingChecker(SafetyChecker):
             involved = [*self.recent.find(violation.evidence), entry]
             header = self._header
             suspect = Suspect(violation, entry, involved, header, self._reread, self._is_merged)
-            if slip := slip_behind(suspect):
-                self.note(slip)
+            if error := format_error_behind(suspect):
+                self.note(error)
         if not self._is_earned(violation):
             return violation
         is_first = not self.violations
         recorded = super()._record(violation, entry)
-        if is_first:  # only a hole can refute it: a slip or an unknown order has been allowed for
+        if is_first:  # format errors and an unknown order are allowed for, but a hole is not
             self.hole = self.agreement.unchecked
             self._chosen_at_violation = self.agreed + len(self.agreement.disputed)
             self.explanation = explain(recorded, [*self.recent, entry], self.hole)
         return recorded
 
     def _is_earned(self, violation: Violation) -> bool:
-        return self.slip is None or (self._are_votes_sound and violation.rule == ONE_VALUE)
+        return self.format_error is None or (self._are_votes_sound and violation.rule == ONE_VALUE)

@@ -31,7 +31,7 @@ from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.journal.checkpoints import Checkpoints, PackedCheckpoints
 from paxos_engine.journal.past import PACKING_TIME_RATIO
 from paxos_engine.journal.throttle import Throttle
-from paxos_engine.trace.recording.reader import Slip
+from paxos_engine.trace.recording.reader import FormatError
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
@@ -226,14 +226,14 @@ class RecordedIndex(TraceIndex):
         self._ended = False
         self._places = Checkpoints[Place]()  # also those of checkpoints that were dropped
         self._checker = RecordingChecker(source.header, partial(_reread, source))
-        self._slip_at_end: Slip | None = None  # more lines may still repair it
+        self._format_error_at_end: FormatError | None = None  # more lines may still repair it
         super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
         self._check(source.start.entry)
 
     @property
     def unchecked(self) -> str:
         """The reason why the safety check is incomplete; empty if it is complete."""
-        return str(self._slip_at_end or self._checker.unchecked)
+        return str(self._format_error_at_end or self._checker.unchecked)
 
     @property
     def rules(self) -> int:
@@ -245,8 +245,8 @@ class RecordedIndex(TraceIndex):
         if self._ended:
             self._reader = self._source.read(self.place)
             self._ended = False
-            if self._slip_at_end:
-                self._slip_at_end = None
+            if self._format_error_at_end:
+                self._format_error_at_end = None
                 self.unchecked_from = self.unchecked_from if self.unchecked else None
         for _ in range(max_entries):
             entry = next(self._reader, None)
@@ -276,7 +276,7 @@ class RecordedIndex(TraceIndex):
             self.skips[reader.line] = reader.skip
         self._checker.follow(reader)
         if is_at_end:
-            self._slip_at_end = self._checker.slip_at_end(reader)
+            self._format_error_at_end = self._checker.format_error_at_end(reader)
 
     def _check(self, entry: Entry) -> None:
         if (found := self._checker.observe(entry)) is not None:

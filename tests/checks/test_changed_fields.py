@@ -37,7 +37,7 @@ CASES = [(subject, field) for subject in LIES for field in LIES[subject]]
 
 
 def verdict(lines: list[bytes]) -> str:
-    """Return the verdict of `check`. If it tells a slip, the invariants alone must object too."""
+    """Return the verdict of `check`. After a format error, the invariants must object too."""
     judgement = judge_recording(lambda: Recording(lines))
     if not judgement.slip:
         return judgement.verdict

@@ -17,7 +17,7 @@ from paxos_engine.checks.reports import TRUE_REPORT
 from paxos_engine.distributed.events import process_logs
 from paxos_engine.distributed.events.process_logs import MergedRecording
 from paxos_engine.roles import events as ev
-from tests.checks.slipped_logs import counted_by_sender, setting, without
+from tests.checks.malformed_logs import counted_by_sender, setting, without
 from tests.trace.other_program import by_process, encoded, run
 from tests.trace.verdicts import simulated
 from tests.work_budget import seeds
@@ -185,7 +185,7 @@ def test_messages_that_are_not_logged_cause_no_violation(change, seeds):
         assert not judgement.violations, (seed, judgement.violations[0].kind)
 
 
-def test_a_slip_is_told_with_its_file():
+def test_a_format_error_is_reported_with_its_file():
     for change in (setting("accepted", "event", "Accepted"), setting("accepted", "instance", 0)):
         files = by_process(run())
         line = next(at for at, it in enumerate(files["p3.jsonl"], 1) if it["event"] == "accepted")

@@ -18,7 +18,7 @@ from paxos_engine import (
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.recording.json_codec import to_line
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
-from tests.checks.slipped_logs import setting
+from tests.checks.malformed_logs import setting
 from tests.trace.other_program import encoded, run
 from tests.work_budget import one_in
 

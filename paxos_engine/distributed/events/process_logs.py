@@ -126,13 +126,13 @@ class MergedRecording(Recording):
 
     def _events(self, name: str, part: Recording) -> _Lines:
         """Yield the events of a file with their lines, and a `Skipped` wherever one is missing."""
-        has_slipped = False
+        has_format_error = False
         for entry in chain(islice(part, 1, None), [None]):
-            if part.slip and not has_slipped:
-                has_slipped = True
-                slip = replace(part.slip, place=f"{name}, {part.slip.place}")
-                self.slip = self.slip or slip
-                yield part.line, _hole(str(slip))
+            if part.slip and not has_format_error:
+                has_format_error = True
+                error = replace(part.slip, place=f"{name}, {part.slip.place}")
+                self.slip = self.slip or error
+                yield part.line, _hole(str(error))
             if part.skip:
                 yield part.line, _hole(f"in {name}, {part.gap} ({SEQ_RULE})")
             if entry is None:

@@ -56,7 +56,7 @@ class Damage:
 
 
 @dataclass(frozen=True, slots=True)
-class Slip:
+class FormatError:
     """A departure from the format, which says nothing about the Paxos that wrote the trace.
 
     Attributes:
@@ -101,7 +101,7 @@ class EntryReader:
         self.first_unknown = ""  # the place of the first line that was left out
         self.hole = ""
         self.skip: Entry | None = None
-        self.slip: Slip | None = None
+        self.slip: FormatError | None = None
         self._lines = lines
         self._last = last
         self._seq = last.seq  # of the previous line, even an omitted one
@@ -207,13 +207,13 @@ class EntryReader:
             seq = error.seq
             self._unknown_messages += 1
             self._unknown_kind = self._unknown_kind or error.kind
-            self._note_slip(error)
+            self._note_format_error(error)
             entry = Entry(seq, self._last.t, "trace", Skipped(1))
         except UnknownEvent as error:
             seq = error.seq
             self.left_out += 1
             self.first_unknown = self.first_unknown or self.place
-            self._note_slip(error)
+            self._note_format_error(error)
         is_skip = False
         if seq <= self._seq:
             advice = ", so a process that counts by itself needs its own file"
@@ -228,10 +228,12 @@ class EntryReader:
         self._last = entry or self._last
         return entry
 
-    def _note_slip(self, error: UnknownEvent) -> None:
+    def _note_format_error(self, error: UnknownEvent) -> None:
         if error.correction and self.slip is None:
             is_message = isinstance(error, UnknownMessage)
-            self.slip = Slip(error.seq, error.correction, self.place, spares_votes=is_message)
+            self.slip = FormatError(
+                error.seq, error.correction, self.place, spares_votes=is_message
+            )
 
     def _count_missing(self, count: int) -> None:
         """Count the entries missing before the current line.

@@ -67,8 +67,8 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
         yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
     if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
         yield from _labelled("format", judgement.slip)
-    for lead in judgement.leads:
-        yield from _labelled("lead", f'it departs from "{lead.rule}": {lead.text}')
+    for warning in judgement.leads:
+        yield from _labelled("warning", f'it departs from "{warning.rule}": {warning.text}')
     yield from _verdict(judgement)
 
 
@@ -171,7 +171,7 @@ def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
         "hole_before_the_violation": judgement.hole,
         "violations": len(judgement.violations) + judgement.omitted_violations,
         "violation": first and {"rule": first.rule, "text": first.text, "evidence": first.evidence},
-        "leads": [{"rule": lead.rule, "text": lead.text} for lead in judgement.leads],
+        "leads": [{"rule": it.rule, "text": it.text} for it in judgement.leads],
         "reported_by_the_trace_only": judgement.reported,
         "proof": [_with_file(proof) for proof in judgement.proof],
     }

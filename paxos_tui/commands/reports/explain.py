@@ -138,7 +138,9 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     with traces.read_with_progress(files) as recording:
         checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
-        if is_wrong is None:  # only a violation can tell, and another program may have slips
+        if (
+            is_wrong is None
+        ):  # only a violation can tell, and another program may have format errors
             read = _checked(recording, checker)
         entries, reached = _read_window(view, read, question)
     name = traces.trace_name(paths)
@@ -152,13 +154,15 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         view.matrix.complete_from = NO_INSTANCE
     has_wrong_rule = bool(is_wrong or checker.violations)
     found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), question)
-    is_doubtful = bool(checker.slip or checker.unordered) and not checker.violations
+    is_doubtful = bool(checker.format_error or checker.unordered) and not checker.violations
     if is_doubtful and any(reason.kind in breaches.SENTENCES for reason in found.lines):
         found = Explanation(because("blame unseen"))
     is_unseen = found.title.kind in unseen.SENTENCES or (
         view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
     )
-    is_unsure = bool(recording.damage or recording.slip or checker.slip or checker.unordered)
+    is_unsure = bool(
+        recording.damage or recording.slip or checker.format_error or checker.unordered
+    )
     place = recording.place if question.event is not None and recording.file else ""
     return Answer(found, notes, is_unseen or is_unsure, place)
 

@@ -88,7 +88,7 @@ def show(
                 click.echo(line)
     for omission in traces.omissions(recording, checker):
         click.echo(f"paxos-tui: {name} {omission}", err=True)
-    if recording.damage or has_hole or checker.slip:
+    if recording.damage or has_hole or checker.format_error:
         sys.exit(INCOMPLETE)
 
 

@@ -62,10 +62,10 @@ def read_with_progress(files: Files | Sequence[Path]) -> Iterator[Recording]:
 
 def omissions(recording: Recording, checker: RecordingChecker) -> list[str]:
     """Return what a trace lacks or gets wrong so far, as phrases that follow its name."""
-    checker.locate_slip()
-    if checker.slip in (None, recording.slip):
+    checker.locate_format_error()
+    if checker.format_error in (None, recording.slip):
         return recording.omissions
-    return [*recording.omissions, f"departs from the format at {checker.slip}"]
+    return [*recording.omissions, f"departs from the format at {checker.format_error}"]
 
 
 def merged_file(paths: Sequence[Path]) -> TraceFile:

@@ -19,14 +19,14 @@ from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_tui.commands.replay import open_timeline
-from tests.checks.slipped_logs import AT_ANY_LEVEL, WITH_MESSAGES, everywhere, setting, without
+from tests.checks.malformed_logs import AT_ANY_LEVEL, WITH_MESSAGES, everywhere, setting, without
 from tests.layers import ROOT
 from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
 from tests.work_budget import one_in
 
 EXAMPLE = ROOT / "examples/three_processes.py"
-SLIPS = AT_ANY_LEVEL | WITH_MESSAGES
+FORMAT_ERRORS = AT_ANY_LEVEL | WITH_MESSAGES
 
 
 def words(done):
@@ -116,16 +116,16 @@ def test_the_console_gives_the_verdict_of_check(tmp_path):
     assert final_label(saved(tmp_path, by_process(run()))[1:]).startswith("NOT CHECKED")
     hidden = by_process(run(bug="hides votes", level="protocol"))
     assert final_label(saved(tmp_path, hidden)).startswith("NOT SAFE: A")
-    for slip in (
+    for error in (
         setting("", "event", str.capitalize),
         without("synced", "learned", "applied", "answered"),
         without("submitted"),
     ):
-        label = final_label(saved(tmp_path, {"one.jsonl": slip(run(level="protocol"))}))
+        label = final_label(saved(tmp_path, {"one.jsonl": error(run(level="protocol"))}))
         assert label.startswith("NOT CHECKED"), label
 
 
-def test_the_report_gives_a_slip_beside_a_violation(tmp_path):
+def test_the_report_gives_a_format_error_beside_a_violation(tmp_path):
     (log,) = saved(tmp_path, {"one.jsonl": without("submitted")(run(bug="ignores reports"))})
     done = call("check", log)
     assert done.returncode == 1
@@ -147,7 +147,7 @@ def test_a_file_that_does_not_belong_gets_one_line(tmp_path, command):
         assert len(done.stderr.splitlines()) == 1
 
 
-def test_a_wrong_rule_that_never_syncs_is_no_slip(tmp_path):
+def test_a_wrong_rule_that_never_syncs_is_no_format_error(tmp_path):
     entries = []
     run_plan(generate_plan(0, WRONG_RULES["answer-first"].rules), (entries.append,))
     turns = TurnsTaken(b"", {"wrong_rules": ["answer-first"]})
@@ -155,14 +155,14 @@ def test_a_wrong_rule_that_never_syncs_is_no_slip(tmp_path):
     assert call("check", str(tmp_path / "run.jsonl")).returncode == 1
 
 
-@pytest.mark.parametrize("name", one_in(14, SLIPS))
-def test_no_command_blames_a_node_for_a_slip(tmp_path, name):
-    (log,) = saved(tmp_path, {"one.jsonl": SLIPS[name][0](run(commands=2))})
+@pytest.mark.parametrize("name", one_in(14, FORMAT_ERRORS))
+def test_no_command_blames_a_node_for_a_format_error(tmp_path, name):
+    (log,) = saved(tmp_path, {"one.jsonl": FORMAT_ERRORS[name][0](run(commands=2))})
     for command in (["explain", log, "--instance", "1"], ["replay", log, "--ladder"]):
         done = call(*command)
         assert done.returncode == 3
         assert not re.search("WRONG|RULE BROKEN", done.stdout)
-        assert SLIPS[name][1] in words(done)
+        assert FORMAT_ERRORS[name][1] in words(done)
 
 
 def test_a_promise_of_an_older_number_is_shown_and_its_leader_blamed(tmp_path):

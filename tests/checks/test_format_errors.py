@@ -1,4 +1,4 @@
-"""A slip in another program's log is told as one: it is neither safe nor a violation."""
+"""A format error in another program's log is neither safe nor a violation."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from paxos_engine.checks.reports import TRUE_REPORT
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
-from tests.checks.slipped_logs import (
+from tests.checks.malformed_logs import (
     AT_ANY_LEVEL,
     HARMLESS,
     WITH_MESSAGES,
@@ -28,8 +28,10 @@ from tests.checks.slipped_logs import (
 from tests.trace.other_program import OtherProgram, encoded, run
 from tests.work_budget import one_in
 
-SLIPS = AT_ANY_LEVEL | WITH_MESSAGES
-CASES = [(name, "everything") for name in SLIPS] + [(name, "protocol") for name in AT_ANY_LEVEL]
+FORMAT_ERRORS = AT_ANY_LEVEL | WITH_MESSAGES
+CASES = [(name, "everything") for name in FORMAT_ERRORS] + [
+    (name, "protocol") for name in AT_ANY_LEVEL
+]
 SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(1, 5))]
 ONLY_VOTES = without("learned", "applied", "answered")
 
@@ -41,8 +43,10 @@ def judged(lines):
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("name", "level"), CASES)
-def test_a_slip_in_a_correct_run_is_told_with_its_line_and_the_right_form(name, level, seed):
-    change, advice = SLIPS[name]
+def test_a_format_error_in_a_correct_run_is_reported_with_its_line_and_the_right_form(
+    name, level, seed
+):
+    change, advice = FORMAT_ERRORS[name]
     judgement = judged(change(run(seed, commands=2, level=level)))
     assert judgement.verdict == "not checked", judgement.violations
     assert re.search(r"line \d+: ", judgement.why_unchecked)
@@ -51,10 +55,10 @@ def test_a_slip_in_a_correct_run_is_told_with_its_line_and_the_right_form(name, 
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", AT_ANY_LEVEL)
-def test_no_slip_makes_two_chosen_values_safe(name, seed):
+def test_no_format_error_makes_two_chosen_values_safe(name, seed):
     lines = ONLY_VOTES(run(seed, 2, "ignores reports", "protocol"))
     assert judged(lines).violations[0].rule == ONE_VALUE
-    assert judged(SLIPS[name][0](lines)).verdict != "safe"
+    assert judged(FORMAT_ERRORS[name][0](lines)).verdict != "safe"
 
 
 @pytest.mark.parametrize("name", HARMLESS)
@@ -71,20 +75,20 @@ def test_the_first_line_that_is_not_understood_is_named():
     assert judged(lines).why_unchecked.startswith(f"line {line}: the event 'Accepted' is unknown")
 
 
-def test_a_slip_that_shows_at_the_end_names_the_line_of_the_first_vote():
+def test_a_format_error_that_shows_at_the_end_names_the_line_of_the_first_vote():
     lines = ONLY_VOTES(without("synced")(run(level="protocol")))
     line = next(at for at, line in enumerate(lines, 1) if line["event"] == "accepted")
     assert judged(lines).why_unchecked.startswith(f"line {line}: ")
 
 
-def test_two_values_stand_beside_a_slip_that_spares_the_votes():
+def test_two_values_stand_beside_a_format_error_that_spares_the_votes():
     judgement = judged(without("submitted")(run(bug="ignores reports")))
     assert {violation.rule for violation in judgement.violations} == {ONE_VALUE}
     assert "`submitted`" in judgement.slip
     assert not judgement.hole
 
 
-def test_a_violation_stands_before_a_slip():
+def test_a_violation_stands_before_a_format_error():
     lines = run(bug="hides votes")
     lines[-1]["outcome"] = "ok"
     judgement = judged(lines)
@@ -118,12 +122,12 @@ def test_chosen_lines_do_not_replace_the_votes():
         (lambda lines: lines[1:], '"event": "header"'),
     ],
 )
-def test_a_slip_in_the_header_is_refused_with_the_right_form(change, advice):
+def test_a_format_error_in_the_header_is_refused_with_the_right_form(change, advice):
     with pytest.raises(TraceFormatError, match=re.escape(advice)):
         judged(change(run(commands=1, level="protocol")))
 
 
-def assert_no_slip_in_any_prefix(entries):
+def assert_no_format_error_in_any_prefix(entries):
     """Assert that a run of our own has the verdict of the invariants alone, wherever it ends."""
     header = entries[0].event
     plain = SafetyChecker.of(header)
@@ -131,22 +135,22 @@ def assert_no_slip_in_any_prefix(entries):
     reader = Recording(encoded(run(commands=0)))
     for entry in entries:
         assert checker.observe(entry) == plain.observe(entry)
-        assert (checker.slip or checker.slip_at_end(reader)) is None
+        assert (checker.format_error or checker.format_error_at_end(reader)) is None
     assert checker.explanation == plain.explanation
 
 
 @pytest.mark.parametrize("scenario", one_in(4, BUNDLED_SCENARIOS.values()), ids=BUNDLED_SCENARIOS)
-def test_no_scenario_has_a_slip_under_the_right_or_the_wrong_rule(scenario):
-    assert_no_slip_in_any_prefix(played(scenario.id).entries)
+def test_no_scenario_has_a_format_error_under_the_right_or_the_wrong_rule(scenario):
+    assert_no_format_error_in_any_prefix(played(scenario.id).entries)
     if scenario.wrong is not None:
-        assert_no_slip_in_any_prefix(played(scenario.id, wrong=True).entries)
+        assert_no_format_error_in_any_prefix(played(scenario.id, wrong=True).entries)
 
 
 @pytest.mark.parametrize("seed", one_in(10, range(20)))
-def test_no_simulated_run_has_a_slip(seed):
+def test_no_simulated_run_has_a_format_error(seed):
     entries = []
     run_plan(generate_plan(seed, new_disks=seed % 2 == 1), (entries.append,))
-    assert_no_slip_in_any_prefix(entries)
+    assert_no_format_error_in_any_prefix(entries)
 
 
 def test_proposals_are_checked_if_each_instance_counts_its_own_rounds():
@@ -163,6 +167,6 @@ def test_proposals_are_checked_if_each_instance_counts_its_own_rounds():
     assert judged(early).violations[0].rule == QUORUM_PROMISED
 
 
-def test_a_seq_that_jumps_is_told_with_how_it_should_count():
+def test_a_seq_that_jumps_is_reported_with_how_it_should_count():
     lines = [line | {"seq": 2 * at} for at, line in enumerate(run(commands=1))]
     assert "should be one more than the last" in judged(lines).why_unchecked

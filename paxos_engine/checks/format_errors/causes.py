@@ -1,7 +1,11 @@
-"""Traces a violation back to a slip of the log, such as a kind of line that is never written.
+"""Decides whether a format error, such as a kind of line that is never written, caused a violation.
 
-Each cause is a fact about the log that holds whatever the program does. Finding one never makes a
-trace safe: it becomes "not checked", and the violation shows again if it outlasts the repair.
+Each cause is a function that takes the violation as a `Suspect` and searches its log. It returns
+the message for the user, or "" if the log does not have that error. `_CAUSES` lists the kinds of
+violation that each one can explain.
+
+Finding a cause changes the verdict to "not checked", never to "safe". A real violation is reported
+once the logging is corrected.
 """
 
 from __future__ import annotations
@@ -9,13 +13,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
-from paxos_engine.checks.slips.suspect import Suspect
-from paxos_engine.checks.slips.uncounted import SYNC_ADVICE, VOTE_ADVICE, low_sync_text
+from paxos_engine.checks.format_errors.suspect import Suspect
+from paxos_engine.checks.format_errors.uncounted import SYNC_ADVICE, VOTE_ADVICE, low_sync_text
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import NOOP, ZERO, Command, Value, commands_of
 from paxos_engine.trace.recording.forms import other_spelling
-from paxos_engine.trace.recording.reader import Slip
+from paxos_engine.trace.recording.reader import FormatError
 
 ORDER_ADVICE: Final = (
     "a cause should be written before its effect. Do not merge logs by their clocks: give one file"
@@ -25,18 +29,21 @@ ORDER_ADVICE: Final = (
 _MESSAGE_ADVICE: Final = "write `sent` and `delivered` for every message, also within one process"
 
 
-def slip_behind(suspect: Suspect) -> Slip | None:
-    """Return the slip that explains a violation, or None if the violation stands."""
+def format_error_behind(suspect: Suspect) -> FormatError | None:
+    """Return the format error that explains a violation, or None if the violation stands."""
     kind = suspect.violation.kind.removesuffix(", one old")
     for cause in _CAUSES:
         if kind in cause.kinds and (text := cause.find(suspect)):
-            slip = Slip(suspect.entry.seq, text, spares_votes=cause.spares_votes)
-            return None if _runs_a_wrong_rule(suspect) else slip
+            error = FormatError(suspect.entry.seq, text, spares_votes=cause.spares_votes)
+            return None if _runs_a_wrong_rule(suspect) else error
     return None
 
 
 def _runs_a_wrong_rule(suspect: Suspect) -> bool:
-    """Return whether we wrote the trace under other rules, which may really never sync."""
+    """Return whether this is our own recording of a wrong rule or a variant.
+
+    Its logging is right, so a missing sync, for example, is a real one.
+    """
     settings = (turns.setting or {} for _, turns in suspect.events(ev.TurnsTaken))
     header = suspect.header
     return bool(
@@ -78,7 +85,7 @@ def _absent_node(suspect: Suspect) -> str:
 
 
 def _never(kind: type[ev.Event], advice: str) -> Callable[[Suspect], str]:
-    """Return the cause that a trace has no event of a kind."""
+    """Return a cause that gives `advice` if the log has no event of this `kind`."""
     return lambda suspect: "" if suspect.has(kind) else f"no line is `{kind.name}`: {advice}"
 
 
@@ -93,7 +100,7 @@ def _no_deliveries(suspect: Suspect) -> str:
 
 
 def _unsent_promise(suspect: Suspect) -> str:
-    """Find an acceptor that has promised, and never writes a promise to this leader."""
+    """Report an acceptor that logs `promised`, but no `promise` message to the proposing leader."""
     proposed = suspect.entry.event
     assert isinstance(proposed, ev.Proposed)
     promisers = set()
@@ -111,7 +118,10 @@ def _unsent_promise(suspect: Suspect) -> str:
 
 
 def _unwritten_news(suspect: Suspect) -> str:
-    """Find that the messages which would order this line after the votes are never written."""
+    """Report merged files that lack the messages by which a node hears of a decision.
+
+    Without them, the merge may put the node's line before the votes that it follows from.
+    """
     carriers: tuple[type[msg.Message], ...]
     match suspect.entry.event:
         case ev.Answered():
@@ -194,7 +204,10 @@ def _unsynced_vote(suspect: Suspect) -> str:
 
 
 def _never_covered(suspect: Suspect, node: str, mark: int, before: int) -> str:
-    """Find that `node` never syncs, or that its syncs always stay behind its records."""
+    """Report that `node` has no `synced` line, or only ones whose marks are too low.
+
+    `mark` is the record that had to be durable before the entry whose `seq` is `before`.
+    """
     written = None
     has_synced = False
     is_passed_over = False
@@ -215,7 +228,7 @@ def _never_covered(suspect: Suspect, node: str, mark: int, before: int) -> str:
 
 
 def _low_after(suspect: Suspect) -> str:
-    """Find that the answer did wait for its record, and only its `after` does not say so."""
+    """Report an answer whose `after` is too low, although its record was synced in time."""
     mark = int(dict(suspect.violation.fields)["mark"])
     syncs = suspect.events(ev.Synced, suspect.entry.node)
     if not any(synced.mark >= mark and entry.seq < suspect.entry.seq for entry, synced in syncs):
@@ -257,7 +270,10 @@ def _late_proposal(suspect: Suspect) -> str:
 
 
 def _late_vote(suspect: Suspect) -> str:
-    """Find that a leader names a voter, whose vote comes later. With messages, that is a bug."""
+    """Report a `learned` that names a voter whose vote is logged only later.
+
+    This applies only to logs without messages. With them, the leader really learned too early.
+    """
     learned = suspect.entry.event
     if suspect.header.level == "everything" or not isinstance(learned, ev.Learned):
         return ""
@@ -386,7 +402,10 @@ def _reports_only_in_messages(suspect: Suspect) -> str:
 
 
 def _renamed_command(suspect: Suspect) -> str:
-    """Find a command that was submitted, but under another client or sequence."""
+    """Report a command that was submitted under another client or sequence.
+
+    Also report a no-op that is written as a command.
+    """
     unknown = {_identity(command) for command in _commands(suspect)}
     contents = {content for _, _, content in unknown}
     originals: dict[str | bytes, Command] = {}
@@ -411,6 +430,7 @@ def _renamed_command(suspect: Suspect) -> str:
 
 
 def _continues_a_run(suspect: Suspect) -> bool:
+    """Return whether a node starts with records from before the log began."""
     for entry in suspect.entries():
         if type(entry.event) is ev.Promised:
             break
@@ -436,7 +456,13 @@ def _identity(command: Command) -> tuple[str, int, str | bytes]:
 
 
 class _Cause(NamedTuple):
-    """A function that returns a slip's text or "", and the kinds of violation that it explains."""
+    """One kind of format error.
+
+    Attributes:
+        find: returns the message if the log has this error, and otherwise "".
+        kinds: the kinds of violation that the error can cause.
+        spares_votes: whether votes are still counted correctly in spite of it.
+    """
 
     find: Callable[[Suspect], str]
     kinds: tuple[str, ...]

@@ -1,4 +1,4 @@
-"""Slips that a programmer makes in a log, each with words of the advice that it must get."""
+"""Format errors that programmers make, each with a part of the advice that it must get."""
 
 from __future__ import annotations
 

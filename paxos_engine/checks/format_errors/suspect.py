@@ -1,4 +1,4 @@
-"""A violation that may be only a slip of the log, and the means to look through its trace."""
+"""A violation that a format error may have caused, with queries over its log."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ E = TypeVar("E", bound=ev.Event)
 M = TypeVar("M", bound=Message)
 
 LOOKAHEAD: Final = 100_000
-"""Entries after a violation that are searched; a console waits for this."""
+"""How many entries after a violation are searched. The console blocks during the search."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,10 +22,10 @@ class Suspect:
     """The first violation of a trace.
 
     Attributes:
-        entry: the one that showed it.
-        involved: the entries of its evidence, as far as they are recent, and `entry`.
-        reread: returns the trace from its start. Each question reads only up to its answer.
-        is_merged: whether only messages order the lines of different files.
+        entry: the entry at which the violation was found.
+        involved: `entry`, and those entries of the evidence that are still in memory.
+        reread: returns the trace from its start. Each query stops as soon as it has its result.
+        is_merged: whether the trace was merged from several files, in the order of its messages.
     """
 
     violation: ev.Violation

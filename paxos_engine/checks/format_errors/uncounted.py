@@ -1,7 +1,7 @@
 """Finds votes that were never counted, so that a trace does not look safe for lack of them.
 
-A correct trace may end between a vote and its sync. So a vote that is left over is a slip only if
-its acceptor's syncs cannot be right, or if the verdict depends on it.
+A vote counts only after its sync, and a correct trace may end between the two. So an unsynced vote
+is a format error only if its acceptor's syncs cannot be right, or if the verdict depends on it.
 
 Memory: the votes that are not durable yet.
 """
@@ -15,7 +15,7 @@ from typing import Final
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber, Value
-from paxos_engine.trace.recording.reader import Slip
+from paxos_engine.trace.recording.reader import FormatError
 
 SYNC_ADVICE: Final = (
     'after each record, write "event": "synced" with its mark, as in "mark": 1, "records": 1,'
@@ -35,15 +35,15 @@ class _Disk:
     synced: int | None = None  # None before its first sync
     first_vote: int | None = None  # the `seq`
     waiting: list[tuple[int, ev.AcceptedValue]] = field(default_factory=list)  # with their `seq`
-    idle_sync: ev.Entry | None = None  # a sync that left all waiting votes behind, if the last did
+    idle_sync: ev.Entry | None = None  # since this sync, none has covered a waiting vote
 
 
 class UncountedVotes:
-    """Follows the acceptors' votes and syncs.
+    """Tracks each acceptor's unsynced votes, to judge them at the end of the trace.
 
     Args:
         header: the first line of the trace.
-        agreement: has counted the durable votes.
+        agreement: the check that counts the synced votes.
     """
 
     watches: Final = frozenset({
@@ -78,8 +78,8 @@ class UncountedVotes:
         elif type(event) is ev.Crashed and event.kind != "crash":
             disk.waiting.clear()
 
-    def slip(self, first_unknown: str, is_mostly_unknown: bool) -> Slip | None:
-        """Return what is wrong with the votes, if the trace ends here.
+    def format_error(self, first_unknown: str, is_mostly_unknown: bool) -> FormatError | None:
+        """Return the error that keeps votes from counting, or None. Call it at the end.
 
         Args:
             first_unknown: the place of the first line with an unknown event; empty if none has.
@@ -88,26 +88,30 @@ class UncountedVotes:
         if any(disk.first_vote for disk in self._disks.values()):
             return self._never_synced() or self._left_behind() or self._decisive()
         if self._first_chosen is not None:
-            return Slip(self._first_chosen, f"`chosen` is not counted, only votes: {VOTE_ADVICE}")
+            return FormatError(
+                self._first_chosen, f"`chosen` is not counted, only votes: {VOTE_ADVICE}"
+            )
         if first_unknown and (self._has_proposals or is_mostly_unknown):
             text = f"this event is unknown, and no line is a vote: {VOTE_ADVICE}"
-            return Slip(0, text, first_unknown)
+            return FormatError(0, text, first_unknown)
         return None
 
-    def _never_synced(self) -> Slip | None:
+    def _never_synced(self) -> FormatError | None:
         if any(disk.synced is not None for disk in self._disks.values()):
             return None
         seq, name = min((d.first_vote, name) for name, d in self._disks.items() if d.first_vote)
-        return Slip(seq, f"{name} votes, but no acceptor syncs, so no vote counts: {SYNC_ADVICE}")
+        return FormatError(
+            seq, f"{name} votes, but no acceptor syncs, so no vote counts: {SYNC_ADVICE}"
+        )
 
-    def _left_behind(self) -> Slip | None:
+    def _left_behind(self) -> FormatError | None:
         for name, disk in self._disks.items():
             if disk.waiting and disk.idle_sync is not None:
-                return Slip(disk.idle_sync.seq, low_sync_text(name, disk.waiting[0][1].mark))
+                return FormatError(disk.idle_sync.seq, low_sync_text(name, disk.waiting[0][1].mark))
         return None
 
-    def _decisive(self) -> Slip | None:
-        """Find a vote that is left over, and would choose a second value if it counted."""
+    def _decisive(self) -> FormatError | None:
+        """Report an unsynced vote that would choose a second value if it counted."""
         voters: dict[tuple[int, ProposalNumber, Value], dict[str, int]] = defaultdict(dict)
         for name, disk in self._disks.items():
             for seq, vote in disk.waiting:
@@ -123,7 +127,7 @@ class UncountedVotes:
                     f"no `synced` of {name} covers this vote, and with it #{instance} would have"
                     f" two values: {SYNC_ADVICE}"
                 )
-                return Slip(waiting[name], text)
+                return FormatError(waiting[name], text)
         return None
 
 
@@ -137,7 +141,7 @@ def _sync(disk: _Disk, entry: ev.Entry, mark: int) -> None:
 
 
 def low_sync_text(node: str, mark: int) -> str:
-    """Return the slip of a node whose syncs never reach the record with `mark`."""
+    """Return the message for a node whose syncs never reach the record with `mark`."""
     return (
         f"no `synced` of {node} ever covers its record {mark}: a sync should have the mark of the"
         f' last record that it makes durable, here "mark": {mark}'
