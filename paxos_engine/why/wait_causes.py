@@ -46,7 +46,7 @@ class WaitContext:
         self.candidates = self.reachability.able_leaders()
         leading = [node for node in self.candidates if node.is_primary]
         self.leader = max(leading, key=lambda node: node.number or ZERO, default=None)
-        causes = view.incidents.holdups.present_causes(pending.since, view.now, pending.node)
+        causes = view.incidents.cause_history.present_causes(pending.since, view.now, pending.node)
         self.mechanism = causes[0].mechanism if causes else None
         self.faults = tuple(dict.fromkeys(fault for cause in causes for fault in cause.faults))
 

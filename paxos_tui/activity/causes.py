@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from paxos_engine import ClusterView
+from paxos_engine.trace.view.incidents.cause_history import CausePeriod, Share
 from paxos_engine.trace.view.incidents.causes import Mechanism
-from paxos_engine.trace.view.incidents.holdups import Holdup, Share
 from paxos_engine.trace.view.incidents.kinds import NODE_FAULTS, IncidentKind
 from paxos_engine.trace.view.incidents.summary import describe_cause
 from paxos_engine.trace.view.reachability import Reachability
@@ -12,17 +12,17 @@ from paxos_engine.trace.view.reachability import Reachability
 
 def describe_share(view: ClusterView, share: Share) -> str:
     """Return the whole cause of a part of an outage: what blocked it, and what added to it."""
-    main = next((it for it in share.holdups if it.cause.blocks), share.holdups[0])
-    sentence = _describe_holdup(view, main)
+    main = next((it for it in share.periods if it.cause.blocks), share.periods[0])
+    sentence = _describe_period(view, main)
     if others := [fault.condition for fault in share.faults if fault not in main.faults]:
         return f"{sentence} The wait was longer because {describe_cause(others)}."
     return sentence
 
 
-def _describe_holdup(view: ClusterView, holdup: Holdup) -> str:
-    faults = [fault.condition for fault in holdup.faults]
+def _describe_period(view: ClusterView, period: CausePeriod) -> str:
+    faults = [fault.condition for fault in period.faults]
     clause = describe_cause(faults)
-    cause = holdup.cause
+    cause = period.cause
     match cause.mechanism:
         case Mechanism.NO_QUORUM if all(fault.kind in NODE_FAULTS for fault in faults):
             sizes = f"{cause.quorum} of {len(view.acceptors)} acceptors"

@@ -15,8 +15,8 @@ from paxos_engine.trace.view.incidents.summary import (
     format_seconds,
     name_partners,
     outage_phrases,
+    reported_effects,
     takeover_phrase,
-    told_effects,
 )
 from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.picture.parts import Part, clipped, width_of
@@ -99,7 +99,7 @@ def _separator(before: _Phrase, phrase: _Phrase) -> list[Part]:
 
 def _named(fold: IncidentFold) -> Iterator[_Phrase]:
     for incident in fold.incidents:
-        all_effects = told_effects(incident)
+        all_effects = reported_effects(incident)
         names_others = any(effects.partners for effects in all_effects)
         is_meanwhile = fold.overlaps and incident is fold.incidents[0] and not names_others
         yield _Phrase(_clause(incident, is_meanwhile=is_meanwhile), "fault", _Weight.FAULT)

@@ -1,4 +1,4 @@
-"""Polls get no rows, and a reply without values is not told as a catch-up."""
+"""Polls get no rows, and a reply without values is not reported as a catch-up."""
 
 from __future__ import annotations
 

@@ -21,7 +21,9 @@ def conditions(run: RunBuilder, **header) -> list[Condition]:
 
 
 def causes(run: RunBuilder, **header) -> list[Cause]:
-    return [holdup.cause for holdup in viewed(run.entries, **header).incidents.holdups.current]
+    return [
+        period.cause for period in viewed(run.entries, **header).incidents.cause_history.current
+    ]
 
 
 def blamed(run: RunBuilder, **header) -> dict[str, str]:

@@ -349,7 +349,9 @@ def test_an_amended_rule_leaves_the_causes_of_other_faults_alone() -> None:
     run = down(led().plan(0.5, disk_delay=1.0), ("L2", 1, 2))
     run.plan(2.5, disk_delay=1.0, cuts=step).plan(2.55, disk_delay=1.0, cuts=[*step, ["L1", "A3"]])
     incidents = viewed(run.entries).incidents
-    blocks = [name_cause(it.cause.faults) for it in incidents.holdups.recent if it.cause.blocks]
+    blocks = [
+        name_cause(it.cause.faults) for it in incidents.cause_history.recent if it.cause.blocks
+    ]
     assert blocks == ["L2 down", "5 links cut"]
     assert [name_cause(*it.causes) for it in incidents if it.causes] == ["5 links cut"]
 
@@ -376,10 +378,10 @@ def test_an_outage_between_two_steps_of_one_repair_is_no_incident() -> None:
 # --- memory and copies -----------------------------------------------------------------------
 
 
-def test_a_holdup_is_forgotten_soon_after_its_end_unless_a_command_of_its_time_waits() -> None:
+def test_a_period_is_forgotten_soon_after_its_end_unless_a_command_of_its_time_waits() -> None:
     run = idle(down(led(), ("L2", 1, 2)), 1, 9)
-    assert viewed(run.entries).incidents.holdups.recent == ()
-    assert len(viewed(run.command(1.5, None).entries).incidents.holdups.recent) == 1
+    assert viewed(run.entries).incidents.cause_history.recent == ()
+    assert len(viewed(run.command(1.5, None).entries).incidents.cause_history.recent) == 1
 
 
 def test_an_outage_keeps_its_first_causes_and_its_latest() -> None:

@@ -145,8 +145,8 @@ def test_the_chart_counts_a_joining_node_as_missing() -> None:
     series = series_of(entries)
     marks = [mark for interval in reversed(series.store) for mark in interval.marks]
     assert not any(mark.kind == "recovery" for mark in marks)
-    (holdup,) = series.view.incidents.holdups.current
-    assert describe_cause(holdup.cause.faults) == "A1 was wiped and A2 was down"
+    (period,) = series.view.incidents.cause_history.current
+    assert describe_cause(period.cause.faults) == "A1 was wiped and A2 was down"
 
 
 def test_a_long_wait_adds_no_rows_to_the_ladder() -> None:

@@ -1,4 +1,4 @@
-"""Carries the messages of a random run of a log, with the trouble of the current term."""
+"""Delivers the messages of a random run of a log, and injects the current term's faults."""
 
 from __future__ import annotations
 
@@ -101,7 +101,7 @@ class Network:
         return attempt in self._proposing or len(self._promisers[attempt]) >= self._run.majority
 
     def deliver(self, limit: int = MAX_DELIVERIES) -> None:
-        """Deliver up to `limit` messages that are on their way, with trouble in between."""
+        """Deliver up to `limit` messages that are on their way, and inject faults in between."""
         rng = self._rng
         term = self.term
         in_flight = self._in_flight

@@ -3,31 +3,32 @@
 **In** go the events of a run, after the view has applied them. **Out** comes `IncidentRecord`. The
 log, the table, the chart, the status line and the explanations take their causes from it alone.
 
-    conditions.py   What is wrong at this moment? Each `Condition` lasts as one `Incident`.
-    causes.py       Which of those faults hold commands up, and how? Each answer is a `Cause`.
-                    It asks `what_if.py`, and for narrow links `queueing.py`.
-    holdups.py      Which causes were in force while this command waited? Each gets a `Share`.
-    record.py       Asks the first two after each fault and twice a second, and the third after
-                    each answer. It stores the answers as the `Effects` of incidents.
-    kinds.py        The words and traits of each kind of fault, in one row.
-    summary.py      Words an incident and its effects. `headlines.py` joins those of one moment.
+    conditions.py     Finds what is wrong at this moment. An `Incident` is the time for which one
+                      such `Condition` lasts.
+    causes.py         Finds the sets of faults that block or delay commands, each a `Cause`.
+                      It uses `what_if.py`, and for narrow links `queueing.py`.
+    cause_history.py  Divides a command's wait among the causes that were active during it.
+    record.py         Calls the first two after each fault and twice a second, and the third after
+                      each answer. It stores the results as the `Effects` of incidents.
+    kinds.py          Has a row for each kind of fault, with its words and traits.
+    summary.py        Describes an incident. `headlines.py` merges simultaneous ones.
 
 **The cause of a wait or a lost quorum is a smallest set of the faults in force that alone would
-have had this effect.** To find it, `causes.py` repairs the faults in thought, the newest first. It
-keeps a repair if the effect remains.
+have had this effect.** To find it, `causes.py` removes one fault at a time from a model of the
+cluster, the newest first. If the effect remains, that fault is no part of the cause.
 
 These always hold:
 
-1. No fault of a cause is spare: without any one of them, the effect would not have begun. Of
+1. A cause needs all its faults: without any one of them, the effect would not have begun. Of
    several such sets, the older faults are taken.
-2. A cause is stored whole. Its effects lie with its newest fault, and name the others as
-   `partners`. So nothing can word an effect next to a part of its cause.
+2. A cause is stored whole. Its effects are stored with its newest fault, and name the others as
+   `partners`. So no sentence can blame an effect on only a part of its cause.
 3. Each second of a wait goes to at most one cause, and none to a cause that began later.
 4. A node that is not seen counts as working, so missing events are never a cause.
 
 An example, with five acceptors and L2 as the primary:
 
-    0 s  A1 fails    Nothing is held up, so there is no cause.
+    0 s  A1 fails    No command waits, so there is no cause.
     2 s  L2 fails    The primary cannot lead. Without A1's fault it still cannot: the cause is {L2}.
     2.4  L1 leads    L2's incident gets the takeover, and the waits of up to 0.4 s.
     5 s  A2 fails    Three acceptors are left, so there is no cause.

@@ -1,4 +1,4 @@
-"""Finds what holds up commands at one moment, each with a smallest set of the faults in force."""
+"""Finds the smallest sets of active faults that block or delay commands at one moment."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ MESSAGES_PER_COMMAND: Final = 4
 
 
 class Mechanism(Enum):
-    """How a cause holds commands up."""
+    """How a cause blocks or delays commands."""
 
     NO_QUORUM = auto()
     NO_LEADER = auto()
@@ -40,14 +40,14 @@ _OUTAGES: Final = {
 
 
 class Cause(NamedTuple):
-    """A smallest set of faults that holds commands up.
+    """A smallest set of faults that blocks or delays commands.
 
     Args:
         mechanism: how it does so.
         faults: the set, oldest first.
         delay: the seconds that it adds to every command; `inf` if it blocks them.
         is_erratic: whether it may add any time beyond that, as lost messages do.
-        client: the only client whose commands it holds up, if any.
+        client: the only client whose commands it affects, if any.
         quorum: how many acceptors would do, if it leaves too few.
     """
 
@@ -151,7 +151,10 @@ class Diagnosis:
             yield Cause(Mechanism.LONG_QUEUES, faults, seconds, is_erratic=True)
 
     def _smallest_set(self, effect: Callable[[WhatIf], bool]) -> tuple[Condition, ...]:
-        """Return the faults that a present effect needs. The newest are left out first."""
+        """Return a minimal set of the active faults for which `effect` is true, oldest first.
+
+        Each fault is removed in turn, the newest first, and is put back if the effect disappears.
+        """
         spare: list[Condition] = []
         for fault in reversed(self._faults):
             if effect(WhatIf(self._view, [*spare, fault], self._primary)):

@@ -12,7 +12,11 @@ from paxos_engine.trace.view.state import Topology
 
 
 def find_conditions(view: Topology, before: Collection[Condition] = ()) -> Iterator[Condition]:
-    """Yield the conditions of `view`, apart from outages, given the conditions so far."""
+    """Yield each fault and unseen node of `view`, but no outages.
+
+    `before` is the previous result. It decides which side of a partition counts as cut off while no
+    leader can work.
+    """
     for node in view.nodes.values():
         if kind := _fault_of(node):
             yield Condition(kind, (node.name,))

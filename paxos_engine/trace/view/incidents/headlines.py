@@ -13,18 +13,21 @@ TOGETHER_SECONDS: Final = 1.5
 
 
 def headlines(incidents: Iterable[Incident]) -> list[Incident]:
-    """Return the incidents as a person would count them. Outages are left to their causes."""
+    """Return `incidents` with those merged that a user sees as one.
+
+    Outages are left out, because they are reported as effects of their causes.
+    """
     found: list[Incident] = []
     for incident in incidents:
         if incident.kind in OUTAGES:
             continue
-        told = incident
+        headline = incident
         while found and _only_opened_gap(found[-1], incident):
             opener = found.pop()
-            told = incident._replace(id=opener.id, seq=opener.seq)
-        if found and _belong_together(found[-1], told):
-            told = _joined(found.pop(), told)
-        found.append(told)
+            headline = incident._replace(id=opener.id, seq=opener.seq)
+        if found and _belong_together(found[-1], headline):
+            headline = _joined(found.pop(), headline)
+        found.append(headline)
     return found
 
 
@@ -43,7 +46,7 @@ def _belong_together(earlier: Incident, later: Incident) -> bool:
 
 
 def _only_opened_gap(earlier: Incident, later: Incident) -> bool:
-    """Return whether all that came of an incident is a gap, which the later one tells."""
+    """Return whether the only effect of `earlier` is a gap that is reported with `later`."""
     is_partner = any(it.gap and earlier.condition in it.partners for it in later.effects)
     is_brief = later.start - earlier.start <= TOGETHER_SECONDS
     has_cost = any(it.takeover or it.longest_wait >= MIN_NOTABLE_WAIT for it in earlier.effects)
@@ -59,7 +62,7 @@ def _are_simultaneous(earlier: Incident, later: Incident) -> bool:
 
 
 def _share_all_effects(earlier: Incident, later: Incident) -> bool:
-    """Return whether every effect of the two needed all their nodes."""
+    """Return whether each notable effect was caused by both incidents together."""
     if any(effects.is_notable for effects in earlier.effects):
         return False
     faults = {Condition(earlier.kind, (node,)) for node in earlier.nodes}

@@ -16,10 +16,10 @@ from paxos_engine.trace.view.incidents.kinds import (
 MIN_NOTABLE_WAIT: Final = 0.25
 
 MAX_PEAK_WAITS: Final = 32
-"""A cause with more keeps the first ones and the longest."""
+"""The waits that are stored for one cause. Of more, the first ones and the longest are kept."""
 
 MAX_CAUSES: Final = 8
-"""An incident that completes more keeps those with the greatest effects."""
+"""The causes that one incident stores. Of more, those with the greatest effects are kept."""
 
 
 class PrimaryChange(NamedTuple):
@@ -32,7 +32,7 @@ class PrimaryChange(NamedTuple):
 
 
 class Wait(NamedTuple):
-    """How long a cause held up the command that was chosen in `instance`."""
+    """How long a cause delayed the command that was chosen in `instance`."""
 
     instance: int
     seconds: float
@@ -52,7 +52,7 @@ class Effects(NamedTuple):
 
     @property
     def is_notable(self) -> bool:
-        """Whether there is anything to tell."""
+        """Whether any effect is worth reporting."""
         is_outage = self.lost_quorum or self.lost_leaders
         is_event = self.takeover is not None or self.gap > 0
         return is_outage or is_event or self.longest_wait >= MIN_NOTABLE_WAIT
@@ -145,12 +145,12 @@ class Incident(NamedTuple):
         return self._replace(effects=tuple(by_partners.values()))
 
     def overlaps(self, other: Incident) -> bool:
-        """Return whether both incidents lasted at some moment."""
+        """Return whether the two incidents overlap in time."""
         later_start = max(self.seq, other.seq)
         return all(it.end_seq is None or later_start < it.end_seq for it in (self, other))
 
     def can_cost(self, node: str) -> bool:
-        """Return whether the incident can keep votes or values from `node`."""
+        """Return whether the incident can make `node` miss votes or values."""
         if self.kind in LOSSY_KINDS:
             return not self.nodes or node in self.nodes
         return bool(self.traits.state) and node in self.nodes

@@ -13,7 +13,7 @@ from paxos_engine.trace.view.state import Topology
 from paxos_engine.trace.wording import counted, listed
 
 MAX_LABELLED_NODES: Final = 4
-"""A label only counts more."""
+"""A label names up to this many nodes. Of more, it gives the number."""
 
 
 class IncidentKind(StrEnum):
@@ -45,7 +45,7 @@ class Condition(NamedTuple):
 
 
 class Subject(NamedTuple):
-    """What a clause speaks of, such as "the disks of A1 A2"."""
+    """The subject of a sentence about a fault, such as "the disks of A1 A2"."""
 
     text: str
     is_plural: bool = False
@@ -116,7 +116,7 @@ class Traits:
     """One row of the table.
 
     Args:
-        subject: what its clauses speak of.
+        subject: returns the subject of a sentence about it.
         predicate: completes "the subject was ...". It may have a `{detail}`.
         has_verb: whether the predicate brings its own verb, in the past tense.
         state: completes "A1 was ...", if the fault keeps its nodes from taking part.

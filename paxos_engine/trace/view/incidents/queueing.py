@@ -8,10 +8,10 @@ from typing import Final, NamedTuple
 from paxos_engine.faults.profiles import MAX_DELAY
 
 LONG_QUEUE_SECONDS: Final = 0.1
-"""A command crosses several links, so such queues add up to a wait that is told."""
+"""A command crosses several links, so such queues add up to a wait that is reported."""
 
 MEMORY_SECONDS: Final = 2.0
-"""How long a wait counts at least. Only a message that leaves the queue shows how long it was."""
+"""The least time for which a wait is remembered. It is measured only as a message leaves."""
 
 
 class Queueing(NamedTuple):

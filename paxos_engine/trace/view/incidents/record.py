@@ -1,4 +1,4 @@
-"""`IncidentRecord`: follows the incidents of a run, and credits each cause with its effects."""
+"""`IncidentRecord`: tracks the incidents of a run, and stores the effects of each cause."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.pending import PendingCommand
-from paxos_engine.trace.view.incidents.causes import Cause, Diagnosis, Mechanism
-from paxos_engine.trace.view.incidents.conditions import find_conditions
-from paxos_engine.trace.view.incidents.holdups import (
+from paxos_engine.trace.view.incidents.cause_history import (
     AFTERMATH_SECONDS,
     PASSING_SECONDS,
+    CauseHistory,
+    CausePeriod,
     Fault,
-    Holdup,
-    Holdups,
 )
+from paxos_engine.trace.view.incidents.causes import Cause, Diagnosis, Mechanism
+from paxos_engine.trace.view.incidents.conditions import find_conditions
 from paxos_engine.trace.view.incidents.incident import MAX_CAUSES, Effects, Incident, PrimaryChange
 from paxos_engine.trace.view.incidents.kinds import (
     ABSENCES,
@@ -46,11 +46,11 @@ MIN_SILENT_INSTANCES: Final = 12
 """A node that misses fewer in a row, without a known fault, may just be unlucky."""
 
 MIN_CREDITED_WAIT: Final = 0.05
-"""Shorter waits are never told, and most commands of a load have one."""
+"""Shorter waits are never reported, and most commands of a load have one."""
 
 
 class DroppedIncidents(NamedTuple):
-    """What is left of the incidents that are no longer kept."""
+    """Totals of the old incidents that are no longer kept."""
 
     total: int = 0
     longest_wait: float = 0.0
@@ -77,7 +77,7 @@ class IncidentRecord:
         self.takeover_seq: int | None = None  # of its takeover; None once it has stepped down
         self.has_unsafe_restart = False  # a node came back without all that it had synced
         self.progress = RecentProgress()
-        self.holdups = Holdups()
+        self.cause_history = CauseHistory()
         self.sample_due = 0.0
         self.latest_entry: ev.Entry | None = None
         self._incidents: dict[int, Incident] = {}  # by id
@@ -114,7 +114,10 @@ class IncidentRecord:
     # --- updates -------------------------------------------------------------------------
 
     def sample(self, entry: ev.Entry, view: ClusterState) -> None:
-        """Note what the passing of time shows, before an entry from `sample_due` on is applied."""
+        """Update what no event announces: standstills, silent nodes and waits that still last.
+
+        The view calls this before it applies the first `entry` whose time is `sample_due` or later.
+        """
         before = self.latest_entry
         if before is not None and is_standstill(view, before, entry):
             self._note_standstill(before, entry, view)
@@ -126,10 +129,10 @@ class IncidentRecord:
             horizon = min(horizon, oldest.since)
             if type(entry.event) is not ev.Skipped:
                 self.note_wait(oldest.since, entry.t, 0, oldest.node)
-        self.holdups = self.holdups.since(horizon)
+        self.cause_history = self.cause_history.since(horizon)
 
     def apply(self, entry: ev.Entry, view: ClusterState) -> None:
-        """Follow one of `INCIDENT_EVENTS`, which the view has applied."""
+        """Update the incidents for one of `INCIDENT_EVENTS`, after `view` has applied it."""
         if entry.node == self.primary and isinstance(entry.event, ev.Yielded | ev.Restarted):
             self.takeover_seq = None
         match entry.event:
@@ -149,14 +152,17 @@ class IncidentRecord:
         self._review(entry, view)
 
     def note_wait(self, since: float, now: float, instance: int, client: str) -> None:
-        """Credit a command's wait to its causes, and to its instance unless that is 0."""
-        if not self.holdups.recent or now - since < MIN_CREDITED_WAIT:
+        """Add a command's wait, from `since` to `now`, to the effects of its causes.
+
+        `instance` is where the command was chosen, or 0 if that is not known yet.
+        """
+        if not self.cause_history.recent or now - since < MIN_CREDITED_WAIT:
             return
         outage_starts: dict[int, float] = {}
-        for share in self.holdups.shares(since, now, client):
+        for share in self.cause_history.shares(since, now, client):
             end = share.end if instance else share.certain_end  # a credit is never taken back
             self._credit_wait(share.faults, share.start, end, instance)
-            outage_ids = {it.outage_id for it in share.holdups if it.outage_id is not None}
+            outage_ids = {it.outage_id for it in share.periods if it.outage_id is not None}
             for key in outage_ids & self._incidents.keys():
                 start = outage_starts.setdefault(key, share.start)  # it outlasts a change of cause
                 outage = Fault(key, self._incidents[key].condition)
@@ -186,7 +192,7 @@ class IncidentRecord:
                 self._store(incident._replace(longest_wait=seconds))
 
     def _credit(self, faults: Sequence[Fault], change: Callable[[Effects], Effects]) -> None:
-        """Change the effects of a cause, which lie with its newest fault."""
+        """Apply `change` to the effects of the cause `faults`. Its newest fault stores them."""
         *partners, newest = faults
         assert all(it.incident_id < newest.incident_id for it in partners), "oldest first"
         if incident := self._incidents.get(newest.incident_id):
@@ -207,15 +213,17 @@ class IncidentRecord:
         fault = Fault(self._begin(condition, before, view), condition)
         self._end(fault.incident_id, after, view)
         cause = Cause(Mechanism.STANDSTILL, (condition,))
-        self.holdups = self.holdups.including(Holdup(cause, (fault,), before.t, after.t))
+        self.cause_history = self.cause_history.including(
+            CausePeriod(cause, (fault,), before.t, after.t)
+        )
 
     def _note_takeover(self, entry: ev.Entry, view: ClusterState) -> None:
         seconds = None
-        if holdup := self.holdups.takeover_cause(entry.t):
-            faults = holdup.faults
-            is_direct = holdup.cause.mechanism is Mechanism.LOST_PRIMARY and not holdup.is_sequel
+        if period := self.cause_history.takeover_cause(entry.t):
+            faults = period.faults
+            is_direct = period.cause.mechanism is Mechanism.LOST_PRIMARY and not period.is_sequel
             if is_direct and not any(it.is_partial for it in self._members(faults)):
-                seconds = entry.t - holdup.start
+                seconds = entry.t - period.start
         else:
             condition = Condition(IncidentKind.TAKEOVER, (self.primary,))
             key = self._begin(condition, entry, view)
@@ -225,9 +233,12 @@ class IncidentRecord:
         self._credit(faults, lambda effects: effects.with_takeover(takeover))
 
     def _note_gap(self, entry: ev.Entry, view: ClusterState) -> None:
-        """Credit a gap that a new primary meets to the block in which it was proposed."""
-        stopped = self.holdups.takeover_cause(entry.t)
-        earlier = stopped and self.holdups.block_before(stopped)
+        """Store a gap that the new primary of `entry` finds, if known faults explain it.
+
+        That takes two causes: one blocked the instance, and a later one stopped its proposer.
+        """
+        stopped = self.cause_history.takeover_cause(entry.t)
+        earlier = stopped and self.cause_history.block_before(stopped)
         if stopped is None or earlier is None:
             return
         block = self._incidents.get(earlier.faults[-1].incident_id)
@@ -240,7 +251,7 @@ class IncidentRecord:
             self._credit((*earlier.faults, *stopped.faults), lambda it: it._replace(gap=gap))
 
     def _review(self, entry: ev.Entry, view: ClusterState) -> None:
-        """Begin and end incidents and holdups, so that the current ones are those of `view`."""
+        """Begin and end incidents and periods, so that the current ones are those of `view`."""
         if view.header is None:
             return
         if not self.primary:  # its takeover may be among missing events
@@ -263,42 +274,50 @@ class IncidentRecord:
         for condition in conditions:
             if condition not in self._current:
                 self._current[condition] = self._begin(condition, entry, view)
-        self.holdups = self.holdups.reviewed(causes, self._current, entry.t, first_new_id)
+        self.cause_history = self.cause_history.reviewed(
+            causes, self._current, entry.t, first_new_id
+        )
         self._credit_outages(entry.t)
 
     def _is_being_amended(self, incident: Incident, present: list[Condition], now: float) -> bool:
-        """Return whether a fault rule was only a step, as when links are cut one at a time."""
+        """Return whether a `present` fault of the same kind replaces `incident` right away.
+
+        Cutting three links one at a time is then reported as one incident.
+        """
         is_brief = now - incident.start < PASSING_SECONDS
         successors = (it for it in present if it.kind is incident.kind and it not in self._current)
         return is_brief and incident.traits.repair is not None and any(successors)
 
     def _discard(self, fault: Fault) -> None:
         del self._incidents[fault.incident_id]  # its successor changes the version
-        self.holdups = self.holdups.without(fault)
+        self.cause_history = self.cause_history.without(fault)
         for outage in self.current:
             causes = tuple(cause for cause in outage.causes if fault.condition not in cause)
             if causes != outage.causes:
                 self._store(outage._replace(causes=causes))
 
     def _credit_outages(self, now: float) -> None:
-        """Tie each present outage to its cause."""
-        for holdup in self.holdups.current:
-            if holdup.outage_id is None:
+        """Store the cause of each present outage, and add the outage to that cause's effects."""
+        for period in self.cause_history.current:
+            if period.outage_id is None:
                 continue
-            outage = self._incidents[holdup.outage_id]
-            cause = tuple(fault.condition for fault in holdup.faults)
-            if cause in outage.causes[-1:] or not holdup.has_counted(now):
+            outage = self._incidents[period.outage_id]
+            cause = tuple(fault.condition for fault in period.faults)
+            if cause in outage.causes[-1:] or not period.has_counted(now):
                 continue
             self._store(outage._replace(causes=(*outage.causes[: MAX_CAUSES - 1], cause)))
             if outage.kind is IncidentKind.NO_LEADER:
-                self._credit(holdup.faults, lambda effects: effects._replace(lost_leaders=True))
+                self._credit(period.faults, lambda effects: effects._replace(lost_leaders=True))
                 continue
-            self._credit(holdup.faults, lambda effects: effects._replace(lost_quorum=True))
-            for incident in self._members(holdup.faults):
+            self._credit(period.faults, lambda effects: effects._replace(lost_quorum=True))
+            for incident in self._members(period.faults):
                 self._store(incident._replace(lost_quorum=True))
 
     def _silences(self, view: ClusterState, faults: list[Condition]) -> list[Condition]:
-        """Return a condition for each node that takes no part, though no fault can be to blame."""
+        """Return a condition for each node that has stopped voting or learning.
+
+        A node is left out if one of `faults` could explain that.
+        """
         if view.fault_rules.cuts or any(fault.kind in LOSSY_KINDS for fault in faults):
             return []
         excused = {name for fault in faults for name in fault.nodes}
@@ -373,7 +392,10 @@ class IncidentRecord:
         return max(first, self.progress.settled_up_to + 1)
 
     def _first_lacking(self, name: str, view: ClusterState) -> int:
-        """Return the instance since which a node has nothing, unless for an earlier incident."""
+        """Return the first of the latest instances that the node `name` has missed in a row.
+
+        Instances that an earlier incident explains do not count.
+        """
         first = _next_undecided(view)
         lacking = view.matrix.coverage.lacking.get(name)
         if lacking is None or first - 1 not in lacking:
@@ -396,7 +418,10 @@ def _next_undecided(view: ClusterState) -> int:
 
 
 def _is_inferred(kind: IncidentKind, entry: ev.Entry) -> bool:
-    """Return whether an incident begins or ends at `entry` only for want of its own event."""
+    """Return whether the start or end of an incident is only inferred at `entry`.
+
+    The event that would give its true time is then missing from the trace.
+    """
     if kind is IncidentKind.SILENT:
         return True
     is_reported = type(entry.event) in INCIDENT_EVENTS - {ev.Skipped}

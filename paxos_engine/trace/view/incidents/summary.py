@@ -68,17 +68,20 @@ def _clause(condition: Condition, singular: str, plural: str) -> str:
 
 
 def tell(incident: Incident) -> str:
-    """Return all about an incident, as in "A3 was down for 6.0 s, with A1 A2 down: no quorum"."""
+    """Return a whole report, such as "A3 was down for 6.0 s, with A1 A2 down: no quorum"."""
     text = describe(incident)
     if incident.causes:
         text += f", with {' and then with '.join(map(name_cause, incident.causes))}"
-    for position, effects in enumerate(told_effects(incident)):
+    for position, effects in enumerate(reported_effects(incident)):
         text += f"{_lead_in(effects, is_first=not position)}{', '.join(consequences(effects))}"
     return text
 
 
-def told_effects(incident: Incident) -> list[Effects]:
-    """Return the effects that are worth telling, the smallest cause first. One keeps its wait."""
+def reported_effects(incident: Incident) -> list[Effects]:
+    """Return the effects that are worth reporting, those with the fewest faults first.
+
+    Only the longest of their waits is kept, so that a sentence has one figure.
+    """
     longest = max(incident.effects, key=lambda it: it.longest_wait, default=None)
     effects = (it if it is longest else it._replace(longest_wait=0.0) for it in incident.effects)
     return sorted((it for it in effects if it.is_notable), key=lambda it: len(it.partners))

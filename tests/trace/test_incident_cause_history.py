@@ -8,15 +8,15 @@ from math import inf
 
 import pytest
 
-from paxos_engine.trace.view.incidents.causes import Cause, Mechanism
-from paxos_engine.trace.view.incidents.holdups import (
+from paxos_engine.trace.view.incidents.cause_history import (
     AFTERMATH_SECONDS,
-    MAX_HOLDUPS,
+    MAX_PERIODS,
+    CauseHistory,
+    CausePeriod,
     Fault,
-    Holdup,
-    Holdups,
     Share,
 )
+from paxos_engine.trace.view.incidents.causes import Cause, Mechanism
 from paxos_engine.trace.view.incidents.kinds import Condition, IncidentKind
 from tests.trace.incident_runs import away
 
@@ -30,52 +30,52 @@ def cause_of(names: str, mechanism=Mechanism.NO_QUORUM, **fields) -> Cause:
     return Cause(mechanism, tuple(map(away, names.split())), **fields)
 
 
-def held(cause: Cause, start: float, end: float = inf) -> Holdup:
-    return Holdup(cause, tuple(Fault(IDS[it], it) for it in cause.faults), start, end)
+def held(cause: Cause, start: float, end: float = inf) -> CausePeriod:
+    return CausePeriod(cause, tuple(Fault(IDS[it], it) for it in cause.faults), start, end)
 
 
-def block(names: str, start: float, end: float = inf) -> Holdup:
+def block(names: str, start: float, end: float = inf) -> CausePeriod:
     return held(cause_of(names), start, end)
 
 
-def lost_primary(start: float, end: float = inf) -> Holdup:
+def lost_primary(start: float, end: float = inf) -> CausePeriod:
     return held(cause_of("L2", Mechanism.LOST_PRIMARY), start, end)
 
 
-def cut_off_client(start: float, end: float = inf) -> Holdup:
+def cut_off_client(start: float, end: float = inf) -> CausePeriod:
     return held(cause_of("C2", Mechanism.CLIENT_CUT_OFF, client="C2"), start, end)
 
 
-def disk(delay: float, start: float = -9, end: float = inf, name: str = "disk") -> Holdup:
+def disk(delay: float, start: float = -9, end: float = inf, name: str = "disk") -> CausePeriod:
     return held(cause_of(name, Mechanism.SLOW_SYNCS, delay=delay), start, end)
 
 
-def lag(delay: float, start: float = -9, end: float = inf) -> Holdup:
+def lag(delay: float, start: float = -9, end: float = inf) -> CausePeriod:
     return held(cause_of("lag", Mechanism.BAD_LINKS, delay=delay), start, end)
 
 
-def loss(start: float = -9, end: float = inf, name: str = "loss") -> Holdup:
+def loss(start: float = -9, end: float = inf, name: str = "loss") -> CausePeriod:
     return held(cause_of(name, Mechanism.BAD_LINKS, delay=0.0, is_erratic=True), start, end)
 
 
-def queue(delay: float, start: float = -9, end: float = inf) -> Holdup:
+def queue(delay: float, start: float = -9, end: float = inf) -> CausePeriod:
     return held(cause_of("queue", Mechanism.LONG_QUEUES, delay=delay, is_erratic=True), start, end)
 
 
-def names_of(*holdups: Holdup) -> str:
-    return " ".join(fault.condition.nodes[0] for holdup in holdups for fault in holdup.faults)
+def names_of(*periods: CausePeriod) -> str:
+    return " ".join(fault.condition.nodes[0] for period in periods for fault in period.faults)
 
 
-def divided(holdups, since: float, now: float, client: str = "C1") -> list[tuple]:
-    shares = Holdups(tuple(holdups)).shares(since, now, client)
-    return [(names_of(*share.holdups), share.start, share.end) for share in shares]
+def divided(periods, since: float, now: float, client: str = "C1") -> list[tuple]:
+    shares = CauseHistory(tuple(periods)).shares(since, now, client)
+    return [(names_of(*share.periods), share.start, share.end) for share in shares]
 
 
-def reviewed(*steps: tuple[float, list[Cause]], first_new_id: int = 99) -> Holdups:
-    holdups = Holdups()
+def reviewed(*steps: tuple[float, list[Cause]], first_new_id: int = 99) -> CauseHistory:
+    periods = CauseHistory()
     for now, causes in steps:
-        holdups = holdups.reviewed(causes, IDS, now, first_new_id)
-    return holdups
+        periods = periods.reviewed(causes, IDS, now, first_new_id)
+    return periods
 
 
 # --- dividing a wait -------------------------------------------------------------------------
@@ -147,7 +147,7 @@ def test_a_block_and_a_delay_share_a_wait_if_each_has_a_quarter_of_it(end, expec
 
 
 @pytest.mark.parametrize(
-    ("holdups", "since", "now", "expected"),
+    ("periods", "since", "now", "expected"),
     [
         ([lost_primary(10, 13)], 10, 13, "L2"),
         ([loss(), lost_primary(10, 10.5)], 10, 10.6, "L2"),
@@ -158,8 +158,8 @@ def test_a_block_and_a_delay_share_a_wait_if_each_has_a_quarter_of_it(end, expec
         ([loss(), block("L2", 10, 12), block("L2", 12, 15), lost_primary(15, 16)], 10, 16, "L2"),
     ],
 )
-def test_only_a_slow_takeover_shares_its_wait_with_a_bad_network(holdups, since, now, expected):
-    ((names, start, end),) = divided(holdups, since, now)
+def test_only_a_slow_takeover_shares_its_wait_with_a_bad_network(periods, since, now, expected):
+    ((names, start, end),) = divided(periods, since, now)
     assert (" ".join(dict.fromkeys(names.split())), start, end) == (expected, since, now)
 
 
@@ -205,8 +205,8 @@ def test_a_network_that_was_calm_again_before_a_block_gets_no_wait_after_it() ->
 
 
 def test_delays_in_turn_get_none_of_the_time_of_a_block() -> None:
-    holdups = [disk(4, end=1), block("A1", 0, 2), loss(start=1.5)]
-    shares = [share for share in divided(holdups, 0, 10) if share[1] != share[2]]
+    periods = [disk(4, end=1), block("A1", 0, 2), loss(start=1.5)]
+    shares = [share for share in divided(periods, 0, 10) if share[1] != share[2]]
     assert shares == [("A1", 0, 2), ("loss", 2, 10)]
 
 
@@ -214,21 +214,21 @@ def test_no_second_of_a_wait_is_given_twice() -> None:
     for seed in range(300):
         rng = random.Random(seed)
         spans = [sorted(rng.uniform(0, 9) for _ in range(2)) for _ in range(5)]
-        holdups = [
+        periods = [
             block("A1", *spans[0]),
             lost_primary(*spans[1]),
             disk(rng.uniform(0, 5), *spans[2]),
             loss(*spans[3]),
             queue(1, *spans[4]),
         ]
-        holdups.sort(key=lambda it: it.start)
+        periods.sort(key=lambda it: it.start)
         since = rng.uniform(0, 3)
-        bounds = [t for _, *span in divided(holdups, since, 10) for t in span]
+        bounds = [t for _, *span in divided(periods, since, 10) for t in span]
         assert all(one <= other for one, other in pairwise([since, *bounds, 10])), seed
 
 
 @pytest.mark.parametrize(
-    ("holdups", "end"),
+    ("periods", "end"),
     [
         ((block("A1", 0),), 9),
         ((disk(2),), 3),
@@ -236,21 +236,26 @@ def test_no_second_of_a_wait_is_given_twice() -> None:
         ((disk(2), loss()), 9),
     ],
 )
-def test_a_steady_delay_is_certain_only_for_its_own_length(holdups, end) -> None:
-    assert Share(holdups, 1, 9).certain_end == end
+def test_a_steady_delay_is_certain_only_for_its_own_length(periods, end) -> None:
+    assert Share(periods, 1, 9).certain_end == end
 
 
 def test_the_present_causes_are_those_of_the_latest_part_of_a_wait() -> None:
-    assert Holdups((block("A1", 0, 3),)).present_causes(0, 4, "C1") == []
-    assert Holdups((cut_off_client(0),)).present_causes(0, 4, "C2") == [cut_off_client(0).cause]
-    assert Holdups((disk(1), lag(2))).present_causes(0, 4, "C1") == [lag(2).cause, disk(1).cause]
+    assert CauseHistory((block("A1", 0, 3),)).present_causes(0, 4, "C1") == []
+    assert CauseHistory((cut_off_client(0),)).present_causes(0, 4, "C2") == [
+        cut_off_client(0).cause
+    ]
+    assert CauseHistory((disk(1), lag(2))).present_causes(0, 4, "C1") == [
+        lag(2).cause,
+        disk(1).cause,
+    ]
 
 
 # --- takeovers -------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
-    ("holdups", "expected"),
+    ("periods", "expected"),
     [
         ([block("A1", 1, 9), loss()], "A1"),
         ([block("A1", 1, 9.9 - AFTERMATH_SECONDS)], None),
@@ -260,8 +265,8 @@ def test_the_present_causes_are_those_of_the_latest_part_of_a_wait() -> None:
         ([disk(1), loss(), queue(1)], "loss queue"),
     ],
 )
-def test_a_takeover_follows_from_the_latest_block_or_else_the_network(holdups, expected) -> None:
-    cause = Holdups(tuple(holdups)).takeover_cause(10)
+def test_a_takeover_follows_from_the_latest_block_or_else_the_network(periods, expected) -> None:
+    cause = CauseHistory(tuple(periods)).takeover_cause(10)
     assert (cause and names_of(cause)) == expected
 
 
@@ -269,18 +274,18 @@ def test_the_block_before_another_is_the_last_with_only_older_faults_that_stoppe
     stopped = block("L2 queue", 9)
     others = (block("A1", 1, 2), block("A2", 2, 3), block("A3 L2", 3, 4), block("A1 C2", 4, 5))
     client = held(cause_of("A3", Mechanism.CLIENT_CUT_OFF, client="C2"), 5, 6)
-    holdups = Holdups((*others, client, disk(1, name="A3"), stopped))
-    assert holdups.block_before(stopped) == block("A2", 2, 3)
+    periods = CauseHistory((*others, client, disk(1, name="A3"), stopped))
+    assert periods.block_before(stopped) == block("A2", 2, 3)
 
 
 # --- following the causes --------------------------------------------------------------------
 
 
-def test_a_holdup_lasts_as_long_as_its_cause() -> None:
+def test_a_period_lasts_as_long_as_its_cause() -> None:
     slow = disk(1).cause
     lossy = loss().cause
-    holdups = reviewed((1, [slow]), (2, [slow, lossy]), (3, [lossy]), (4, []), (5, [slow]))
-    assert holdups.recent == (disk(1, 1, 3), loss(2, 4), disk(1, 5))
+    periods = reviewed((1, [slow]), (2, [slow, lossy]), (3, [lossy]), (4, []), (5, [slow]))
+    assert periods.recent == (disk(1, 1, 3), loss(2, 4), disk(1, 5))
 
 
 def test_a_queue_began_when_the_message_that_shows_it_began_to_wait() -> None:
@@ -288,8 +293,8 @@ def test_a_queue_began_when_the_message_that_shows_it_began_to_wait() -> None:
 
 
 def test_what_is_left_of_a_block_keeps_the_whole_cause() -> None:
-    holdups = reviewed((1, [cause_of("A1 L2")]), (2, [lost_primary(2).cause]))
-    (left,) = holdups.current
+    periods = reviewed((1, [cause_of("A1 L2")]), (2, [lost_primary(2).cause]))
+    (left,) = periods.current
     assert (names_of(left), left.is_sequel) == ("A1 L2", True)
 
 
@@ -319,8 +324,8 @@ def test_of_several_blocks_that_end_the_one_that_it_was_part_of_is_the_whole() -
 
 def test_a_young_sequel_stays_in_force_when_another_cause_begins() -> None:
     sequel = cause_of("A2")
-    holdups = reviewed((1, [cause_of("A1")]), (2, [sequel]), (2.01, [sequel, loss().cause]))
-    assert [it.cause for it in holdups.current] == [sequel, loss().cause]
+    periods = reviewed((1, [cause_of("A1")]), (2, [sequel]), (2.01, [sequel, loss().cause]))
+    assert [it.cause for it in periods.current] == [sequel, loss().cause]
 
 
 def test_a_block_with_a_new_fault_is_no_sequel() -> None:
@@ -330,19 +335,19 @@ def test_a_block_with_a_new_fault_is_no_sequel() -> None:
 
 @pytest.mark.parametrize(("end", "names"), [(2.05, "A1"), (2.2, "A1 A2")])
 def test_a_sequel_that_passes_at_once_is_forgotten(end, names) -> None:
-    holdups = reviewed((1.99, [cause_of("A1")]), (2, [cause_of("A2")]), (end, []))
-    assert names_of(*holdups.recent) == names
+    periods = reviewed((1.99, [cause_of("A1")]), (2, [cause_of("A2")]), (end, []))
+    assert names_of(*periods.recent) == names
 
 
-def test_the_oldest_holdups_are_dropped_unless_they_last() -> None:
+def test_the_oldest_periods_are_dropped_unless_they_last() -> None:
     lasting = loss().cause
     steps = [(t, [lasting, disk(t).cause]) for t in range(1, 101)]
     starts = [it.start for it in reviewed(*steps).recent]
-    assert starts == [1, *range(102 - MAX_HOLDUPS, 101)]
+    assert starts == [1, *range(102 - MAX_PERIODS, 101)]
 
 
-def test_holdups_that_are_noticed_late_take_their_place_in_time_and_are_bounded_too() -> None:
-    holdups = Holdups((loss(start=200),))
+def test_periods_that_are_noticed_late_take_their_place_in_time_and_are_bounded_too() -> None:
+    periods = CauseHistory((loss(start=200),))
     for t in range(100):
-        holdups = holdups.including(block("A1", t, t + 0.5))
-    assert [it.start for it in holdups.recent] == [*range(101 - MAX_HOLDUPS, 100), 200]
+        periods = periods.including(block("A1", t, t + 0.5))
+    assert [it.start for it in periods.recent] == [*range(101 - MAX_PERIODS, 100), 200]
