@@ -22,8 +22,8 @@ POLL_SECONDS = 0.1
 CHUNK = 5_000
 """Maximum entries per drain; small enough to keep `backlog` nearly accurate."""
 
-MIN_SLICE = 200
-"""The backlog at which `check_slice` begins: the events of about four single commands.
+MIN_SLICE = 250
+"""The backlog at which `check_slice` begins: the events of about five single commands.
 
 Smaller slices would delay the median command, and larger ones the slowest.
 """

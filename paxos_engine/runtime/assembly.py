@@ -105,7 +105,7 @@ class Assembly:
                 on_disk=config.data_dir is not None,
                 runner=runner,
             )
-            if not config.has_thread_each:
+            if not config.has_thread_each:  # with disks, slices gain nothing and cost throughput
                 self.loops[0].between_turns = self.observers.watch.check_slice
             self.lifecycle = Lifecycle(self._start_all, self._stop_all, self.loops, self.histories)
             undo.pop_all()
