@@ -1,11 +1,11 @@
 """Resolves host names in the background, so that a slow name server blocks no loop.
 
-The dialers of a process share one lookup for each name.
+The dialers of a process share one lookup for each name. A failed lookup costs a query for each
+search domain and IP version, so a name that does not resolve gets an exponential backoff.
 """
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import math
 import os
@@ -22,6 +22,11 @@ LONG_WAIT_SECONDS: Final = 120.0
 LONG_WAIT_INTERVAL: Final = 1.0
 """The same after `LONG_WAIT_SECONDS`, because a host may be down for days."""
 
+BACKOFF_SHARE: Final = 0.5
+"""After a failed lookup, the next waits for this share of the time since the backoff began."""
+
+MAX_BACKOFF_SECONDS: Final = 5.0
+
 
 class _Answer(NamedTuple):
     ip: str
@@ -34,8 +39,17 @@ class _HostResolver:
     def __init__(self, host: str) -> None:
         self.answer: _Answer | None = None
         self._host = host
+        self._failing_since: float | None = None  # None unless the last lookup has failed
         self._finished_at = -math.inf
         self._running = threading.Lock()
+
+    def backoff(self, waiting_since: float) -> float:
+        """Return the seconds to leave after a failed lookup. Failures before the wait add none."""
+        failing_since = self._failing_since
+        if failing_since is None:
+            return 0.0
+        elapsed = self._finished_at - max(failing_since, waiting_since)
+        return min(BACKOFF_SHARE * elapsed, MAX_BACKOFF_SECONDS)
 
     def refresh(self, interval: float) -> None:
         """Start a lookup, unless one runs or has ended within `interval` seconds."""
@@ -49,9 +63,12 @@ class _HostResolver:
 
     def _look_up(self) -> None:
         try:
-            with contextlib.suppress(OSError):  # the caller reports the host as unreachable
-                ip = Address(self._host, 0).resolve().host
-                self.answer = _Answer(ip, time.monotonic())
+            ip = Address(self._host, 0).resolve().host
+            self.answer = _Answer(ip, time.monotonic())
+            self._failing_since = None
+        except OSError:  # the caller reports the host as unreachable
+            if self._failing_since is None:
+                self._failing_since = time.monotonic()
         finally:
             self._finished_at = time.monotonic()
             self._running.release()
@@ -66,7 +83,8 @@ def poll_address(address: Address, waiting_since: float) -> Address | None:
         return address
     resolver = _host_resolver(os.getpid(), address.host)
     is_long_wait = time.monotonic() - waiting_since > LONG_WAIT_SECONDS
-    resolver.refresh(LONG_WAIT_INTERVAL if is_long_wait else RESOLVE_INTERVAL)
+    interval = LONG_WAIT_INTERVAL if is_long_wait else RESOLVE_INTERVAL
+    resolver.refresh(max(interval, resolver.backoff(waiting_since)))
     answer = resolver.answer
     if answer is None or answer.received_at < waiting_since - RESOLVE_INTERVAL:
         return None

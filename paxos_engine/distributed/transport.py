@@ -42,6 +42,10 @@ REDIAL_SECONDS: Final = 10.0
 
 LOCAL_RETRY_SECONDS: Final = 0.1
 
+_PEER_DOMAIN: Final = "peer"
+_CALLER_DOMAIN: Final = "paxos"
+"""These tell the authenticator whether a connection has come to a peer port or to another."""
+
 _GREETING_START: Final = b"\xff"
 """What a ZeroMQ listener sends first, without being asked."""
 
@@ -89,15 +93,20 @@ class Listeners:
 
         self.reserve = FileReserve()
         self.context: zmq.Context[Socket] = zmq.Context()
+        self.peer_connections = 0  # how many have been admitted so far
         self._key = key
         self._sockets: list[Socket] = []
         self._authenticator = ThreadAuthenticator(self.context)
-        self._authenticator.configure_curve_callback("paxos", self)
+        for domain in (_PEER_DOMAIN, _CALLER_DOMAIN):
+            self._authenticator.configure_curve_callback(domain, self)
         self._authenticator.start()
 
     def callback(self, domain: str, public_key: bytes) -> bool:
         """Tell the authenticator whether to admit a caller that has proved to own `public_key`."""
-        return hmac.compare_digest(public_key, self._key.public)
+        is_admitted = hmac.compare_digest(public_key, self._key.public)
+        if is_admitted and domain == _PEER_DOMAIN:
+            self.peer_connections += 1
+        return is_admitted
 
     def listen(
         self,
@@ -111,7 +120,7 @@ class Listeners:
         socket = _new_socket(self.context, kind, self._key, max_bytes, _LISTENER_OPTIONS)
         self._sockets.append(socket)
         socket.curve_server = True
-        socket.zap_domain = b"paxos"
+        socket.zap_domain = (_PEER_DOMAIN if kind == zmq.PULL else _CALLER_DOMAIN).encode()
         socket.sndhwm = max_queued
         try:
             resolved = address.resolve()
@@ -182,6 +191,11 @@ class Dialer:
             if now >= self._redial_at or (has_moved and now >= self._may_move_at):
                 self._dial(resolved, now)
         return False
+
+    def reset_backoff(self) -> None:
+        """If the connection is down, look its name up as often as if it had just been lost."""
+        if self._down_since is not None:
+            self._down_since = time.monotonic()
 
     def send(self, data: bytes) -> bool:
         """Send without blocking; return False if the connection is down or full."""

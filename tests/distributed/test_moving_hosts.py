@@ -7,15 +7,19 @@ import secrets
 import socket
 import threading
 from contextlib import ExitStack, closing
+from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 import zmq
 
 from paxos_engine.distributed import resolver, transport
 from paxos_engine.distributed.address import Address, is_ip_address, is_local
-from paxos_engine.distributed.init.create import free_ports
+from paxos_engine.distributed.init.create import free_ports, plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.process.pump import ZmqPump
 from paxos_engine.distributed.transport import Dialer, Listeners, caller_context
 from tests.distributed.harness import TIMEOUT, wait_for
 
@@ -30,27 +34,45 @@ class NamedHost(ExitStack):
 
     def __init__(self, monkeypatch):
         super().__init__()
-        self.address = Address(f"host{secrets.token_hex(4)}", free_ports(1))
+        self.address = Address(f"host{secrets.token_hex(4)}", free_ports(3))
         self.answers = itertools.repeat(OLD)
         self.lookups = 0
         self.may_answer = threading.Event()
         self.may_answer.set()
         self.callback(self.may_answer.set)
         self._now = 1000.0
-        self._key = ClusterKey.generate()
+        self.key = ClusterKey.generate()
         self._getaddrinfo = socket.getaddrinfo
         monkeypatch.setattr(socket, "getaddrinfo", self._look_up)
         for module in (resolver, transport):
             monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: self._now))
 
     def listen(self, ip):
-        listeners = self.enter_context(closing(Listeners(self._key)))
+        listeners = self.enter_context(closing(Listeners(self.key)))
         return listeners.listen(zmq.PULL, "A1", self.address._replace(host=ip), 1000)
 
     def dial(self, local=None):
-        dialer = Dialer(caller_context(), zmq.PUSH, self._key, self.address, local)
+        dialer = Dialer(caller_context(), zmq.PUSH, self.key, self.address, local)
         self.callback(dialer.socket.close)
         return dialer
+
+    def plan(self):
+        """Return a cluster with L1 on this host, and L2 on the same ports of another."""
+        spec = plan_cluster(Path("c"), acceptors=1, clients=1)
+        leaders = {"L1": self.address, "L2": self.address._replace(host="127.0.0.3")}
+        return replace(spec, nodes={**spec.nodes, **leaders})
+
+    def start_acceptor(self, spec):
+        """Return the pump of A1, reduced to a `check` of its connection to L1."""
+        listeners = self.enter_context(closing(Listeners(self.key)))
+        pump = ZmqPump("A1", spec, self.key, listeners, Mock(), Mock(), disks=Mock())
+        self.callback(pump.close)
+
+        def check():
+            pump.check_connections()
+            return "L1" not in pump.unreachable()
+
+        return SimpleNamespace(check=check)
 
     def pass_time(self, seconds, *dialers):
         for _ in range(round(seconds * 16)):
@@ -66,6 +88,8 @@ class NamedHost(ExitStack):
             self.lookups += host == self.address.host
             self.may_answer.wait(TIMEOUT)
             host = next(self.answers)
+            if host is None:
+                raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
         return self._getaddrinfo(host, *arguments, **options)
 
 
@@ -132,3 +156,41 @@ def test_a_slow_handshake_gets_its_time(host, monkeypatch, answers, max_dials):
     host.answers = itertools.cycle(answers)
     host.pass_time(9, host.dial())
     assert len(answers) <= len(dialled) <= max_dials
+
+
+def test_a_name_that_does_not_resolve_gets_a_backoff(host):
+    host.answers = itertools.repeat(None)
+    dialer = host.dial()
+    host.pass_time(10, dialer)
+    assert host.lookups <= 12
+    host.lookups = 0
+    host.pass_time(60, dialer)
+    assert 11 <= host.lookups <= 13
+
+
+@pytest.mark.parametrize(("missing_seconds", "found_within"), [(0.5, 0.5), (2, 1.25), (200, 5.25)])
+def test_a_name_is_found_the_sooner_the_shorter_it_was_missing(host, missing_seconds, found_within):
+    host.answers = itertools.chain([None], itertools.repeat(OLD))
+    dialer = host.dial()
+    host.pass_time(20, dialer)
+    host.answers = itertools.repeat(None)
+    host.pass_time(missing_seconds, dialer)
+    host.answers = itertools.repeat(NEW)
+    host.listen(NEW)
+    host.pass_time(found_within, dialer)
+    wait_for(dialer.check)
+
+
+def test_a_peer_that_connects_ends_the_backoff(host):
+    host.answers = itertools.repeat(None)
+    spec = host.plan()
+    acceptor = host.start_acceptor(spec)
+    while host.lookups < 15:  # ends right after a lookup, so that the next is far off
+        host.pass_time(1 / 16, acceptor)
+    host.answers = itertools.repeat(NEW)
+    host.listen(NEW)
+    peer = Dialer(caller_context(), zmq.PUSH, host.key, spec.nodes["A1"])
+    host.callback(peer.socket.close)
+    wait_for(peer.check)
+    host.pass_time(0.5, acceptor)
+    wait_for(acceptor.check)

@@ -241,6 +241,7 @@ class NodeProcess:
                     service.renewal.tick(self._clock())
                     service.tick()
                 self._reserve.tick()
+                self._pump.check_connections()
                 self._report()
                 report_at = self._clock() + REPORT_SECONDS
 

@@ -68,6 +68,8 @@ class ZmqPump(Sender):
         address = spec.listen_address(name, "peer")
         self.socket = listeners.listen(zmq.PULL, name, address, MAX_PEER_MESSAGE_BYTES)
         self.on_pause: Callable[[str, bool], None] = lambda peer, begins: None
+        self._listeners = listeners
+        self._peer_connections = 0  # at the last `check_connections`
         self._disks = disks
         self._flush_events = flush_events
         self._beacon_prefix = _BEACON + spec.fingerprint.encode()
@@ -88,6 +90,14 @@ class ZmqPump(Sender):
     def fileno(self) -> int:
         """Return the socket's descriptor. It is edge-triggered, so prefer to poll `socket`."""
         return self.socket.fileno()
+
+    def check_connections(self) -> None:
+        """Look for peers that have moved. Call this regularly."""
+        if self._peer_connections != self._listeners.peer_connections:
+            # A machine that comes back dials us, and its name may be back too.
+            self._peer_connections = self._listeners.peer_connections
+            for dialer in self._peers.values():
+                dialer.reset_backoff()
 
     def unreachable(self) -> tuple[str, ...]:
         """Return the peers to which nothing can be sent now."""
