@@ -93,6 +93,7 @@ class NodeStatus(Struct, frozen=True):
         disk_error: whether it is broken because a call to its file system has failed.
         listen: the `--listen` of its supervisor, if any.
         supervisor_id: tells two supervisors apart. Versions up to 0.8.0 do not say.
+        wrong_node: whether it is "refused" because another node answers at its address.
     """
 
     name: str
@@ -140,6 +141,7 @@ class NodeStatus(Struct, frozen=True):
     disk_error: bool = False
     listen: str = ""
     supervisor_id: str = ""
+    wrong_node: bool = False
 
     @property
     def takes_part(self) -> bool:

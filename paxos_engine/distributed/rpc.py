@@ -49,6 +49,10 @@ class TooManyClients(RpcError):
     """A node has no room for another client."""
 
 
+class WrongNode(RpcError):
+    """Another node of the cluster has answered, as after two machines have swapped addresses."""
+
+
 class _Request(msgspec.Struct, array_like=True):
     id: int
     fingerprint: str
@@ -162,15 +166,24 @@ class RpcServer:
 
 
 class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
-    """A connection to one port of a node, for one thread at a time. It never resends."""
+    """A connection to one port of a node, for one thread at a time. It never resends.
+
+    With `at`, it dials that in place of the node's address in the cluster file.
+    """
 
     def __init__(
-        self, spec: ClusterSpec, key: ClusterKey, node: str, port: PortKind = "control"
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        node: str,
+        port: PortKind = "control",
+        *,
+        at: Address | None = None,
     ) -> None:
         self.node = node
         self._spec = spec
-        address = spec.nodes[node].for_port(port)
-        local = spec.local_address(node, port)
+        address = (at or spec.nodes[node]).for_port(port)
+        local = None if at else spec.local_address(node, port)
         self._dialer = Dialer(caller_context(), zmq.DEALER, key, address, local)
         self.socket = self._dialer.socket
         self._ids = itertools.count(1)
@@ -203,10 +216,21 @@ class RpcClient(contextlib.AbstractContextManager["RpcClient"]):
         return number if self._dialer.check() and self._dialer.send(data) else None
 
     def receive(self) -> Response | None:
-        """Return the next waiting response, if any; RpcError if it is malformed."""
+        """Return the next waiting response, if any.
+
+        Raises:
+            WrongNode: it comes from another node. The connection then follows the host name.
+            RpcError: it is malformed.
+        """
         for data in drain(self.socket, 1):
             response = _decode(data, Response)
+            self._dialer.is_misdirected = response.settings is not None
             if response.settings is not None:
+                if not describe_difference(self._spec.settings, response.settings):
+                    raise WrongNode(
+                        f"another node answers at {self._dialer.endpoint} in place of {self.node}:"
+                        f" make {self._spec.nodes[self.node].host} lead to the right machine"
+                    )
                 response.error = files_differ(self._spec, self.node, response.settings)
             return response
         return None
@@ -236,7 +260,7 @@ def addresses_text(clients: Iterable[RpcClient]) -> str:
 
 def files_differ(spec: ClusterSpec, node: str, settings: dict[str, str]) -> str:
     """Return the message for a node that runs with other `settings` than `spec` has."""
-    difference = describe_difference(spec.settings, settings) or "another node has its address"
+    difference = describe_difference(spec.settings, settings) or "it has other settings"
     return (
         f"{node} runs with a different cluster.toml ({difference}): use the same file everywhere,"
         " and restart paxos-tui up after a change"

@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 import zmq
 
-from paxos_engine.distributed.address import find_open, unresolved_names
+from paxos_engine.distributed.address import Address, find_open, unresolved_names
 from paxos_engine.distributed.advice import Advice, compaction_point, lacks_history
 from paxos_engine.distributed.control import GetSettings, GetStatus, Lease, NodeStatus
 from paxos_engine.distributed.dead_ends import stuck_phase_one
@@ -31,7 +31,13 @@ from paxos_engine.distributed.risks import (
     hanging_disks,
     lost_nodes,
 )
-from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, files_differ
+from paxos_engine.distributed.rpc import (
+    POLL_MILLISECONDS,
+    RpcClient,
+    RpcError,
+    WrongNode,
+    files_differ,
+)
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.unreachable_nodes import (
     control_ports_text,
@@ -98,13 +104,23 @@ class ClusterStatus:
 
 
 class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
-    """Asks several nodes at once. `warning` describes a cluster file that differs from ours."""
+    """Asks several nodes at once. `warning` describes a cluster file that differs from ours.
 
-    def __init__(self, spec: ClusterSpec, key: ClusterKey, names: Iterable[str]) -> None:
+    `at` has addresses to dial in place of those in the cluster file.
+    """
+
+    def __init__(
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        names: Iterable[str],
+        at: Mapping[str, Address] | None = None,
+    ) -> None:
         self.warning = ""
         self.settings: dict[str, dict[str, str]] = {}  # of each node that has answered
         self._spec = spec
-        self._clients = [RpcClient(spec, key, name) for name in names]
+        at = at or {}
+        self._clients = [RpcClient(spec, key, name, at=at.get(name)) for name in names]
 
     def __exit__(self, *error: object) -> None:
         for client in self._clients:
@@ -161,7 +177,8 @@ class StatusPoller(contextlib.AbstractContextManager["StatusPoller"]):
                         self.warning = files_differ(self._spec, client.node, settings)
         except RpcError as error:
             self.warning = str(error)
-            return NodeStatus(client.node, "refused", str(error))
+            wrong_node = isinstance(error, WrongNode)
+            return NodeStatus(client.node, "refused", str(error), wrong_node=wrong_node)
         return None
 
 

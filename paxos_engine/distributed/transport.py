@@ -147,7 +147,8 @@ class Dialer:
 
     ZeroMQ reconnects by itself. But it would resolve names on its only I/O thread, where a slow
     name server stalls all connections, so `check` does that in the background. It follows a name
-    to its new address while the connection is down.
+    to its new address while the connection is down, or while its owner has set `is_misdirected`.
+    It never leaves a connection that works, because the name server's answer may be the stale one.
 
     It prefers the address `local`, if something on this machine listens there.
     """
@@ -161,13 +162,14 @@ class Dialer:
         local: Address | None = None,
     ) -> None:
         self.address = address
+        self.endpoint: Address | None = None  # the IP address that was dialled last
+        self.is_misdirected = False  # whether another node answers on this connection
         self._public = address
         self._local = local
         self._try_local_at = 0.0
         self.socket = _new_socket(context, kind, key, MAX_REPLY_BYTES, _DIALER_OPTIONS)
         self.socket.curve_serverkey = key.public
         self.socket.immediate = True
-        self._endpoint = ""
         self._down_since: float | None = None
         self._redial_at = 0.0
         self._may_move_at = 0.0
@@ -175,11 +177,15 @@ class Dialer:
         self.check()
 
     def check(self) -> bool:
-        """Return whether a message can be sent now. Call this regularly while none can."""
+        """Return whether a message can be sent now. Call this regularly."""
         now = time.monotonic()
-        if _events(self.socket) & _WRITABLE:
-            self._down_since = None
+        is_writable = bool(_events(self.socket) & _WRITABLE)
+        if is_writable:
             self._redial_at = now + REDIAL_SECONDS
+        else:
+            self.is_misdirected = False
+        if is_writable and not self.is_misdirected:
+            self._down_since = None
             return True
         if self._down_since is None:
             self._down_since = now
@@ -187,10 +193,11 @@ class Dialer:
             self._move_delay = RESOLVE_INTERVAL
         self._choose_address(now)
         if resolved := poll_address(self.address, self._down_since):
-            has_moved = f"tcp://{resolved}" != self._endpoint
+            has_moved = resolved != self.endpoint
             if now >= self._redial_at or (has_moved and now >= self._may_move_at):
                 self._dial(resolved, now)
-        return False
+                return False
+        return is_writable
 
     def reset_backoff(self) -> None:
         """If the connection is down, look its name up as often as if it had just been lost."""
@@ -215,17 +222,18 @@ class Dialer:
             self._redial_at = now
 
     def _dial(self, resolved: Address, now: float) -> None:
-        endpoint = f"tcp://{resolved}"
-        if endpoint != self._endpoint:
+        if resolved != self.endpoint:
             # A name with changing answers must not cut every handshake on a slow link short.
             self._may_move_at = now + self._move_delay
             self._move_delay = min(2 * self._move_delay, REDIAL_SECONDS)
         self._redial_at = now + REDIAL_SECONDS
-        with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
-            self.socket.disconnect(self._endpoint)
-        self._endpoint = endpoint
+        if self.endpoint is not None:
+            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
+                self.socket.disconnect(f"tcp://{self.endpoint}")
+        self.endpoint = resolved
+        self.is_misdirected = False
         self.socket.ipv6 = ":" in resolved.host
-        self.socket.connect(endpoint)
+        self.socket.connect(f"tcp://{resolved}")
 
 
 def sends_greeting(address: Address, timeout: float) -> bool:

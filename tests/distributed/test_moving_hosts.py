@@ -1,4 +1,4 @@
-"""A connection that is down follows its host name. The name server is a mock."""
+"""A connection that is down or misdirected follows its host name. The name server is a mock."""
 
 from __future__ import annotations
 
@@ -17,11 +17,17 @@ import zmq
 
 from paxos_engine.distributed import resolver, transport
 from paxos_engine.distributed.address import Address, is_ip_address, is_local
+from paxos_engine.distributed.control import ControlRequest, GetSettings
 from paxos_engine.distributed.init.create import free_ports, plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.distributed.process import identity_check
 from paxos_engine.distributed.process.pump import ZmqPump
+from paxos_engine.distributed.rpc import RpcClient, WrongNode
+from paxos_engine.distributed.supervisor import preflight, twins
 from paxos_engine.distributed.transport import Dialer, Listeners, caller_context
+from paxos_engine.runtime.config import ConfigError
 from tests.distributed.harness import TIMEOUT, wait_for
+from tests.distributed.mock_servers import serving
 
 OLD = "127.0.0.1"
 NEW = "127.0.0.2"
@@ -44,7 +50,7 @@ class NamedHost(ExitStack):
         self.key = ClusterKey.generate()
         self._getaddrinfo = socket.getaddrinfo
         monkeypatch.setattr(socket, "getaddrinfo", self._look_up)
-        for module in (resolver, transport):
+        for module in (resolver, transport, identity_check):
             monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: self._now))
 
     def listen(self, ip):
@@ -61,6 +67,19 @@ class NamedHost(ExitStack):
         spec = plan_cluster(Path("c"), acceptors=1, clients=1)
         leaders = {"L1": self.address, "L2": self.address._replace(host="127.0.0.3")}
         return replace(spec, nodes={**spec.nodes, **leaders})
+
+    def start_node(self, spec, name, ip):
+        """Open a node's peer and control ports at `ip`. Return the requests that it accepts."""
+        self.listen(ip)
+        requests = []
+
+        def answer(request):
+            requests.append(request)
+            return spec.settings
+
+        moved = spec.with_listen([name], ip)
+        self.enter_context(serving(moved, self.key, name, "control", ControlRequest, answer))
+        return requests
 
     def start_acceptor(self, spec):
         """Return the pump of A1, reduced to a `check` of its connection to L1."""
@@ -194,3 +213,61 @@ def test_a_peer_that_connects_ends_the_backoff(host):
     wait_for(peer.check)
     host.pass_time(0.5, acceptor)
     wait_for(acceptor.check)
+
+
+def test_a_node_leaves_the_wrong_peer_as_soon_as_the_name_follows(host):
+    spec = host.plan()
+    host.start_node(spec, "L2", OLD)
+    requests = host.start_node(spec, "L1", NEW)
+    acceptor = host.start_acceptor(spec)
+    wait_for(acceptor.check)
+    wait_for(lambda: not acceptor.check())
+    host.pass_time(15, acceptor)
+    assert not acceptor.check()
+    host.answers = itertools.repeat(NEW)
+    host.pass_time(0.5, acceptor)
+    wait_for(lambda: acceptor.check() and requests)
+
+
+def test_a_stale_answer_does_not_end_a_connection_to_the_right_peer(host):
+    spec = host.plan()
+    requests = host.start_node(spec, "L1", OLD)
+    acceptor = host.start_acceptor(spec)
+    wait_for(lambda: acceptor.check() and requests)
+    host.answers = itertools.repeat(NEW)
+    host.pass_time(identity_check.RECHECK_SECONDS, acceptor)
+    wait_for(lambda: acceptor.check() and len(requests) == 2)
+    assert host.lookups == 1
+
+
+def test_a_program_leaves_the_wrong_node_as_soon_as_the_name_follows(host):
+    spec = host.plan()
+    host.start_node(spec, "L2", OLD)
+    host.start_node(spec, "L1", NEW)
+    with RpcClient(spec, host.key, "L1") as client:
+        with pytest.raises(WrongNode, match=f"in place of L1: make {host.address.host} lead"):
+            client.call(GetSettings(), dict, TIMEOUT)
+        host.answers = itertools.repeat(NEW)
+        host.pass_time(0.5, SimpleNamespace(check=client.is_connected))
+        assert client.call(GetSettings(), dict, TIMEOUT) == spec.settings
+
+
+def test_another_node_at_the_address_is_no_twin(host, monkeypatch, caplog):
+    monkeypatch.setattr(twins, "RESTART_PROBE_SECONDS", TIMEOUT)
+    spec = host.plan()
+    host.start_node(spec, "L2", OLD)
+    twins.check_no_twins(spec, host.key, ["L1"], new=False)
+    assert "in place of L1" in caplog.text
+    with pytest.raises(ConfigError, match="in place of L1"):
+        twins.check_no_twins(spec, host.key, ["L1"], new=True)
+
+
+def test_another_node_in_place_of_the_only_peer_stops_only_a_start_without_files(host, monkeypatch):
+    monkeypatch.setattr(preflight, "PEER_TIMEOUT", TIMEOUT)
+    spec = host.plan()
+    host.start_node(spec, "L2", OLD)
+    stores = [SimpleNamespace(name=n, is_missing=False, has_files=True) for n in ("L2", "A1", "C1")]
+    assert preflight.check_peers(spec, host.key, stores) == []
+    stores[0].has_files = False
+    with pytest.raises(ConfigError, match="in place of L1"):
+        preflight.check_peers(spec, host.key, stores)

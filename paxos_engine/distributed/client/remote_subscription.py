@@ -29,6 +29,7 @@ from paxos_engine.distributed.rpc import (
     RpcClient,
     RpcError,
     TooManyClients,
+    WrongNode,
     addresses_text,
 )
 from paxos_engine.distributed.spec import ClusterSpec
@@ -265,6 +266,8 @@ class _Fetcher:
                     _log.warning("a subscription waits for a leader with room: %s", error)
                 stay = False
                 has_warned = True
+            except WrongNode:  # like a leader that is down, until its name has followed it
+                stay = False
             except RpcError:
                 stay = False
                 refusals = refusals + 1

@@ -11,6 +11,7 @@ import zmq
 from paxos_engine.distributed.disk_ids import MAX_HEADER_BYTES, split_header
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.disk_guard import DiskGuard
+from paxos_engine.distributed.process.identity_check import IdentityCheck, shares_port
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import Dialer, Listeners, drain
 from paxos_engine.faults.plan import FaultPlan
@@ -81,6 +82,11 @@ class ZmqPump(Sender):
             for peer in (spec.nodes if name in spec.leaders else spec.leaders)
             if peer != name
         }
+        self._identity_checks = [
+            IdentityCheck(spec, key, peer, dialer)
+            for peer, dialer in self._peers.items()
+            if shares_port(spec, peer)
+        ]
 
     @property
     def deadline(self) -> float | None:
@@ -98,10 +104,12 @@ class ZmqPump(Sender):
             self._peer_connections = self._listeners.peer_connections
             for dialer in self._peers.values():
                 dialer.reset_backoff()
+        for check in self._identity_checks:
+            check.tick()
 
     def unreachable(self) -> tuple[str, ...]:
         """Return the peers to which nothing can be sent now."""
-        return tuple(name for name, peer in self._peers.items() if not peer.check())
+        return tuple(peer for peer in self._peers if not self.reaches(peer))
 
     def send_beacon(self, clients: Iterable[str]) -> None:
         """Tell client nodes that this leader is a primary which a quorum answers.
@@ -114,7 +122,8 @@ class ZmqPump(Sender):
 
     def reaches(self, peer: str) -> bool:
         """Return whether something can be sent to `peer` now."""
-        return self._peers[peer].check()
+        dialer = self._peers[peer]
+        return dialer.check() and not dialer.is_misdirected
 
     def announce_pause(self, peers: Sequence[str], *, begins: bool) -> None:
         """Tell `peers` at once that a pause begins or has ended; see `SnapshotPauses`."""
@@ -158,6 +167,8 @@ class ZmqPump(Sender):
         self.socket.close()
         for peer in self._peers.values():
             peer.socket.close()
+        for check in self._identity_checks:
+            check.close()
 
     def _decode(self, frame: bytes) -> list[Envelope]:
         if frame.startswith(_PAUSE_NOTICE):
@@ -196,7 +207,8 @@ class ZmqPump(Sender):
         self._flush_events()
         header = self._disks.header()
         for to, data, ids in self._outbox:
-            if to in self._peers and self._peers[to].send(header + data):
+            dialer = self._peers.get(to)
+            if dialer and not dialer.is_misdirected and dialer.send(header + data):
                 self.bytes_sent += len(data)
             else:
                 self.lose(to, ids, "unreachable")

@@ -221,6 +221,8 @@ def check_peers(
     with StatusPoller(spec, key, [name for name in spec.nodes if name not in names]) as poller:
         poll = poller.poll_thoroughly if lacks_files else poller.poll
         peers = [peer for peer in poll(PEER_TIMEOUT) if peer.status != "unreachable"]
+    if not lacks_files:  # a name may follow its machine only once that runs
+        peers = [peer for peer in peers if not peer.wrong_node]
     # If any peer agrees with us, a wrong file elsewhere must not keep this machine down.
     if peers and all(peer.status == "refused" for peer in peers):
         raise ConfigError(peers[0].reason)

@@ -33,6 +33,7 @@ from paxos_engine.distributed.listen_files import write_listen_host
 from paxos_engine.distributed.node_store import LostDisk, NodeStore, is_disk_error
 from paxos_engine.distributed.ownership import handing_over, service_user
 from paxos_engine.distributed.process.drain import DRAIN_SECONDS
+from paxos_engine.distributed.process.identity_check import shares_port
 from paxos_engine.distributed.rpc import Caller, RpcError, RpcServer
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.stop_request import StopRequest
@@ -373,7 +374,10 @@ class _ChangeLog:
                 self._logged_unreachable.add(peer)
                 address = self._spec.nodes[peer]
                 problems = unresolved_names([address.host], TICK_MILLISECONDS / 1000)
-                reason = problems.get(address.host, "it is down, cut off, or has another key")
+                guess = "it is down, cut off, or has another key"
+                if shares_port(self._spec, peer):
+                    guess = "it is down, cut off, or has another key or address"
+                reason = problems.get(address.host, guess)
                 _log.warning("cannot reach %s at %s: %s", peer, address, reason)
         if all(node.status == "up" for node in nodes):  # a node that is down reports no peers
             for peer in sorted(self._logged_unreachable - since.keys()):

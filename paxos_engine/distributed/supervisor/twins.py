@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Collection, Mapping
-from dataclasses import replace
 from typing import Final
 
 from paxos_engine.distributed import status
@@ -19,6 +18,7 @@ from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.transport import sends_greeting
 from paxos_engine.distributed.unreachable_nodes import unreachable_names
+from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.disk import InUse
 
 RESTART_PROBE_SECONDS: Final = 1.5
@@ -72,14 +72,17 @@ def check_same_supervisor(
 def _ask_public_addresses(
     spec: ClusterSpec, key: ClusterKey, names: Collection[str], *, thoroughly: bool
 ) -> list[NodeStatus]:
-    """Return the status of the nodes that answer at their addresses in the cluster file."""
+    """Return the status of the nodes that answer at their addresses in the cluster file.
+
+    Another node at such an address is no twin. With `thoroughly`, it is a ConfigError, because an
+    empty disk is about to be made while the node itself may run anywhere.
+    """
     addresses = _resolve_nodes(spec, names, None if thoroughly else RESTART_LOOKUP_SECONDS)
     timeout = status.CONNECT_SECONDS if thoroughly else RESTART_PROBE_SECONDS
     listening = _find_listening(addresses, timeout)
     if not listening:
         return []
-    resolved_spec = replace(spec, nodes={**spec.nodes, **listening}, listen={})
-    with status.StatusPoller(resolved_spec, key, listening) as poller:
+    with status.StatusPoller(spec, key, listening, at=listening) as poller:
         nodes = poller.poll(status.DISTANT_SECONDS)
     for name in unreachable_names(nodes):
         _log.warning(
@@ -88,7 +91,11 @@ def _ask_public_addresses(
             spec.nodes[name].for_port("control"),
             name,
         )
-    return [node for node in nodes if node.status != "unreachable"]
+    if problem := next((node.reason for node in nodes if node.wrong_node), ""):
+        if thoroughly:
+            raise ConfigError(problem)
+        _log.warning("%s", problem)
+    return [node for node in nodes if node.status != "unreachable" and not node.wrong_node]
 
 
 def _resolve_nodes(
