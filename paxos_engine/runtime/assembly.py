@@ -148,7 +148,8 @@ class Assembly:
             raise
 
     def _stop_all(self) -> None:
-        steps: list[Callable[[], None]] = [loop.stop for loop in self.loops]
+        steps: list[Callable[[], None]] = [self.new_disks.begin_stop]
+        steps += [loop.stop for loop in self.loops]
         steps += [self._close_nodes]
         if self._journal_writer is None:
             steps += [self.observers.stop]

@@ -148,6 +148,11 @@ class NewDisks:
             elif obstacle := self._why_no_snapshots(other):
                 _log.warning("%s waits to be admitted: %s", other, obstacle)
 
+    def begin_stop(self) -> None:
+        """Give no more disks, because a node that has been closed would not take one."""
+        with self._lock:
+            self._is_running = False
+
     def close(self) -> None:
         """Give no more disks, and end every wait: the cluster has failed or stopped."""
         with self._lock:

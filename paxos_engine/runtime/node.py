@@ -252,6 +252,7 @@ class RunningNode:
     def close(self) -> None:
         """Close its socket and its disk; after the last turn."""
         if self._has_begun:  # otherwise it has not read its log
+            self._finish_status_changes()
             self.log_watch.save_memory()
         self.pump.close()
         self.disk.close()
@@ -270,9 +271,22 @@ class RunningNode:
         if not was_reported:
             self.on_break(self.node)
 
-    def _turn(self) -> None:
+    def _apply_status_changes(self) -> None:
         while self._status_changes:
             self._status_changes.popleft()()
+
+    def _finish_status_changes(self) -> None:
+        """Carry out the orders that no turn has seen: the next start must find a new disk."""
+        if self.disk.kind != "disk":
+            return
+        try:
+            self._apply_status_changes()
+        except BaseException as error:  # as in a turn, and the disk must still be closed
+            self.break_down(error)
+        self._report_break()
+
+    def _turn(self) -> None:
+        self._apply_status_changes()
         if self.log_watch.due_at is not None:
             self._watch_log()
         if self.node.status == "paused":

@@ -8,7 +8,14 @@ from typing import Any
 
 import pytest
 
-from paxos_engine import ChosenCommand, Cluster, ClusterConfig, ClusterFailed, judge_trace
+from paxos_engine import (
+    ChosenCommand,
+    Cluster,
+    ClusterConfig,
+    ClusterFailed,
+    judge_trace,
+    read_past,
+)
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import NewDisk
 from paxos_engine.roles.values import ProposalNumber
@@ -409,3 +416,43 @@ def test_the_promise_of_a_disk_that_was_wiped_since_may_still_complete_phase_one
     for name in ("A1", "A2"):
         failures.node_wiped(name)
     assert failures.fatal is None
+
+
+@pytest.mark.parametrize("node", ["A1", "L1"])
+@pytest.mark.parametrize("loss", ["wiped", "deleted"])
+def test_a_new_disk_right_before_a_stop_joins_after_the_restart(tmp_path, node, loss) -> None:
+    data = tmp_path / "data"
+    recording = tmp_path / "run.jsonl"
+    with small(data_dir=data) as cluster:
+        incr(cluster)
+    if loss == "deleted":
+        shutil.rmtree(data / node)
+    with small(data_dir=data, record=recording) as cluster:
+        incr(cluster)
+        cluster.wipe(node)
+        admitted = cluster.new_disk(node)  # no turn follows, as during a slow sync
+    assert "the cluster has stopped" in str(admitted.exception())
+    past = read_past(recording)
+    assert past.roles(past.newest)[node].is_joining
+    with small(data_dir=data) as cluster:
+        assert cluster.status(node) == "joining"
+        until(lambda: cluster.status(node) == "up")
+        assert incr(cluster) == 3
+
+
+def test_a_new_disk_during_a_stop_is_refused(tmp_path, monkeypatch) -> None:
+    with small(data_dir=tmp_path) as cluster:
+        cluster.wipe("A1")
+        last_node = cluster._parts.running["A3"]
+        close = last_node.close
+        refusals = []
+
+        def close_late():
+            close()
+            try:
+                cluster.new_disk("A1")
+            except RuntimeError as error:
+                refusals.append(str(error))
+
+        monkeypatch.setattr(last_node, "close", close_late)
+    assert refusals == ["the cluster is not running, so A1 cannot get a new disk"]
