@@ -20,6 +20,7 @@ from paxos_engine.distributed.client.background_loop import BackgroundLoop, Gree
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
 from paxos_engine.distributed.client.greenlets import park_if_forked
 from paxos_engine.distributed.client.page_sizer import MAX_TIMEOUT, PageSizer
+from paxos_engine.distributed.client.primary_probe import PrimaryProbe
 from paxos_engine.distributed.client.read_index import ReadIndex
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
@@ -185,6 +186,14 @@ class RemoteSubscription(BaseSubscription):
         return None
 
 
+class _Overtaken(Exception):
+    """A page is overdue, and `primary` has its commands."""
+
+    def __init__(self, primary: RpcClient) -> None:
+        super().__init__(primary.node)
+        self.primary = primary
+
+
 class _Fetcher:
     """A subscription's task in the background. It must not refer to the subscription."""
 
@@ -256,8 +265,11 @@ class _Fetcher:
                 raise TimeoutError("no leader sent it in time")
             self._register(leaders)
             try:
-                stay = await self._fetch_page(leaders[0])
+                stay = await self._fetch_page(*leaders)
                 refusals = 0
+            except _Overtaken as overtaken:
+                leaders.rotate(-leaders.index(overtaken.primary))
+                continue
             except TooManyClients as error:
                 # Subscriptions register with every leader, so the others have no room either.
                 if not self._is_exempt:
@@ -308,9 +320,9 @@ class _Fetcher:
                 leader.send(ReadHistory(PRESENT), is_exempt=self._is_exempt)
                 self._registered[leader.node] = self._is_exempt
 
-    async def _fetch_page(self, leader: RpcClient) -> bool:
+    async def _fetch_page(self, leader: RpcClient, *others: RpcClient) -> bool:
         """Fetch the next page of the log; return False if another leader should be tried."""
-        page = await self._request(leader, ReadHistory(*self.position))
+        page = await self._request(leader, ReadHistory(*self.position), others)
         if page is None:
             return False
         self._is_exempt = True
@@ -351,7 +363,10 @@ class _Fetcher:
             state.write(part.snapshot)
         return StateReached(applied, state.getvalue())
 
-    async def _request(self, leader: RpcClient, request: ReadHistory) -> HistoryPage | None:
+    async def _request(
+        self, leader: RpcClient, request: ReadHistory, others: Sequence[RpcClient] = ()
+    ) -> HistoryPage | None:
+        """Return the reply, or None without one; raise `_Overtaken` for one of the `others`."""
         sizer = self._sizers[leader.node]
         request.max_bytes = sizer.max_bytes
         number = leader.send(request, is_exempt=self._is_exempt)
@@ -360,10 +375,15 @@ class _Fetcher:
         sent_at = time.monotonic()
         # Another leader would send a snapshot from its start again.
         deadline = sent_at + (MAX_TIMEOUT if request.offset else sizer.timeout)
+        probe = PrimaryProbe(others, is_exempt=self._is_exempt)
         while self._wants_more and leader.is_connected() and time.monotonic() < deadline:
             await self._loop.wait_readable(leader.socket, CHECK_SECONDS)
             if (response := leader.receive()) is not None and response.id == number:
                 sizer.on_page(len(response.body), time.monotonic() - sent_at)
                 return response.result(HistoryPage)
+            is_overdue = time.monotonic() - sent_at > sizer.overdue_after
+            if is_overdue and (primary := probe.find_ahead(self.position)):
+                sizer.on_timeout()
+                raise _Overtaken(primary)
         sizer.on_timeout()
         return None
