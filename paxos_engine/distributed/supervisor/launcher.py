@@ -54,6 +54,11 @@ class Launcher:
         self._abandon("does not answer")
         raise OSError("the fork server has failed")
 
+    @property
+    def descriptor(self) -> int | None:
+        """What is readable from the end of a node until the next `poll`; None without a server."""
+        return None if self._server is None else self._server[1].fileno()
+
     def poll(self) -> None:
         """Take note of the nodes that have ended."""
         while self._receive(0) is not None:

@@ -92,6 +92,7 @@ class Supervisor:
         self._ip_versions = VersionMismatchWarner(spec, self.names, listen)
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
+        self._launcher = Launcher()
         self._stop = StopRequest()
         self._listeners: Listeners | None = None
 
@@ -138,7 +139,7 @@ class Supervisor:
                 write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
             self._listeners = listeners
-            launcher = resources.enter_context(contextlib.closing(Launcher()))
+            launcher = resources.enter_context(contextlib.closing(self._launcher))
             resources.callback(self._stop_children)
             for files in node_files:
                 server = RpcServer(listeners, spec, files.name, "control", ControlRequest)
@@ -235,13 +236,8 @@ class Supervisor:
         assert self._listeners is not None
         self._listeners.reserve.tick()
         self._ip_versions.check()
-        poller = zmq.Poller()
-        for child, server in self._children.items():
-            poller.register(server.socket, READABLE)
-            if child.channel is not None:
-                poller.register(child.channel.fileno(), READABLE)
-        poller.register(self._replies.fileno(), READABLE)
-        ready = dict(poller.poll(TICK_MILLISECONDS))
+        ready = self._wait_for_work()
+        self._launcher.poll()  # also without nodes, or a dead fork server would stay readable
         for child, server in self._children.items():
             child.read_reports()
             child.tick()
@@ -249,6 +245,19 @@ class Supervisor:
                 server.serve(partial(self._handle, child))
         self._replies.tick()
         return [child.status for child in self._children]
+
+    def _wait_for_work(self) -> set[object]:
+        """Wait for a request, a disk, the end of a node or the tick; return what is readable.
+
+        Reports wake nobody: each node sends ten a second, and they are read before any request.
+        """
+        poller = zmq.Poller()
+        for server in self._children.values():
+            poller.register(server.socket, READABLE)
+        poller.register(self._replies.fileno(), READABLE)
+        if (exits := self._launcher.descriptor) is not None:
+            poller.register(exits, READABLE)
+        return {source for source, _ in poller.poll(TICK_MILLISECONDS)}
 
     def _handle(self, child: Child, caller: Caller, request: ControlRequest) -> None:
         self._replies.add(self._children[child], caller, self._answer(child, request))
