@@ -16,6 +16,7 @@ from paxos_engine.distributed.advice import Nodes, compaction_point
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_use import room_to_go_on
 from paxos_engine.distributed.disk_worker import hanging_text
+from paxos_engine.distributed.liveness import stalled_leaders, unheard_peers
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
@@ -39,6 +40,9 @@ Kind: TypeAlias = Literal[
     "no_takeover",
     "no_spare",
     "unreachable",
+    "no_contact",
+    "stalled",
+    "down",
 ]
 
 _ALIVE: Final = ("up", "starting", "unresponsive")
@@ -77,7 +81,10 @@ def find_risks(
         )
         yield Risk("unreachable", text, tuple(silent), may_pass=True)
     elif primary is not None:
-        yield from _lack_of_spares(spec, nodes, primary)
+        yield from list(_lack_of_spares(spec, nodes, primary)) or _down_nodes(spec, nodes)
+    if primary is not None:
+        yield from _lack_of_contact(spec, nodes, primary)
+        yield from _lack_of_progress(nodes, primary, first)
 
 
 def find_unchecked(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None) -> Iterator[Risk]:
@@ -202,6 +209,36 @@ def _filling_log(
 
 def _compacted(leader: NodeStatus) -> int:
     return (leader.applied or 0) - (leader.kept or 0)
+
+
+def _down_nodes(spec: ClusterSpec, nodes: Nodes) -> Iterator[Risk]:
+    """Warn of nodes that take no part, unless they are written off or have a warning already."""
+    excused = {*spec.options.written_off}
+    excused.update(name for risk in lost_nodes(nodes) for name in risk.nodes)
+    down = [node for node in nodes if not counts(node) and node.name not in excused]
+    if names := _names(down):
+        text = f"the cluster runs without {' '.join(names)}"
+        yield Risk("down", text, names, may_pass=all(map(_is_alive, down)))
+
+
+def _lack_of_contact(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> Iterator[Risk]:
+    unheard = unheard_peers(spec, nodes, primary)
+    if not unheard:
+        return
+    links = [f"{name} does not hear {' '.join(peers)}" for name, peers in unheard.items()]
+    text = ", ".join(links[:_MAX_PAIRS_SHOWN])
+    if others := list(unheard)[_MAX_PAIRS_SHOWN:]:
+        text += f", and likewise {' '.join(others)}"
+    text += ": check their links and addresses before you stop anything"
+    yield Risk("no_contact", text, tuple(unheard), may_pass=True)
+
+
+def _lack_of_progress(
+    nodes: Nodes, primary: NodeStatus, first: Mapping[str, NodeStatus]
+) -> Iterator[Risk]:
+    for node in stalled_leaders(nodes, primary, first):
+        text = f"{node.name} applies nothing after instance {node.applied:,}, although more wait"
+        yield Risk("stalled", text, (node.name,), may_pass=True)
 
 
 def _lack_of_spares(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> Iterator[Risk]:

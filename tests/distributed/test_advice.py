@@ -212,7 +212,8 @@ def test_a_history_is_not_given_up_while_it_exists(tmp_path, monkeypatch, leader
 
 def test_status_warns_that_no_takeover_is_possible(tmp_path: Path) -> None:
     spec = plan_cluster(tmp_path, base_port=7400, acceptors=5, phase1=4, phase2=2)
-    nodes = [NodeStatus(name, "up", leading=name == "L1") for name in spec.nodes]
+    heard_at = dict.fromkeys(spec.nodes, 0.0)
+    nodes = [NodeStatus(name, "up", leading=name == "L1", heard_at=heard_at) for name in spec.nodes]
     warnings = [
         [risk.text for risk in assess(spec, [n for n in nodes if n.name not in down]).warnings]
         for down in (["A1"], ["A1", "A2"])

@@ -10,12 +10,13 @@ import pytest
 from msgspec.structs import replace as changed
 
 from paxos_engine.distributed import status
-from paxos_engine.distributed.control import NodeStatus
+from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
 from paxos_engine.distributed.process.hash_checkpoints import CheckpointedLog
 from paxos_engine.distributed.spec import ClusterSpec, Options
 from paxos_engine.distributed.status import assess
+from paxos_engine.roles.history.transfer import TransferProgress
 from paxos_engine.roles.values import NOOP
 from tests.distributed.commands import run
 from tests.distributed.disks import COMMANDS, NUMBER
@@ -59,13 +60,30 @@ def at(applied: int, state_hash: str, earlier: dict[int, str]) -> dict:
         ({}, {}, ""),
         ({"leaders": 1, "acceptors": 1, "clients": 1}, {}, ""),
         ({"hosts": ["h1", "h2"]}, {}, ""),
-        ({"acceptors": 5}, {"A1": DOWN}, ""),
+        ({"acceptors": 5}, {"A1": DOWN}, "down A1"),
+        ({"leaders": 3}, {"L3": {"status": "paused"}}, "down L3"),
+        ({"acceptors": 5}, {"A1": {"joining": True}}, "down A1"),
+        ({"leaders": 3, "options": Options(written_off=("L3",))}, {"L3": DOWN}, ""),
+        ({}, {"L2": {"heard_at": {}}}, "no_contact L2"),
+        ({}, {"A2": {"heard_at": {"L1": -1, "L2": 1}}}, "no_contact A2"),
+        ({}, {"L1": {"heard_at": {"L2": 1, "A1": 1, "A2": 1}}}, "no_contact L1"),
+        ({}, {"L2": {"unreachable": ("A3",)}}, "no_contact A3"),
+        ({}, {"L1": {"heard_at": {"L2": 1, "A1": 1, "A2": 1, "A3": 1}}}, ""),
+        ({}, {"L2": {"heard_at": {"L1": 0.2}}, "A1": {"blocked": ("A2", "C1")}}, ""),
         ({}, {"A1": DOWN}, "no_spare A2 A3"),
         ({"leaders": 1}, {"A1": {"joining": True}}, "no_spare A2 A3"),
-        ({}, {"A1": {"blocked": ("L1", "L2")}}, "no_spare A2 A3"),
-        ({}, {"A1": {"blocked": ("L1",)}}, ""),  # L2 reaches every acceptor, and can take over
-        ({"hosts": ["h1", "h2", "h3"]}, ONE_CUT_LINK, "no_spare L3 A3 C3"),
-        ({}, {"L2": DOWN, "C1": {"ready": False}}, "no_spare L1 C2"),
+        ({}, {"A1": {"blocked": ("L1", "L2")}}, "no_spare A2 A3, no_contact L1 L2"),
+        (
+            {},
+            {"A1": {"blocked": ("L1",)}},
+            "no_contact L1",
+        ),  # L2 can take over, so there is a spare
+        (
+            {"hosts": ["h1", "h2", "h3"]},
+            ONE_CUT_LINK,
+            "no_spare L3 A3 C3, no_contact L2 A1 A2 C1 C2",
+        ),
+        ({}, {"L2": DOWN, "C1": {"ready": False}}, "no_spare L1 C2, no_contact C1"),
         (
             {"hosts": ["h1", "h2", "h3"], "acceptors": 5},
             {"A3": DOWN},
@@ -171,6 +189,29 @@ def test_only_strict_fails_on_a_warning_that_lasts(show) -> None:
     assert (warning["kind"], warning["nodes"]) == ("log_filling", ["L1"])
     assert not result.stderr
     assert show(stalled).stderr == f"paxos-tui: warning: {warning['text']}\n"
+
+
+def proposed(instance: int) -> dict:
+    return {"position": ProtocolPosition(0, NUMBER, instance)}
+
+
+@pytest.mark.parametrize(
+    ("changes", "stalled"),
+    [
+        (lambda n: {"L2": {"applied": 195}}, ["L2"]),
+        (lambda n: {"L2": {"applied": 100 + n // 9}}, []),
+        (lambda n: {"L2": {"applied": 0, "fetching": TransferProgress("L1", 5, 99)}}, ["L2"]),
+        (lambda n: {"L2": {"applied": 0, "fetching": TransferProgress("L1", n, 99)}}, []),
+        (lambda n: {"L1": proposed(201)}, ["L1"]),
+        (lambda n: {"L1": proposed(200)}, []),
+        (lambda n: {"L1": proposed(300 + n) | {"applied": 200 + n // 9}}, []),
+    ],
+)
+def test_strict_fails_on_a_leader_that_has_work_and_does_not_move(show, changes, stalled) -> None:
+    result = show(changes, "--strict", "--json")
+    found = [(risk["kind"], *risk["nodes"]) for risk in json.loads(result.stdout)["warnings"]]
+    assert found == [("stalled", name) for name in stalled]
+    assert result.exit_code == bool(stalled)
 
 
 def test_what_an_older_version_cannot_tell_is_neither_a_warning_nor_a_fact(show) -> None:
