@@ -11,6 +11,8 @@ from paxos_engine.journal.past import Past
 from paxos_engine.node.inputs import FILL_GAPS
 from paxos_engine.node.node import CRASHES, Status
 from paxos_engine.roles.events import Violation
+from paxos_engine.roles.leader import PaxosLeader
+from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.assembly import Assembly
@@ -185,6 +187,12 @@ class Cluster:
     def kept(self, leader: str) -> int:
         """Return the number of uncompacted instances on `leader`."""
         return self._parts.histories.log(leader).kept
+
+    def is_primary(self, node: str) -> bool:
+        """Return whether `node` is up and believes that it leads. A replaced primary may, too."""
+        role = self._node(node).role
+        leads = isinstance(role, PaxosLeader) and role.state is LeaderState.PRIMARY
+        return leads and self.status(node) == "up"
 
     # --- failures ------------------------------------------------------------------------
 

@@ -13,11 +13,15 @@ if TYPE_CHECKING:
 
 
 def view_of_faults(cluster: Cluster) -> ClusterView:
-    """Return a view in which the present faults began at time 0. Any leader may be the primary."""
+    """Return a view in which the present faults began at time 0.
+
+    While the cluster has a primary, it may be any leader. Otherwise each needs an election.
+    """
     view = ClusterView()
     view.apply(ev.Entry(0, 0.0, "cluster", cluster.trace.header))
+    has_primary = any(map(cluster.is_primary, cluster.leaders))
     for leader in view.leaders:
-        leader.role_seen = False
+        leader.role_seen = not has_primary
     for seq, (node, event) in enumerate(_faults(cluster), start=1):
         view.apply(ev.Entry(seq, 0.0, node, event))
     return view

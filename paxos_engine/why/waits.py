@@ -9,6 +9,7 @@ from paxos_engine.roles.values import Command
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand
 from paxos_engine.trace.view.cluster import AnswerLine, ClusterView
 from paxos_engine.trace.view.incidents.causes import Mechanism
+from paxos_engine.trace.view.reachability import count_live_acceptors, primary_quorum
 from paxos_engine.why import wait_causes
 from paxos_engine.why.cause import Cause
 from paxos_engine.why.fault_causes import fault_cause
@@ -108,4 +109,8 @@ def why_waiting(cluster: Cluster) -> str:
     if is_full and wait.mechanism not in _BEFORE_ALL_OTHERS:
         return wait_causes.wait_for_snapshots(unavailable).in_short
     cause = fault_cause(wait)
-    return cause.in_short if cause else ""
+    if cause is None:
+        return ""
+    if cause.reason.kind == "few acceptors" and count_live_acceptors(view) >= primary_quorum(view):
+        return f"{cause.in_short} for an election"
+    return cause.in_short

@@ -200,3 +200,18 @@ def test_why_waiting_reports_a_missing_quorum_or_leader() -> None:
         for node in cluster.leaders:
             cluster.fail(node)
         assert why_waiting(cluster) == "no leader is up"
+
+
+@pytest.mark.parametrize("had_primary", [False, True])
+def test_why_waiting_reports_the_larger_quorum_of_an_election(had_primary) -> None:
+    with new_cluster(ClusterConfig(phase1=4, phase2=2)) as cluster:
+        if had_primary:
+            until(lambda: primaries(cluster))
+        cluster.fail("A1")
+        cluster.fail("A2")
+        if had_primary:
+            assert why_waiting(cluster) == ""
+            cluster.fail(primaries(cluster)[0])
+        cluster.submit("x")
+        cluster.runner.sleep(3)
+        assert why_waiting(cluster) == "3 of 5 acceptors up, 4 needed for an election"
