@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from rich.cells import cell_len
 
 from paxos_engine import ClusterView, words
+from paxos_engine.trace.view.gap_causes import GapCause
 from paxos_engine.trace.view.gap_ranges import PROPOSED, GapRange
 from paxos_engine.trace.view.gaplog import FILLED
 from paxos_tui.picture.headings import heading_room, pane_heading
@@ -28,6 +29,34 @@ LONG_CATCH_UP: Final = 10
 
 TAKEOVER_SECONDS: Final = 1.0
 """A no-op comes before the values that were found up to so much later, by the same takeover."""
+
+
+class CauseWords(NamedTuple):
+    """Why a leader missed instances: for a wide row, for a narrow one, and for a list's column."""
+
+    long: str
+    short: str
+    column: str
+
+
+_CAUSES: Final = {
+    GapCause.DOWN: CauseWords("it was down", "it was down", "was down"),
+    GapCause.LOST: CauseWords("messages were lost", "messages lost", "lost"),
+    GapCause.LATE: CauseWords("messages were still under way", "messages late", "late"),
+    GapCause.LOST | GapCause.LATE: CauseWords(
+        "messages were lost or still under way", "messages lost or late", "lost/late"
+    ),
+}
+_DOWN_AND_NETWORK: Final = CauseWords(
+    "it was down, or messages did not arrive", "partly while down", "several"
+)
+
+
+def cause_words(gap: GapRange) -> CauseWords | None:
+    """Return why a leader missed a gap; None if it has another reason, or the trace shows none."""
+    if not (gap.is_missed and gap.cause):
+        return None
+    return _CAUSES.get(gap.cause, _DOWN_AND_NETWORK)
 
 
 def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list[list[Part]]:
@@ -52,6 +81,12 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         note = f"{count}  {key} makes one".lstrip()
     if height > 1:
         return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
+    # One cause says more than a second catch-up, or than the note.
+    if (cause := cause_words(gaps[0])) and all(gap.is_missed for gap in gaps):
+        explained = [*_inline(gaps[:1]), Part(f": {cause.short}", "dim")]
+        for shown in (note, count, ""):
+            if width_of(explained) <= heading_room(TITLE, width, shown):
+                return [pane_heading(TITLE, width, shown, explained)]
     if width_of(_inline(gaps[:2])) > heading_room(TITLE, width, note):
         note = count
     return [pane_heading(TITLE, width, note, _fitting(gaps, heading_room(TITLE, width, note)))]
@@ -138,9 +173,9 @@ def _rows(gaps: Sequence[GapRange], width: int) -> list[list[Part]]:
             Part(f"{instances_text(gap):<{instances_width}}  ", "strong"),
             Part(Quoted(fit(action, longest)), _paint(gap)),
         ]
-        reason, response = _reason(gap)
-        if response and width_of(row) + 2 + len(full := f"{reason}, so {response}") <= width:
-            reason = full
+        wordings = _reason_wordings(gap)
+        room = width - width_of(row) - 2
+        reason = next((text for text in wordings if len(text) <= room), wordings[-1])
         rows.append(clipped([*row, Part(f"  {reason}", "dim")], width))
     return rows
 
@@ -177,6 +212,18 @@ def _range_action(gap: GapRange, *, is_short: bool) -> str:
     }.get(gap.outcome, "missed")
     some = f" {gap.count:,}" if gap.count < gap.length else ""
     return f"{gap.node} {verb}{some}"
+
+
+def _reason_wordings(gap: GapRange) -> list[str]:
+    """Return the ways to say why a gap arose and how it ended, the longest first."""
+    reason, response = _reason(gap)
+    shorter = []
+    if (cause := cause_words(gap)) and (gap.outcome == "open" or gap.outcome in FILLED):
+        missed = f"{gap.node} missed {'it' if gap.count == 1 else 'them'}"
+        reason = f"{missed}: {cause.long}"
+        shorter = [f"{missed}: {cause.short}", f"{gap.node}: {cause.short}"]
+    with_response = [f"{reason}, so {response}"] if response else []
+    return [*with_response, reason, *shorter]
 
 
 def _reason(gap: GapRange) -> tuple[str, str]:

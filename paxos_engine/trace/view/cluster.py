@@ -301,9 +301,20 @@ class ClusterView(HistoryView):
         node = self.nodes.get(entry.node)
         if node is not None:
             node.counters[event.name] += 1
+            if node.role == "leader" and isinstance(event, ev.Delayed | ev.Lost):
+                self._note_undelivered(node, event)
         self.messages.fate(event)
         if self.fault_rules.bandwidth and isinstance(event, ev.Delayed | ev.Lost):
             self.incidents.note_delay(entry, event, self)
+
+    def _note_undelivered(self, leader: NodeView, event: ev.Delayed | ev.Lost) -> None:
+        undelivered = self._gaps.undelivered[leader.name]
+        body = self.messages.body_of(event.message)
+        if isinstance(event, ev.Delayed):
+            undelivered.on_delayed(event.message, body)
+        else:
+            is_down = leader.status not in ("up", "paused") and leader.status_seen
+            undelivered.on_lost(event.message, body, is_down=is_down)
 
     def _delivered(self, entry: ev.Entry, event: ev.Delivered) -> None:
         body = self.messages.delivered(entry.seq, entry.t, event)
@@ -313,6 +324,8 @@ class ClusterView(HistoryView):
         node.counters["received"] += 1
         if node.role == "leader" and event.from_ in self.nodes:
             node.answered_at[event.from_] = entry.t
+            if undelivered := self._gaps.undelivered.get(node.name):
+                undelivered.on_delivered(event.message)
             if node.voters and type(body) is Accepted:
                 node.hear_votes(event.from_, body)
 
@@ -511,6 +524,7 @@ class ClusterView(HistoryView):
         node.answered_at.clear()
         self.messages.forget_latest(entry.node)
         self._gaps.close_all(entry.node, "forgotten in a crash")
+        self._gaps.undelivered.pop(entry.node, None)  # it may now lack what had arrived
         if event.kind == "wipe":
             self.matrix.forget_all(entry.node)
             node.lose_disk()
@@ -593,6 +607,7 @@ class ClusterView(HistoryView):
         # The skipped entries may include replies and deliveries, so `pending` and the backlogs are
         # stale. A command that is still pending reappears when it is retried.
         self.pending.clear()
+        self._gaps.undelivered.clear()
         self._holes.on_skipped(entry, event)
         self.skipped_at = entry.seq
         self.matrix.complete_from = NO_INSTANCE

@@ -9,6 +9,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paxos_engine.roles.values import ProposalNumber, Value
+from paxos_engine.trace.view.gap_causes import GapCause
 
 MAX_RANGES: Final = 1_000
 
@@ -29,6 +30,7 @@ class GapRange(Struct, frozen=True, gc=False):
         last: the highest instance.
         count: how many of the instances from `first` to `last` were gaps.
         value: what filled the gap, if it is only one.
+        cause: what had kept their messages from the leader.
     """
 
     t: float
@@ -41,6 +43,7 @@ class GapRange(Struct, frozen=True, gc=False):
     outcome: str
     value: Value | None = None
     found_number: ProposalNumber | None = None
+    cause: GapCause = GapCause.UNKNOWN
 
     @property
     def length(self) -> int:
@@ -67,6 +70,7 @@ class GapRange(Struct, frozen=True, gc=False):
             last=max(self.last, other.last),
             count=self.count + other.count,
             value=None,
+            cause=self.cause | other.cause,
         )
 
 

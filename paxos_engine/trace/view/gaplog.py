@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict, deque
+from collections import Counter, OrderedDict, defaultdict, deque
 from dataclasses import dataclass, replace
 from operator import attrgetter
 from typing import Final
@@ -10,6 +10,7 @@ from typing import Final
 from paxos_engine.roles.events import GapFilled, GapFound, Learned
 from paxos_engine.roles.values import ProposalNumber, Value
 from paxos_engine.trace.holes import Spans, above, at_most, count_instances, without
+from paxos_engine.trace.view.gap_causes import GapCause, Undelivered
 from paxos_engine.trace.view.gap_ranges import GapRange, GapRanges
 
 MAX_CLOSED_GAPS: Final = 256
@@ -30,6 +31,7 @@ class GapLine:
     outcome: str = "open"
     value: Value | None = None
     found_number: ProposalNumber | None = None
+    cause: GapCause = GapCause.UNKNOWN
 
 
 class GapLog:
@@ -51,6 +53,7 @@ class GapLog:
         self._unlisted_at: dict[str, float] = {}  # when each last asked for them
         self.outcomes: Counter[str] = Counter()  # of the filled gaps
         self._closed_ranges = GapRanges()
+        self.undelivered: defaultdict[str, Undelivered] = defaultdict(Undelivered)  # by leader
 
     def copy(self) -> GapLog:
         """Return an independent copy."""
@@ -65,6 +68,7 @@ class GapLog:
         clone._unlisted_at = self._unlisted_at.copy()
         clone.outcomes = self.outcomes.copy()
         clone._closed_ranges = self._closed_ranges.copy()
+        clone.undelivered.update({node: it.copy() for node, it in self.undelivered.items()})
         return clone
 
     def ranges(self) -> list[GapRange]:
@@ -83,6 +87,7 @@ class GapLog:
         self._take_unlisted(node, event.instance)
         if key not in self.open:
             line = GapLine(t, node, event.instance, event.reason)
+            line.cause = self._cause(node, event.instance, event.instance)
             self.open[key] = line
             self.lines.append(line)
         elif event.reason != "missed":  # the leader no longer waits for another
@@ -114,6 +119,7 @@ class GapLog:
         line = self.open.pop(key, None) or self._closed.pop(key, None)
         if line is None:
             line = GapLine(t, node, event.instance, event.reason)
+            line.cause = self._cause(node, event.instance, event.instance)
             self.lines.append(line)
         if line.outcome == event.outcome:
             return
@@ -163,7 +169,13 @@ class GapLog:
         t = self._unlisted_at[node]
         first, _ = holes[0]
         _, last = holes[-1]
-        return GapRange(t, t, node, first, last, count_instances(holes), "missed", outcome)
+        count = count_instances(holes)
+        cause = self._cause(node, first, last)
+        return GapRange(t, t, node, first, last, count, "missed", outcome, cause=cause)
+
+    def _cause(self, node: str, first: int, last: int) -> GapCause:
+        undelivered = self.undelivered.get(node)
+        return undelivered.cause(first, last) if undelivered else GapCause.UNKNOWN
 
     def _take_unlisted(self, node: str, instance: int) -> bool:
         """Remove an instance from the unlisted holes; return whether it was one."""
@@ -187,4 +199,5 @@ def _as_range(line: GapLine) -> GapRange:
         outcome=line.outcome,
         value=line.value,
         found_number=line.found_number,
+        cause=line.cause,
     )

@@ -8,7 +8,7 @@ from paxos_engine import ClusterView
 from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_tui.console.widgets.instances import value_text
 from paxos_tui.console.widgets.line_table import LineTable, column, remaining_width
-from paxos_tui.picture.gaps import instances_text, share_text
+from paxos_tui.picture.gaps import cause_words, instances_text, share_text
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import Quoted, fit
 
@@ -74,11 +74,12 @@ class GapPane(LineTable):
         """Return the row of one gap."""
         gap = self._gaps[-1 - number]
         paint = "gap" if gap.outcome == "open" else "dim" if gap.outcome == "no-op" else "chosen"
+        cause = cause_words(gap)
         parts = [
             column(f"{gap.t:8.3f}", 8, "dim"),
             column(gap.node, 3, "strong"),
             column(instances_text(gap), self._instances_width, "strong"),
-            column(gap.reason, 9),
+            column(cause.column if cause else gap.reason, 9),
         ]
         if gap.outcome == "open":
             parts.append(Part("◇ ", paint))
