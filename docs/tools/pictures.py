@@ -79,7 +79,7 @@ async def photograph_panes() -> None:
     steps = (
         tour.Step("", (tour.Answer("s", "set x 1"),), ("CHOSEN",)),
         tour.Step("", ("x", tour.Answer("s", "set y 2")), ("L1 leads",), seconds=2.0),
-        tour.Step("", (tour.Answer("s", "set z 3"), "@"), ("2 of 3 votes",), seconds=6.0),
+        tour.Step("", (tour.Answer("s", "set z 3"), "@"), ("2 of 5 votes",), seconds=6.0),
     )
     async with open_console(PANES_SIZE, tour.CONFIG) as console:
         for step in steps:

@@ -49,7 +49,7 @@ NOTATION: Final = {
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
     "#43…": "a stretch: all instances from #43 up to the next row of the instance table",
     "63%": "a node has this share of what is chosen in a stretch; with ?, a part was not seen",
-    "2 of 3 votes": "in a leader's pane: two votes have reached it, and it needs three",
+    "2 of 5 votes": "in a leader's pane: the votes of two of the five acceptors have reached it",
     "not synced": "in a node's pane: this record is not on disk yet, so a power cut would take it",
     "nack": "an acceptor's no to a prepare or an accept: it has promised a higher number",
     "no-op": "a value that does nothing, and fills a gap",
@@ -170,7 +170,10 @@ HEADINGS: Final[Mapping[str, Mapping[str, str]]] = {
         "time": "When the gap was found, in seconds since the cluster began.",
         "by": "The leader that found it.",
         "instance": "What was open, while later ones were known. A catch-up is one range.",
-        "why": "Whether the leader had missed it, or found it when it took over.",
+        "why": (
+            "Whether the leader found it when it took over, or had missed it: because it was down,"
+            " or because messages were lost or late."
+        ),
         "outcome": "What the instance holds now. ◇ it is still open.",
     },
     "disks": {

@@ -43,7 +43,7 @@ class Run(NamedTuple):
         number: of the votes or proposals; None if they differ, or are no longer known.
         votes: how many votes for each proposal have reached the leader; None if that is not known.
         lacking: of how many instances it has nothing, in a run that joins several.
-        unsynced: how many a power cut would take.
+        unsynced: how many votes a power cut would take. A chosen value is safe without a sync.
         is_stale: whether missing events may have replaced these votes.
     """
 
@@ -75,7 +75,6 @@ class Run(NamedTuple):
 def runs_of(view: ClusterView, node: NodeView) -> list[Run]:
     """Return the runs of a leader or an acceptor, from instance 1 to the last that it has."""
     runs = _leader_runs(view, node) if node.role == "leader" else _acceptor_runs(view, node)
-    runs = _with_unsynced(runs, sorted(view.matrix.unsynced_values(node.name)))
     runs = _join_equal(_with_unseen(view, node, runs))
     return runs[:-1] if runs and runs[-1].holding is Holding.NOTHING else runs
 
@@ -128,34 +127,26 @@ def _acceptor_runs(view: ClusterView, node: NodeView) -> list[Run]:
             Run(run.first, run.last, Holding.NOTHING) if run.first in node.forgotten else run
             for run in split(runs, _bounds(sorted(node.forgotten)))
         ]
-    return runs
+    return _with_unsynced(runs, sorted(view.matrix.unsynced_values(node.name)))
 
 
 def _leader_runs(view: ClusterView, node: NodeView) -> list[Run]:
     known = max(node.applied_up_to, node.chosen_up_to)
     if node.rolled_back_to is not None:
         known = node.rolled_back_to
-    # What has come with a snapshot has no cells, and is as durable as that snapshot.
-    durable = node.synced_applied if node.installed_mark > node.synced else known
-    runs = [Run(1, durable, Holding.CHOSEN)] if durable else []
-    stored = _stored_runs(view, node, durable + 1, Holding.CHOSEN, at_least_to=known)
-    for run in split(stored, [known + 1]):
-        if run.last <= known and (run.lacking or run.holding is not Holding.CHOSEN):
-            unsynced = run.lacking or run.size
-            runs.append(Run(run.first, run.last, Holding.CHOSEN, unsynced=unsynced))
-        elif run.holding is Holding.PROPOSED:
+    runs = [Run(1, known, Holding.CHOSEN)] if known else []
+    for run in _stored_runs(view, node, known + 1, Holding.CHOSEN):
+        if run.holding is Holding.PROPOSED:
             runs += _by_votes(node, run)
         else:
             runs.append(run)
     return runs
 
 
-def _stored_runs(
-    view: ClusterView, node: NodeView, first: int, usual: Holding, at_least_to: int = 0
-) -> list[Run]:
+def _stored_runs(view: ClusterView, node: NodeView, first: int, usual: Holding) -> list[Run]:
     """Return the runs from `first` on: the newest from the cells, and one that counts the rest."""
     start = max(first, view.matrix.oldest)
-    rest = max(view.matrix.highest, at_least_to)  # the instances up to this one are in no run yet
+    rest = view.matrix.highest  # the instances up to this one are in no run yet
     newest_first: list[Run] = []
     held = 0
     for low, high, (state, number) in view.matrix.spans(node.name, start):
@@ -213,8 +204,8 @@ def _with_unsynced(runs: list[Run], instances: Sequence[int]) -> list[Run]:
     marked = []
     for run in split(runs, _bounds(instances)):
         count = bisect_right(instances, run.last) - bisect_left(instances, run.first)
-        is_record = run.holding in (Holding.VOTED, Holding.CHOSEN)
-        marked.append(run._replace(unsynced=max(count, run.unsynced)) if is_record else run)
+        is_vote = run.holding is Holding.VOTED
+        marked.append(run._replace(unsynced=count) if is_vote else run)
     return marked
 
 

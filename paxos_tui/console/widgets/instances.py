@@ -427,9 +427,10 @@ class NodeTable(InstanceTable):
             return [name, Part(GONE, "dim")]
         node = self.view.nodes[self.node]
         cell = own_cell(self.view, node, self._runs, instance)
-        is_unsynced = instance in self.view.matrix.unsynced_values(self.node)
+        is_vote = node.role == "acceptor"
+        is_unsynced = is_vote and instance in self.view.matrix.unsynced_values(self.node)
         glyph, paint = cell_sign(cell.state, self.glyphs, is_leader=node.role == "leader")
-        if is_unsynced and node.role == "acceptor":
+        if is_unsynced:
             glyph = self.glyphs.unsynced
             paint = "fault"
         remark = "  not synced" if is_unsynced else ""

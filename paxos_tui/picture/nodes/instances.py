@@ -180,7 +180,7 @@ def _run_parts(
     what = _count(node, run) if value is None else Part(visible(words(value)))
     free = width - width_of(parts)
     needed = cell_len(what.text) if value is None else min(cell_len(what.text), MIN_VALUE_WIDTH)
-    remarks = _remarks(view, node, run, glyphs)
+    remarks = _remarks(view, run, glyphs)
     fitting = (remark for remark in remarks if needed + 2 + len(remark.text) <= free)
     remark = next(fitting, remarks[-1] if remarks else None)
     if remark is None:
@@ -208,16 +208,13 @@ def _count(node: NodeView, run: Run) -> Part:
     return Part("open" if run.size == 1 else f"{run.size:,} open", "gap")
 
 
-def _remarks(view: ClusterView, node: NodeView, run: Run, glyphs: Glyphs) -> list[Part]:
+def _remarks(view: ClusterView, run: Run, glyphs: Glyphs) -> list[Part]:
     """Return the ways to say what else matters about a run, the longest first."""
     if run.unsynced:
-        # Nothing waits for the record of a chosen value, and under a load there always is one.
-        paint = "fault" if node.role == "acceptor" else "dim"
         count = "" if run.unsynced == run.size else f"{run.unsynced:,} "
-        return [Part(f"{count}not synced", paint), Part(f"{count}{glyphs.unsynced}", paint)]
+        return [Part(f"{count}not synced", "fault"), Part(f"{count}{glyphs.unsynced}", "fault")]
     if run.votes is not None and view.header is not None:
-        _, needed = view.header.quorum
-        votes = f"{run.votes} of {needed}"
+        votes = f"{run.votes} of {len(view.header.acceptors)}"  # as the message log counts them
         return [Part(f"{votes} votes", "accepted"), Part(votes, "accepted")]
     if run.is_stale and run.holding is not Holding.UNSEEN:
         return [Part("seen" if run.size > 1 else "last seen", "dim")]

@@ -180,7 +180,8 @@ class PanePainter:
             if heard:
                 parts = [Part(f" hears {' '.join(heard)}")]
             elif not node.is_primary:
-                parts = [Part(" hears nobody", "fault")]
+                ways = (" hears no primary", " no heartbeat")
+                parts = [Part(text, "fault") for text in ways if len(text) <= width][:1]
         if width_of(parts) > width:
             parts = []
         beats = min(MAX_BEATS, width - width_of(parts) - 1)

@@ -47,7 +47,7 @@ def test_votes_are_told_apart_by_number_and_end_with_the_last(story):
     assert runs(story, "L1") == []
 
 
-def test_only_the_records_since_the_last_sync_are_not_synced(story):
+def test_only_the_votes_since_the_last_sync_are_not_synced(story):
     story.vote("A1", 1, 2, 5)
     story.vote("A1", 3, 4, is_synced=False)
     story.learn("L1", 1)
@@ -57,7 +57,7 @@ def test_only_the_records_since_the_last_sync_are_not_synced(story):
         Run(3, 4, VOTED, FIRST, unsynced=2),
         Run(5, 5, VOTED, FIRST),
     ]
-    assert runs(story, "L1") == [Run(1, 1, CHOSEN), Run(2, 3, CHOSEN, unsynced=2)]
+    assert runs(story, "L1") == [Run(1, 3, CHOSEN)], "a chosen value needs no sync"
 
 
 def test_compaction_takes_votes_whether_or_not_they_were_synced(story):
@@ -116,24 +116,20 @@ def test_a_proposal_counts_only_while_its_leader_leads_under_that_number(story):
     assert states(story, "L2", 3) == ["gap", "proposed", "empty"]
 
 
-def test_what_came_with_a_snapshot_is_as_durable_as_the_snapshot(story):
+def test_what_came_with_a_snapshot_is_known_to_be_chosen(story):
     story.learn("L1", 1)
     story.emit("L1", ev.Applied(1, value_of(1), "", ""))
     story.learn("L1", 3, 8)
     story.emit("L1", ev.SnapshotMade("installed", 5, "", 0, mark=story.seq))
-    before = [Run(1, 1, CHOSEN), Run(2, 2, CHOSEN, unsynced=1), Run(3, 3, CHOSEN)]
-    later = [Run(6, 7, NOTHING), Run(8, 8, CHOSEN)]
-    assert runs(story, "L1") == [*before, Run(4, 5, CHOSEN, unsynced=2), *later]
-    story.emit("L1", ev.Synced(story.view.nodes["L1"].written, 1, 0))
-    assert runs(story, "L1") == [Run(1, 5, CHOSEN), *later]
+    assert runs(story, "L1") == [Run(1, 5, CHOSEN), Run(6, 7, NOTHING), Run(8, 8, CHOSEN)]
 
 
 def test_a_power_cut_takes_a_snapshot_that_was_not_synced(story):
     story.emit("L1", ev.SnapshotMade("installed", 5, "", 0, mark=1))
     story.learn("L1", 6, is_synced=False)
     story.emit("L2", ev.SnapshotMade("installed", 9, "", 0, mark=1))
-    assert runs(story, "L1") == [Run(1, 6, CHOSEN, unsynced=6)]
-    assert runs(story, "L2") == [Run(1, 9, CHOSEN, unsynced=9)]
+    assert runs(story, "L1") == [Run(1, 6, CHOSEN)]
+    assert runs(story, "L2") == [Run(1, 9, CHOSEN)]
     story.emit("L1", ev.Crashed("power cut", ""))
     assert runs(story, "L1") == []
 
@@ -195,7 +191,7 @@ def test_a_snapshot_brings_what_a_count_lacks(story, monkeypatch):
     monkeypatch.setattr(holdings, "MAX_RUNS", 1)
     story.learn("L1", 1, 5)
     story.emit("L1", ev.SnapshotMade("installed", 5, "", 0, mark=story.seq))
-    assert runs(story, "L1") == [Run(1, 4, CHOSEN, unsynced=3), Run(5, 5, CHOSEN)]
+    assert runs(story, "L1") == [Run(1, 5, CHOSEN)]
 
 
 def test_votes_in_evicted_instances_are_counted_even_if_they_have_lost():

@@ -62,8 +62,7 @@ def spans(text, rows, contested=()):
         ("L1", Run(1, 2, CHOSEN), "#1…2 ■ 2 chosen"),
         ("L1", Run(4, 4, CHOSEN), "#4 ■ chosen"),
         ("L1", Run(1, 9, CHOSEN, lacking=2), "#1…9 ■ 7 chosen 2 open"),
-        ("L1", Run(1, 9, CHOSEN, unsynced=9), "#1…9 ■ 9 chosen not synced"),
-        ("L1", Run(3, 4, PROPOSED, FIRST, votes=0), "#3…4 ◌ 2 proposed 0 of 3 votes"),
+        ("L1", Run(3, 4, PROPOSED, FIRST, votes=0), "#3…4 ◌ 2 proposed 0 of 4 votes"),
         ("L1", Run(3, 6, PROPOSED, FIRST, lacking=1), "#3…6 ◌ 3 proposed"),
         ("L1", Run(64, 64, NOTHING), "#64 ◇ open"),
         ("L1", Run(4, 6, NOTHING), "#4…6 ◇ 3 open"),
@@ -125,9 +124,9 @@ def test_a_narrow_line_cuts_its_value_and_keeps_its_remark(story):
 def test_a_narrow_line_gives_up_words_before_it_cuts_a_count(story):
     run = Run(1, 120, PROPOSED, FIRST, votes=2)
     ways = [
-        "#1…120 ◌ 120 proposed 2 of 3 votes",
-        "#1…120 ◌ 120 proposed 2 of 3",
-        "#1…120 ◌ 120 2 of 3",
+        "#1…120 ◌ 120 proposed 2 of 4 votes",
+        "#1…120 ◌ 120 proposed 2 of 4",
+        "#1…120 ◌ 120 2 of 4",
     ]
     seen = [drawn(story, "L1", [run], width)[0] for width in range(45, 23, -1)]
     assert list(dict.fromkeys(seen)) == ways
@@ -206,12 +205,12 @@ def test_an_acceptor_with_few_lines_counts_its_oldest_votes(story, runs, rows, t
     [
         ("cc . c", 2, ["#1…4 ■ 3 chosen 1 open"]),
         ("c . c .. cc", 3, ["#1…3 ■ 2 chosen 1 open", "#4…5 ◇ 2 open", "#6…7 ■ 2 chosen"]),
-        ("cc . pp", 2, ["#1…3 ■ 2 chosen 1 open", "#4…5 ◌ 2 proposed 1 of 3 votes"]),
+        ("cc . pp", 2, ["#1…3 ■ 2 chosen 1 open", "#4…5 ◌ 2 proposed 1 of 4 votes"]),
         ("c . c . c", 2, ["#1…5 ■ 3 chosen 2 open"]),
         (". c . c", 2, ["#1 ◇ open", "#2…4 ■ 2 chosen 1 open"]),
         ("cc ppp", 1, ["#1…5 ■ 2 chosen 3 open"]),
         ("c pp cc", 2, ["#1…3 ■ 1 chosen 2 open", "#4…5 ■ 2 chosen"]),
-        ("p . pp", 2, ["#1…2 ◌ 1 proposed", "#3…4 ◌ 2 proposed 1 of 3 votes"]),
+        ("p . pp", 2, ["#1…2 ◌ 1 proposed", "#3…4 ◌ 2 proposed 1 of 4 votes"]),
     ],
 )
 def test_a_leader_with_few_lines_never_hides_that_instances_are_open(story, runs, rows, texts):

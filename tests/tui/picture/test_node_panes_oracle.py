@@ -82,7 +82,7 @@ def check_title(title, real, seen):
     number = re.search(r"\d+\.L\d+", title)
     if real.is_leader:
         state = real.role.state.name
-        assert ("primary" in title or "no quorum" in title) == (state == "PRIMARY")
+        assert bool(re.search("(?<!hears no )primary|no quorum", title)) == (state == "PRIMARY")
         assert (number and number[0]) == (None if state == "FOLLOWING" else str(real.role.number))
         return
     promised = real.role.highest
@@ -98,7 +98,9 @@ def check_records(line, instances, real, seen):
     remark = line["remark"] or ""
     counted = re.fullmatch(r"(\d+) (votes?|chosen)", line["what"])
     assert len(held) == (int(counted[1]) if counted else 1)
-    if "not synced" in remark:
+    if real.is_leader:
+        assert "not synced" not in remark, "a chosen value is safe on the acceptors"
+    elif "not synced" in remark:
         assert unsynced == int(remark.removesuffix("not synced") or len(instances))
     else:
         assert not unsynced

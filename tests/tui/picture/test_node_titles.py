@@ -117,11 +117,11 @@ def test_a_node_hears_the_leaders_whose_heartbeats_have_reached_it_lately(story)
     story.beat("L1", "A1", number=SECOND)
     assert title(story, "A1") == "A1 no promise hears L1 L2"
     assert title(story, "A2") == "A2 no promise hears L2"
-    assert title(story, "A3") == "A3 no promise hears nobody"
+    assert title(story, "A3") == "A3 no promise hears no primary"
     assert title(story, "L1") == "L1★ primary 2.L1 hears L2"
     assert title(story, "L2") == "L2★ primary 1.L2"
     story.now = 5.0
-    assert title(story, "A1") == "A1 no promise hears nobody"
+    assert title(story, "A1") == "A1 no promise hears no primary"
 
 
 def test_a_node_is_not_said_to_hear_nobody_if_its_heartbeats_may_be_among_the_missed_events(story):
