@@ -53,6 +53,7 @@ class DisplayHandler(Handler):
         row = self.timeline.log.selected_line()
         if isinstance(row, Row) and row.is_round:
             self.timeline.log.toggle_messages(row.seq)
+            main.reveal_ladder()
             main.redraw()
         else:
             self.dialogs.warn("This row has no messages to expand.")
@@ -64,6 +65,7 @@ class DisplayHandler(Handler):
     def clear(self) -> None:
         """Hide all rows up to the cursor."""
         self.timeline.log.clear()
+        self.main.reveal_ladder()
         self.main.redraw()
 
     def zoom(self) -> None:

@@ -142,7 +142,7 @@ class NetworkHandler(ClusterHandler):
             return  # the user has gone on to a scenario or the lab
         home = self.viewer.home
         self.main.close_explanation()
-        self.main.activate("ladder")
+        self.main.show_overview()
         self._seek.event(seq)
 
         def describe() -> str:

@@ -314,6 +314,17 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._set_zoomed(is_zoomed=not is_leaving)
         self.activate("ladder" if is_leaving else "nodes")
 
+    def show_overview(self) -> None:
+        """Return to the usual layout, in which no pane is maximised and the ladder is active."""
+        self._set_zoomed(is_zoomed=False)
+        self.activate("ladder")
+
+    def reveal_ladder(self) -> None:
+        """Return to the usual layout if another pane hides the ladder."""
+        is_covered = self.active != "instances" and not self.side.is_wide
+        if self.active != "ladder" and (self.zoomed or is_covered):
+            self.show_overview()
+
     def _set_zoomed(self, *, is_zoomed: bool) -> None:
         self.zoomed = is_zoomed
         self.ladder.is_zoomed = is_zoomed
@@ -417,8 +428,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Open the filter field; the rows are filtered as the user types."""
         field = self.query_one("#filter", Input)
         self._set_explaining(is_open=False)  # or escape would close it, and leave the field open
+        if self.table() is not self.side.messages:  # the only other pane that it filters
+            self.reveal_ladder()
         field.display = True
-        self.set_focus(field)
+        field.focus()  # like the ladder's focus, this is deferred, and so comes after it
 
     @on(Input.Changed, "#filter")
     def _filter_changed(self, event: Input.Changed) -> None:

@@ -48,7 +48,7 @@ async def test_the_first_screen_names_the_key_and_a_split_shows_why_only_one_sid
         await asyncio.sleep(1)
         assert titles(console) == NODES
         assert re.search(r"#3 +■ set y 2", pane(console, "L1"))
-        assert re.search(r"#3 +◌ set y 2  2 of 3 votes", pane(console, "L2"))
+        assert re.search(r"#3 +◌ set y 2  2 of 5 votes", pane(console, "L2"))
         assert "hears A1 A2, but needs 3" in pane(console, "L2")
         assert "→ accept #3 again to L1 A3 A4 A5" in pane(console, "L2")
         assert re.search("promised 1.L2 .* hears L2", pane(console, "A1"))
@@ -185,3 +185,21 @@ async def test_an_acceptor_that_forgets_its_votes_by_a_wrong_rule_shows_none():
         await console.type(f"event {restart.seq}")
         await console.settle()
         assert "no votes" in pane(console, restart.node)
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("key", ["at", "z"])
+async def test_a_gap_is_shown_with_its_panes_whatever_filled_the_screen(key):
+    async with open_console((80, 24)) as console:
+        await console.press(key, "G")
+        await console.wait_for_status("is open")
+        assert "gap filling" in painted(console)
+        assert "instance table" in painted(console)
+
+
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize("keys", ["@", "@z", "\tz"])
+async def test_the_filter_brings_back_the_log_that_it_applies_to(keys):
+    async with open_trace("two_primaries", (80, 24)) as console:
+        await console.send(f"{keys}/prepare\r")
+        assert "only rows with: prepare" in painted(console)
