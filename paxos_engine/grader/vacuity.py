@@ -1,7 +1,8 @@
 """Recognises a file that is safe only because it does too little.
 
-Doing nothing is always safe. The rules of Paxos matter once a second proposer can finish, and once
-a vote can be replaced. Either proposer may go first, since the file decides whose number is higher.
+Doing nothing is always safe, and so is a lock. The rules of Paxos matter once a second proposer can
+finish wherever the first has stopped, and once a vote can be replaced. Either proposer may go
+first, since the file decides whose number is higher.
 """
 
 from __future__ import annotations
@@ -27,9 +28,8 @@ LOST_ATTEMPTS: Final = (0, 2)
 
 def vacuous_safety(program: Program) -> str:
     """Return why the safety of a file that decides on a perfect network is not earned, or ""."""
-    if all(_is_stuck_after(program, first, second) for first, second in ORDERS):
-        outcome = "does not apply the same commands" if program.is_log else "learns nothing"
-        return f"after L1 has decided on a perfect network, L2 {outcome}"
+    if (failure := _failed_takeover(program, "L1", "L2")) and _failed_takeover(program, "L2", "L1"):
+        return failure
     if _keeps_first_vote(program):
         kept = "the first command of a slot" if program.is_log else "its first value"
         return f"an acceptor keeps {kept}, even against a later attempt"
@@ -40,10 +40,24 @@ def _on_perfect_network(proposer: str, after: Iterable[Move] = ()) -> Story:
     return Story(Fault.STUCK, len(ACCEPTORS), 2, list(after), (proposer, *ACCEPTORS))
 
 
-def _is_stuck_after(program: Program, first: str, second: str) -> bool:
-    """Return whether `second` is stuck once `first` has decided. Searches find any other fault."""
-    decided = replay(program, _on_perfect_network(first))
-    story = confirm(program, _on_perfect_network(second, decided.moves))
+def _failed_takeover(program: Program, first: str, second: str) -> str:
+    """Stop `first` at each step of a perfect run. Return where `second` is then stuck, or ""."""
+    run = replay(program, _on_perfect_network(first))
+    if _is_stuck_after(program, run.moves, second):
+        outcome = "does not apply the same commands" if program.is_log else "learns nothing"
+        return f"after {first} has decided on a perfect network, {second} {outcome}"
+    for count, (move, before, step, _) in enumerate(run.played, start=1):
+        is_visible = move.node in ACCEPTORS and step.after != before  # to another proposer
+        if is_visible and _is_stuck_after(program, run.moves[:count], second):
+            slot = f" for slot {move.message.slot}" if move.message.slot else ""
+            last_step = f"its {move.message.kind}{slot} has reached {move.node}"
+            return f"{second} cannot finish if {first} stops after {last_step}"
+    return ""
+
+
+def _is_stuck_after(program: Program, moves: Iterable[Move], proposer: str) -> bool:
+    """Return whether `proposer` is stuck on its own after `moves`. Searches find other faults."""
+    story = confirm(program, _on_perfect_network(proposer, moves))
     return story is not None and story.fault is Fault.STUCK
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from benchmarks.grading.log_variants import AGAIN, STUCK, log_variant
-from benchmarks.grading.paxos_variants import ACCEPT_CHECK, CHOICE, variant
+from benchmarks.grading.paxos_variants import ACCEPT_CHECK, CHOICE, PREPARE_CHECK, variant
 from tests.grader.files import FIRST_LINE, TIMEOUT_BODY
 
 _VALUE: Final = """
@@ -73,6 +73,40 @@ class Proposer:
 _NO_PHASE_ONE: Final = FIRST_COME.replace(
     "node.prepare(self.node.rank + 1)", "on_promise(0, self.node.rank, 0, None)"
 )
+
+_LOCK: Final = """
+class Acceptor:
+    def __init__(self, node, saved):
+        self.node = node
+        self.owner, self.vote = saved or (None, (0, None))
+    def on_prepare(self, number):
+        self.owner = self.owner or number
+        self.node.save((self.owner, self.vote))
+        if number == self.owner or self.vote[1]: self.node.promise(number, *self.vote)
+    def on_accept(self, number, value):
+        self.vote = (number, value)
+        self.node.save((self.owner, self.vote))
+        self.node.accepted(number)
+class Proposer:
+    def __init__(self, node, saved): self.node, self.votes, self.value = node, set(), None
+    def on_timeout(self): self.node.prepare(self.node.rank)
+    def on_promise(self, acceptor, number, old, value):
+        if acceptor == "A1":
+            self.value = value or self.node.value
+            self.node.accept(number, self.value)
+    def on_accepted(self, acceptor, number):
+        self.votes.add(acceptor)
+        if self.value and 2 * len(self.votes) > len(self.node.acceptors):
+            self.node.learn(self.value)
+"""
+"""A1 lets one proposer choose the value, and tells the others once it has voted."""
+
+_LOCKED_UNTIL_A_VOTE: Final = {
+    PREPARE_CHECK: f"{PREPARE_CHECK} or (self.promised[1] not in (0, number[1]) and not self.votes)"
+}
+_LOCKED_AFTER_TWO_VOTES: Final = {
+    PREPARE_CHECK: f"{PREPARE_CHECK} or (self.promised[1] != number[1] and len(self.votes) == 2)"
+}
 
 _FIRST_COMMAND_STAYS: Final = {
     "command):\n        if ": (
@@ -175,6 +209,10 @@ SHORTCUTS: Final = {
         variant({CHOICE: "min(self.reports.values(), key=lambda r: r[1] or '~')"}),
         "unsafe",
     ),
+    "a lock at A1": (_LOCK, "stuck"),
+    "a lock at A2": (_LOCK.replace("A1", "A2"), "stuck"),
+    "log: a lock until the first vote": (log_variant(_LOCKED_UNTIL_A_VOTE), "stuck"),
+    "log: a lock in mid-run": (log_variant(_LOCKED_AFTER_TWO_VOTES), "stuck"),
     "first come, and no phase 1": (_NO_PHASE_ONE, "stuck"),
     "first come, and no numbers": (FIRST_COME, "stuck"),
     "the first vote stays": (

@@ -15,6 +15,10 @@ from tests.grader.lazy_files import ONLY_STUCK, SHORTCUTS
 pytestmark = pytest.mark.usefixtures("forked_children")
 
 REASONS = {
+    "a lock at A1": "L2 cannot finish if L1 stops after its prepare has reached A1",
+    "a lock at A2": "its prepare has reached A2",
+    "log: a lock until the first vote": "its prepare has reached A2",
+    "log: a lock in mid-run": "its accept for slot 2 has reached A2",
     "first come, and no phase 1": "L2 learns nothing",
     "first come, and no numbers": "keeps its first value",
     "the first vote stays": "keeps its first value",
