@@ -277,6 +277,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
     def _on_switch(self) -> None:
         self.main.close_explanation()
         self.dialogs.clear_status()
+        self.main.reveal_ladder()
         self.main.activate("ladder")
 
     # --- keys ----------------------------------------------------------------------------
@@ -337,16 +338,20 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         action = self._added_keys.action_for(event, is_typing=is_typing)
         if action is None and not is_typing and is_non_latin_letter(event):
             self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")
-        elif action is None and not is_typing and self._lacks_shift(event.key):
-            self.dialogs.warn(f"Ignored {event.key}: for {event.key.upper()}, hold Shift.")
         elif action is None or action.keys:
-            await super().on_event(event if action is None else key_event(action))
+            event = event if action is None else key_event(action)
+            if is_typing or not self._lesson_takes(event, is_added=action is not None):
+                await super().on_event(event)
         else:
             await self.run_action(action.call)
 
-    def _lacks_shift(self, key: str) -> bool:
-        is_lesson = self.screen is self.main and as_lesson(self.timeline) is not None
-        return is_lesson and self.handlers.course.lacks_shift(key)
+    def _lesson_takes(self, event: events.Key, *, is_added: bool) -> bool:
+        """Show a key to the lesson, if there is one, and return whether that has used it up."""
+        if self.screen is not self.main or self.main.is_too_small or not as_lesson(self.timeline):
+            return False
+        key = event.character if event.is_printable and event.character else event.key
+        self.handlers.course.start_task_for(key)
+        return not is_added and self.handlers.course.takes_key(key)
 
     def action_do(self, name: str, *args: int | str) -> None:
         """Call the handler method `name`, or show why the action is unavailable."""

@@ -9,7 +9,7 @@ from paxos_engine.lab import Lab
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Aside
 from paxos_tui.course.pages import Paragraph
-from paxos_tui.course.slips import is_needless
+from paxos_tui.course.wrong_keys import is_needless
 
 MAX_MOVES_WITHOUT_PROGRESS: Final = 20
 """After so many moves that meet no further part of the goal, a restart is offered."""

@@ -19,7 +19,7 @@ class Entry(NamedTuple):
 PAGE_KEYS: Final = (
     Entry("enter", "Go to the next page"),
     Entry("backspace", "Go to the previous page"),
-    Entry("1 to 9", "Answer a question"),
+    Entry("1 to 9", "Answer a question; y and n answer Yes and No"),
     Entry("J", "Jump to the next lesson"),
     Entry("U", "List all lessons"),
     Entry("q", "Quit; your progress is kept"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import re
 from collections.abc import Iterator
 from enum import Enum, auto
 from functools import cached_property
@@ -26,7 +27,7 @@ from paxos_tui.course.pages import (
     success,
 )
 from paxos_tui.course.progress import CourseProgress
-from paxos_tui.course.slips import unshifted_keys
+from paxos_tui.course.wrong_keys import own_keys, starting_keys, unshifted_keys
 from paxos_tui.prose import readable
 from paxos_tui.timeline.lab import LabTimeline
 
@@ -121,6 +122,10 @@ class LessonSession:
         self._comparison: Comparison | None = None
         self._solution = tuple(move for _, move in lesson.puzzle.solution)
         self._unshifted_keys = unshifted_keys(lesson)
+        self.own_keys = own_keys(lesson)
+        self.starting_keys = starting_keys(
+            lesson, course.hidden_at(lesson, len(lesson.scenario.steps))
+        )
         self._attempt = LessonTimeline(lesson.lab(), self)
         self._advisor = TaskAdvisor(lesson, self._attempt.lab)
         self.timeline = self._attempt
@@ -137,6 +142,16 @@ class LessonSession:
             return []
         choices = page.prediction.choices
         return random.Random(" ".join(choices)).sample(choices, len(choices))
+
+    def answers_beginning(self, word: str) -> list[int]:
+        """Return the numbers of the choices that are `word`, alone or before a punctuation mark."""
+        pattern = re.compile(rf"{word}(?![\s-]?\w)", re.IGNORECASE)  # not "No-op" or "No leader"
+        return [number for number, text in enumerate(self.choices, 1) if pattern.match(text)]
+
+    @property
+    def is_before_task(self) -> bool:
+        """Whether the last page of the introduction is shown."""
+        return self.stage is Stage.INTRODUCTION and self._page == len(self._pages) - 1
 
     @property
     def next_lesson(self) -> Lesson | None:
@@ -161,7 +176,7 @@ class LessonSession:
     @property
     def ignored_keys(self) -> frozenset[str]:
         """The letters that do nothing now, since the student surely means their capitals."""
-        return self._unshifted_keys if self.can_move else frozenset()
+        return self._unshifted_keys if self.can_move or self.is_before_task else frozenset()
 
     @property
     def further_scenarios(self) -> tuple[str, ...]:
@@ -346,7 +361,7 @@ class LessonSession:
             yield Paragraph(label + choice, paint, number, number > 1, indent=len(label))
         if page.asks:
             yield Paragraph(f"Answer with 1 to {len(self.choices)}.", "dim")
-        elif self._page == len(self._pages) - 1:
+        elif self.is_before_task:
             yield from self._rule()
 
     def _advice(self) -> Iterator[Paragraph]:

@@ -8,7 +8,9 @@ from typing import Final
 from paxos_engine.lab import LabError
 from paxos_engine.lessons.catalog import Course, read_course
 from paxos_engine.lessons.lesson import Lesson
+from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers.base import Handler, Ui
+from paxos_tui.console.lab_actions import LAB_ACTIONS
 from paxos_tui.console.screens.lessons import LessonsScreen
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.course.detect import as_lesson
@@ -18,6 +20,21 @@ from paxos_tui.text import sentence, visible
 
 READ_ONLY_ACTIONS: Final = ("lab.line", "lab.enter", "lab.expand", "branch.save")
 """The lab's actions that also work while the student reads."""
+
+ANSWER_KEYS: Final = {"y": "Yes", "n": "No"}
+
+_WRITING_KEYS: Final = {
+    Stage.INTRODUCTION: frozenset("tyPYS"),
+    Stage.TASK: frozenset("tyP"),
+    Stage.SOLVED: frozenset("tyP"),
+    Stage.REPLAY: frozenset("tyPY"),
+    Stage.CONCLUSION: frozenset("tyPY"),
+}
+"""The letters that are ignored, because they write a file or a setting.
+
+Y and S ask first, but the Enter that should turn a page would confirm them. S works once the
+student can have moves to save.
+"""
 
 
 class CourseHandler(Handler):
@@ -65,15 +82,46 @@ class CourseHandler(Handler):
         self._remind(session)
         return True
 
-    def lacks_shift(self, key: str) -> bool:
-        """Return whether a letter is ignored in the task. In a list, k still moves the cursor."""
-        is_cursor_key = key == "k" and not self.main.is_ladder_active
-        return self.session is not None and key in self.session.ignored_keys and not is_cursor_key
+    def takes_key(self, key: str) -> bool:
+        """Handle a key that answers Yes or No, or is a wrong key; return whether it was one."""
+        session = self.session
+        if session is None or (key == "k" and not self.main.is_ladder_active):
+            return False  # in a list, k still moves the cursor
+        if key.lower() in ANSWER_KEYS and any(map(session.answers_beginning, ANSWER_KEYS.values())):
+            self._answer_with(session, ANSWER_KEYS[key.lower()])
+        elif key in session.ignored_keys:
+            self.dialogs.warn(f"Ignored {key}: for {key.upper()}, hold Shift.")
+        elif key in _WRITING_KEYS[session.stage] and key not in session.own_keys:
+            title = next(it.title for it in (*LAB_ACTIONS, *ACTIONS) if it.keys == key)
+            self.dialogs.warn(f'Ignored {key} in a lesson. For "{title}", press : and type that.')
+        else:
+            return False
+        return True
+
+    def start_task_for(self, key: str) -> None:
+        """Start the task, if `key` is one of its keys and the page before it is being read."""
+        session = self.session
+        if session is None or not session.is_before_task or key not in session.starting_keys:
+            return
+        if self.main.is_ladder_active and self.timeline.follows:
+            session.proceed()
+            self._show(session)
+
+    def _answer_with(self, session: LessonSession, word: str) -> None:
+        numbers = session.answers_beginning(word)
+        if len(numbers) == 1:
+            self.answer(numbers[0])
+        elif numbers:
+            self.dialogs.show_status(f'Which "{word}"? Press {" or ".join(map(str, numbers))}.')
+        else:
+            self._remind(session)
 
     def _remind(self, session: LessonSession) -> None:
         text = "Press Enter to continue." if self.timeline.follows else "Press End to return."
         if session.choices:
             text = f"Answer with a number from 1 to {len(session.choices)}."
+        elif session.stage is Stage.INTRODUCTION:
+            text = f"The task has not begun yet. {text}"
         self.dialogs.show_status(text)
 
     # --- choosing a lesson ---------------------------------------------------------------

@@ -1,9 +1,9 @@
-"""Recognises slips of the finger in a task: a letter without its Shift, and a needless move."""
+"""Tells the keys of a task from wrong keys, and its moves from needless ones."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Final, NamedTuple
 
 from paxos_engine.lab.moves import actions_of, parse_line
@@ -16,10 +16,16 @@ from paxos_engine.scenarios.actions import (
     PassTime,
     SlowDisks,
 )
-from paxos_tui.course.guide import TASK_KEYS
+from paxos_engine.scenarios.model import Feature
+from paxos_tui.course.guide import TASK_KEYS, introduced
 
 _SHIFTED: Final = frozenset(entry.name.lower() for entry in TASK_KEYS if entry.name.isupper())
 _TAUGHT: Final = frozenset(entry.name for entry in TASK_KEYS)
+
+_PAGE_KEYS: Final = frozenset({"enter", "backspace", "tab", "up"})
+"""Keys of a task that have their own use on a page."""
+
+_NAMED_KEY: Final = re.compile(r"\b[Pp]ress (\w)\b|\b(?![Aa] )(\w) key\b")
 
 
 class MoveKind(NamedTuple):
@@ -35,18 +41,27 @@ class MoveKind(NamedTuple):
 
 def unshifted_keys(lesson: Lesson) -> frozenset[str]:
     """Return the letters that the course teaches only as capitals, unless the lesson needs them."""
+    return _SHIFTED - _TAUGHT - own_keys(lesson)
+
+
+def own_keys(lesson: Lesson) -> frozenset[str]:
+    """Return the keys that a lesson's text names, and the untaught ones that its solution needs."""
     kinds = _solution_kinds(lesson)
     is_needed = {
         "v": any(kind.fault == "pause" for kind in kinds),
         "d": MoveKind(SlowDisks) in kinds,
         "h": MoveKind(Heal) in kinds,
     }
-    text = " ".join(_texts(lesson))
-    return frozenset(
-        key
-        for key in _SHIFTED - _TAUGHT
-        if not (is_needed.get(key) or re.search(rf"\b([Pp]ress {key}|{key} key)\b", text))
-    )
+    named = {found[1] or found[2] for found in _NAMED_KEY.finditer(" ".join(_texts(lesson)))}
+    return frozenset(key for key in is_needed if is_needed[key]) | named
+
+
+def starting_keys(lesson: Lesson, hidden: Collection[Feature]) -> frozenset[str]:
+    """Return the keys that start a task from the page before it, given what the task hides."""
+    keys = {entry.name for entry in introduced(TASK_KEYS, hidden)}
+    if "arrows" in keys:
+        keys |= {"up", "down", "left", "right"}
+    return (own_keys(lesson) | keys) - _PAGE_KEYS
 
 
 def is_needless(lesson: Lesson, move: str) -> bool:

@@ -11,7 +11,7 @@ import pytest
 from paxos_engine.lab import LabError
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.console.settings import Settings
-from paxos_tui.course.slips import is_needless
+from paxos_tui.course.wrong_keys import is_needless
 from tests.tui.driving import painted
 from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, at_task
