@@ -254,7 +254,7 @@ async def test_a_failover_its_lab_and_a_search_that_is_cancelled(site, tmp_path,
         await see(page, "load 0.5/s")
         await press(page, "p")
         await see(page, rf"(?!{first})L\d is primary")
-        await see(page, r"[1-9]\d* answers/s")
+        await see(page, r"[1-9]\d* answers?/s")
         await press(page, "r w O")
         await see(page, "time stands still")
         await press(page, "S")
@@ -616,6 +616,12 @@ async def test_the_guide_leads_to_the_course_and_then_stays_away(site, tmp_path)
         await opened(page, "#live")
         await see_hint(page, "Press p")
         assert await page.evaluate("document.querySelector('#guide').hidden")
+
+
+async def test_a_laptop_shows_the_panes_of_the_nodes(site, tmp_path):
+    async with visit(tmp_path, f"{site}#live") as page:
+        await page.resize(1440, 800)
+        await see(page, r"A1 promised")
 
 
 @pytest.mark.soak
