@@ -17,6 +17,9 @@ SMOOTH_WIDTH_MS = 500
 SMOOTH_FROM_MS = 5_000
 """The narrowest interval of a longer run. In narrower ones, a steady load looks like noise."""
 
+SPARSE_SECONDS: Final = 10
+"""The time over which a load of less than one command a second is averaged."""
+
 LONG_OUTAGE_SECONDS: Final = 1.0
 """Shorter outages are no stops: a busy machine or a lossy network causes dozens of them."""
 
@@ -64,6 +67,27 @@ class ActivityWindow:
         width = max(RECENT_WIDTH_MS, series.store.resolution_ms(ms))
         start = ms - ms % width
         return series.resample(start, start + width, width)[0]
+
+    def reading_at(self, index: int) -> Interval:
+        """Return the values to print for an interval: its own, or the average of a slow load.
+
+        Single seconds of such a load would alternate between 0 and 1 answers.
+        """
+        own = self.intervals[index]
+        recent = self.intervals[max(0, index - SPARSE_SECONDS) : index + 1]
+        answered = [it for it in recent if it.answers]
+        is_stalled = not own.answers and own.longest is not None
+        is_sparse = all(it.answer_count <= 2 and not it.is_incomplete for it in recent)
+        if not self.is_recent or is_stalled or not is_sparse or len(answered) < 2:
+            return own
+        first, *later = answered
+        last = later[-1]
+        average = Interval(first.start_ms + first.width_ms, last.start_ms - first.start_ms)
+        for interval in later:
+            average.merge(interval)
+        average.longest = last.longest
+        has_stopped = (own.start - last.start) * average.rate >= 2
+        return own if has_stopped or average.rate >= 1 else average
 
     def hide_after(self, seconds: float) -> None:
         """Empty the later intervals and drop the later marks. The time axis stays."""

@@ -169,6 +169,11 @@ def format_duration(seconds: float, minutes: str = " min") -> str:
     return f"{seconds / 86_400:.0f} d"
 
 
+def answers_unit(rate: str) -> str:
+    """Return the unit for a formatted rate of answers."""
+    return "answer/s" if rate == "1" else "answers/s"
+
+
 def format_rate(rate: float) -> str:
     """Format a rate in at most four cells: "0.5", "20", "1200", "15k"."""
     if rate < 9.95:

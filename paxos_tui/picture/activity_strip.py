@@ -11,6 +11,7 @@ from paxos_tui.activity.window import ActivityWindow
 from paxos_tui.picture.activity_parts import (
     ChartSigns,
     TimeAxis,
+    answers_unit,
     baseline_sign,
     format_duration,
     format_rate,
@@ -115,7 +116,7 @@ class ActivityStripPicture:
         window = self._window
         is_wide = self._width >= LONG_LABELS_FROM
         at = len(window.intervals) - 1 if self._cursor is None else self._cursor
-        interval = self._reading or (window.intervals[at] if window.intervals else Interval(0, 0))
+        interval = self._reading or (window.reading_at(at) if window.intervals else Interval(0, 0))
         rate = Part(format_rate(interval.rate), "strong")
         wait = Part("no", "dim")
         if interval.longest is not None:
@@ -126,7 +127,7 @@ class ActivityStripPicture:
         if interval.is_incomplete:
             rate = Part("?", "strong")
             wait = rate
-        rate_unit = " answers/s" if is_wide or len(rate.text) < 3 else "/s"
+        rate_unit = f" {answers_unit(rate.text)}" if is_wide or len(rate.text) < 3 else "/s"
         for canvas, value, unit in ((answers, rate, rate_unit), (waits, wait, " wait")):
             canvas.write(self._cells + 1, *value)
             canvas.write(self._cells + 1 + len(value.text), unit, "dim")

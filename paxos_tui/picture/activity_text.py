@@ -10,7 +10,7 @@ from paxos_engine.trace.wording import listed
 from paxos_tui.activity.intervals import Interval, Mark
 from paxos_tui.activity.series import Outage, OutageEnd
 from paxos_tui.activity.window import ActivityWindow
-from paxos_tui.picture.activity_parts import format_duration, format_rate, is_long
+from paxos_tui.picture.activity_parts import answers_unit, format_duration, format_rate, is_long
 from paxos_tui.picture.parts import Part
 from paxos_tui.text import counted, visible
 
@@ -42,7 +42,8 @@ def interval_summary(window: ActivityWindow, index: int) -> list[str]:
         return [*phrases, "events are missing", f"{counted(interval.answer_count, 'answer')} seen"]
     if interval.answers:
         primary = f" by {visible(interval.primary, 8)}" if interval.primary else ""
-        phrases.append(f"{format_rate(interval.rate)} answers/s{primary}")
+        rate = format_rate(interval.rate)
+        phrases.append(f"{rate} {answers_unit(rate)}{primary}")
     else:
         phrases.append("no commands" if interval.longest is None else "no answers")
     goes_on = any(outage.end > interval.end for outage in window.outages_in(interval))

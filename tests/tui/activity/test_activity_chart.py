@@ -61,6 +61,20 @@ def test_the_strip_shows_missing_events_as_neither_quiet_nor_an_outage() -> None
     assert (answers, waits) == ("·▇·__▇···??? ? answers/s", "·▁·▆▇█···??? ? wait")
 
 
+def test_a_slow_load_has_a_steady_rate_until_it_stops_or_stalls() -> None:
+    def labels(cursor: int) -> list[str]:
+        return [line[13:] for line in strip(run, cursor=cursor)[:2]]
+
+    run = RunBuilder()
+    for second in (0.5, 2.5, 4.5, 6.5):
+        run.command(second, 0.002)
+    assert labels(0) == ["1 answer/s", "2 ms wait"]
+    assert [labels(cursor) for cursor in range(2, 9)] == [["0.5/s", "2 ms wait"]] * 7
+    assert labels(10) == ["0 answers/s", "no wait"]
+    run.command(8.5, 3)
+    assert labels(9) == ["0 answers/s", "1.5 s wait"]
+
+
 def test_marks_of_one_interval_stand_apart() -> None:
     run = RunBuilder().add(2.1, "L2", ev.Failed()).leads(2.6, "L1")
     run.plan(11.1, profile="lossy").add(11.2, "L2", ev.Recovered())
