@@ -32,6 +32,7 @@ class FaultRows:
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Start from the fault plan of the run."""
         self._plan = FaultRules.from_trace(event.faults)
+        self._table.has_adversary = self._plan.has_adversary
 
     def on_node_down(self, entry: ev.Entry, event: ev.Failed | ev.Paused | ev.Crashed) -> None:
         """Add a row for a node that fails, is paused or crashes."""
@@ -89,6 +90,7 @@ class FaultRows:
         else:
             self._plan_before = self._plan
         self._plan = FaultRules.from_trace(event.plan)
+        self._table.has_adversary = self._plan.has_adversary
         self._update_cut_off()
         if text := describe_change(self._plan_before, self._plan, nodes, split="network splits  "):
             short = describe_change(self._plan_before, self._plan, nodes, split="split: ")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -80,6 +80,15 @@ def instances_part(row: Row) -> LabelPart:
     short = f"{instance_count(row):,} instances"
     is_shorter = len(row.instances) > 1 and len(short) < len(every)
     return LabelPart(every, "number", short if is_shorter else None)
+
+
+def delay_parts(row: Row, at: int) -> Iterator[LabelPart]:
+    """Yield the longest delay in a row of late arrivals, as in "+230 ms", under an adversary."""
+    if row.has_adversary:
+        seconds = max((message.ended - message.t for message in row.until(at)), default=0.0)
+        yield LabelPart(
+            f"+{seconds * 1000:.0f} ms" if seconds < 1 else f"+{seconds:.1f} s", "count"
+        )
 
 
 def chosen_part(row: Row, count: int) -> LabelPart:

@@ -12,6 +12,7 @@ from paxos_engine.ladder.label_parts import (
     InFlightPart,
     LabelPart,
     chosen_part,
+    delay_parts,
     format_instances,
     format_nodes,
     format_range,
@@ -66,21 +67,24 @@ def row_label(
     """
     if not rung.is_round:
         return list(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))
-    messages = list(rung.until(at))
     match rung.what:
         case "request":
-            return [*_request(rung, messages, at), *_in_flight(rung, rung.links(at), at)]
+            return [*content_parts(rung, at), *_in_flight(rung, rung.links(at), at)]
         case "arrival":
-            return list(_arrival(rung, messages, brevity))
+            return list(_arrival(rung, at, brevity))
         case "accepted":
             return list(accepted_label(rung, acceptors, at, brevity))
         case "promise":
             return list(promise_label(rung, acceptors, at, brevity))
-    return _with_fates(rung, _content(rung, messages), at, brevity)
+    return _with_fates(rung, content_parts(rung, at), at, brevity)
 
 
-def _content(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
+def content_parts(row: Row, at: int) -> Iterator[LabelPart]:
+    """Yield what a row's messages say as of entry `at`. Not for votes, promises or arrivals."""
+    messages = list(row.until(at))
     match row.what:
+        case "request":
+            return _request(row, messages, at)
         case "prepare":
             return _prepare(row)
         case "accept":
@@ -185,8 +189,14 @@ _NOUNS: Final = {
 """Message kind -> its noun in an arrival row, where the two differ."""
 
 
-def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator[LabelPart]:
-    yield LabelPart(_NOUNS.get(row.kind, row.kind), "what")
+def noun_part(row: Row) -> LabelPart:
+    """Return the first word for a row of late arrivals: the kind of its messages."""
+    return LabelPart(_NOUNS.get(row.kind, row.kind), "what")
+
+
+def _arrival(row: Row, at: int, brevity: Brevity) -> Iterator[LabelPart]:
+    messages = list(row.until(at))
+    yield noun_part(row)
     if row.kind in ("prepare", "promise"):
         yield LabelPart(str(row.number), "number", "" if row.kind == "promise" else None)
     elif row.instances:
@@ -199,6 +209,7 @@ def _arrival(row: Row, messages: list[RowMessage], brevity: Brevity) -> Iterator
         yield LabelPart("arrives again", "count")
     else:
         yield LabelPart("arrives late", "count", "arrives")
+    yield from delay_parts(row, at)
     if row.kind in ("promise", "accepted"):
         senders = f"from {format_nodes(message.sender for message in messages)}"
         is_optional = row.kind == "accepted" or brevity >= Brevity.COUNTS

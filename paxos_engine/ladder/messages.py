@@ -216,6 +216,7 @@ class MessageRows:
             message.why = getattr(event, "reason", message.why)
             if message.late:
                 seq = self._add_arrival(entry, message, again=False)
+                self._table.totals.late += bool(message.delayed)
             elif arrives:
                 self._receive(self._table.open[seq], message)
             elif self._is_lost_by_network(message):
@@ -224,8 +225,10 @@ class MessageRows:
             message, seq = self._finished[event.message]
             again = message.fate != "lost"
             if again and self._table.merges_rows and not self._is_late(seq, message, entry.t):
+                self._table.totals.duplicated += 1
                 return  # the duplicate follows the original, and `twice` says so
             seq = self._add_arrival(entry, message, again=again)
+            self._table.totals.duplicated += again
         else:
             return
         self._finished.put(event.message, (message, seq))
@@ -268,6 +271,7 @@ class MessageRows:
             new_row.what = "arrival"
             new_row.t = entry.t
             new_row.sent = sent.seq
+            new_row.has_adversary = bool(sent.delayed)  # it may have been switched off since
             new_row.again = again
             row = self._merger.find_target(new_row)
             fits = row is not None and not self._is_late(row.seq, message, entry.t)

@@ -149,6 +149,17 @@ def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[Lab
         yield LabelPart(text, "wrong" if fate == "lost" else "why", "" if is_optional else None)
 
 
+def voter_parts(row: Row, acceptors: int, at: int) -> Iterator[LabelPart]:
+    """Yield "by 3 of 5": the votes in this row and all earlier ones, whether heard or not.
+
+    Yield nothing if the count is unknown, or differs between the row's instances.
+    """
+    counts = {tally.until(min(at, row.told)) for tally in row.tallies}
+    if acceptors and len(counts) == 1 and len(row.tallies) == instance_count(row):
+        [count] = counts
+        yield LabelPart(f"by {count} of {acceptors}", "count", f"by {count}/{acceptors}")
+
+
 def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Iterator[LabelPart]:
     """Label a row of votes. Whether a value is chosen depends on the acceptors alone."""
     yield LabelPart("accepted", "what")
@@ -176,6 +187,8 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
         yield (
             badge._replace(short="[2 VALUES]") if row.second and brevity >= Brevity.TERSE else badge
         )
+        if row.has_adversary and not (is_plain or brevity):
+            yield from voter_parts(row, acceptors, at)
     elif 0 < row.quorum <= min(votes, default=0):
         yield LabelPart("already chosen", "why", "")
     others = dict.fromkeys(message.to for message in row.until(at) if message.to != replies.leader)

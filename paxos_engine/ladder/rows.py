@@ -139,6 +139,8 @@ class Row:
         event: the type of the event that a row without messages shows, however `what` words it.
         short: what a narrow row says instead of `what` or `subject`.
         totals: what had happened in the run before this row.
+        has_adversary: whether the network loses, delays or duplicates its messages at random.
+            It is false in a scenario and in the lab.
     """
 
     seq: int
@@ -169,6 +171,7 @@ class Row:
     event: type[Event] | None = None
     short: str = ""
     totals: Totals = field(default_factory=Totals, repr=False, compare=False)
+    has_adversary: bool = False
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

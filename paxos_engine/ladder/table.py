@@ -33,6 +33,7 @@ class RowTable:
         self.fault_state = FaultState()
         self.totals = Totals()
         self.merges_rows = True
+        self.has_adversary = False
         self.is_single: bool | None = None  # the textbook case; None before the first phase 1
 
     def copy_from(
@@ -58,6 +59,7 @@ class RowTable:
         self.fault_state = source.fault_state
         self.totals = copy(source.totals)
         self.merges_rows = source.merges_rows
+        self.has_adversary = source.has_adversary
         self.is_single = source.is_single
 
     @property
@@ -74,6 +76,7 @@ class RowTable:
     def add(self, row: Row) -> Row:
         """Append a row, evict the oldest if there are too many, and return the new one."""
         row.single = bool(self.is_single)
+        row.has_adversary = self.merges_rows and (row.has_adversary or self.has_adversary)
         row.totals = copy(self.totals)
         self.totals.add_row(row.t)
         self.rows.append(row)

@@ -39,6 +39,8 @@ class Totals(Struct, gc=False):
         last_waiting_at: when the last row began during which a command was unanswered.
         resumed_at: when the first command after the last pause was submitted.
         chosen_before_pause: the instances that were chosen by then.
+        late: the delayed messages that were overtaken, and so arrived in a row of their own.
+        duplicated: the messages that arrived a second time.
     """
 
     rows: int = 0
@@ -56,6 +58,8 @@ class Totals(Struct, gc=False):
     last_waiting_at: float = 0.0
     resumed_at: float = 0.0
     chosen_before_pause: int = 0
+    late: int = 0
+    duplicated: int = 0
 
     def add_row(self, t: float) -> None:
         """Count a row that begins at time `t`."""

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from enum import IntEnum
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from typing import Final
 
 from paxos_engine.ladder.rows import Row
-from paxos_tui.folding.fold import Fold, RowOrFold
-from paxos_tui.folding.importance import PRE_VOTES, Importance, is_catch_up
+from paxos_tui.folding.command_rows import find_command_rows
+from paxos_tui.folding.fold import Fold, NetworkFold, RowOrFold
+from paxos_tui.folding.importance import PRE_VOTES, Importance, is_catch_up, is_pre_vote
 from paxos_tui.folding.lines import SEQ, Line
 
 RESERVED_FOLDS: Final = 2
@@ -23,12 +24,19 @@ class Rank(IntEnum):
 
     VIOLATION = 0  # even if there is no room
     HEADLINE = 1  # the first fault, the newest primary, and the newest typed command with its reply
-    FAULT = 2  # these too may take the lines of folds
-    NEWEST_COMMAND = 3
-    EVENT = 4  # also an earlier typed command, and the end of a silence
-    STEP = 5  # the messages of an election
-    EXTRA = 6  # a catch-up, the question before an election, and the messages of earlier commands
-    REPEAT = 7  # only right below another row, where it parts no fold
+    CONSENSUS = 2  # that command's accept and deciding votes, until the next fault
+    FAULT = 3  # the last rank that may take the lines of folds
+    NEWEST_COMMAND = 4  # under an adversary, also a retransmission and a late arrival of it
+    UNDER_WAY = 5  # under an adversary, the other rows before its reply
+    EVENT = 6  # also an earlier typed command, and the end of a silence
+    STEP = 7  # the messages of an election
+    EXTRA = 8  # a catch-up, the pre-vote before an election, and the messages of earlier commands
+    AFTERMATH = 9  # under an adversary, the late messages after the newest reply
+    REPEAT = 10  # only right below another row, where it splits no fold
+
+
+_OLDEST_FIRST: Final = (Rank.HEADLINE, Rank.UNDER_WAY, Rank.AFTERMATH, Rank.REPEAT)
+"""Within any other rank, the newest row gets a line first."""
 
 
 class Detail:
@@ -37,12 +45,16 @@ class Detail:
     Args:
         lines: its lines in the outline.
         following: the row after them.
+        shows_network: the outline's method of that name.
     """
 
-    def __init__(self, lines: Sequence[Line], following: Row) -> None:
+    def __init__(
+        self, lines: Sequence[Line], following: Row, shows_network: Callable[[Row], bool]
+    ) -> None:
         self._lines = lines
         self._following = following
-        self._ranks = _ranks(lines)
+        self._shows_network = shows_network
+        self._ranks = _with_newest_command(_ranks(lines), lines, shows_network)
         self._folds: dict[tuple[int, int], Fold | None] = {}
 
     def height(self, max_rank: Rank) -> int:
@@ -54,13 +66,24 @@ class Detail:
         rows = sum(rank <= Rank.FAULT for rank in self._ranks.values())
         return min(rows + RESERVED_FOLDS, self.height(Rank.FAULT))
 
+    def command_height(self) -> int:
+        """Return the lines that the newest typed command needs; 0 if a fault has followed it."""
+        consensus = [at for at, rank in self._ranks.items() if rank is Rank.CONSENSUS]
+        if not consensus:
+            return 0
+        if self._shows_network(self._lines[consensus[0]].row):
+            return self.height(Rank.UNDER_WAY)
+        return self.min_height()
+
     def fit(self, room: int) -> list[RowOrFold]:
         """Return rows and folds for `room` lines. Only violations can make them more."""
         kept = self._choose(room)
         lines = [self._lines[at] for at in kept[1:-1]]
         rows = [line.shown_row for line in lines if not line.is_folded]
         folds = [fold for pair in pairwise(kept) if (fold := self._fold_between(*pair))]
-        shown: list[RowOrFold] = [*rows, *_fit_folds(folds, room - len(rows))]
+        outside = [*rows, self._following]
+        fitted = [_as_shown(fold, outside) for fold in _fit_folds(folds, room - len(rows))]
+        shown: list[RowOrFold] = [*rows, *fitted]
         return sorted(shown, key=SEQ)
 
     def _up_to(self, max_rank: Rank) -> list[int]:
@@ -84,6 +107,8 @@ class Detail:
             if rank <= Rank.FAULT:
                 fold_lines = min(fold_lines, RESERVED_FOLDS)
             if rows + more_rows + fold_lines > room:
+                if rank in (Rank.NEWEST_COMMAND, Rank.UNDER_WAY):
+                    continue  # another may fit, if it splits no fold
                 break
             kept.insert(index, at)
             rows += more_rows
@@ -92,7 +117,7 @@ class Detail:
 
     def _priority(self, at: int) -> tuple[Rank, int]:
         rank = self._ranks[at]
-        return rank, at if rank in (Rank.HEADLINE, Rank.REPEAT) else -at
+        return rank, at if rank in _OLDEST_FIRST else -at
 
     def _height(self, kept: Sequence[int]) -> int:
         rows = sum(not self._lines[at].is_folded for at in kept[1:-1])
@@ -116,9 +141,23 @@ class Detail:
         following = lines[below].row if below < len(lines) else self._following
         if following.totals.rows <= first.totals.rows or following.seq <= first.seq:
             return None
+        if self._shows_network(first):
+            return NetworkFold(first, following, counted_from=first)
         while start > 0 and lines[start - 1].narrowed:
             start -= 1
         return Fold(first, following, counted_from=lines[start].row)
+
+
+def _as_shown(fold: Fold, rows: Sequence[Row]) -> RowOrFold:
+    """Return a fold without what the `rows` outside it show, or its row if it has only one."""
+    if not isinstance(fold, NetworkFold):
+        return fold
+    has_one_row = fold.following.totals.rows == fold.first.totals.rows + 1
+    if has_one_row and fold.first.what and not fold.omitted:
+        return fold.first
+    # A vote counts once it is on disk, which is before its row begins.
+    votes = [vote for row in rows if not row.second for vote, _ in row.choices]
+    return replace(fold, shown_choices=sum(map(fold.covers, votes)))
 
 
 def _fit_folds(folds: Sequence[Fold], room: int) -> list[Fold]:
@@ -142,15 +181,15 @@ def _ranks(lines: Sequence[Line]) -> dict[int, Rank]:
     A kind of row that has occurred since the last fault or command counts as a repeat. So the gaps
     of a hostile network give way before the steps of a takeover do.
     """
-    commands = [at for at, line in enumerate(lines) if line.importance is Importance.COMMAND]
-    newest_command = max(commands, default=0)
+    # Without a request, the rows of a typed command continue one from before the incident.
+    has_request = any(line.importance is Importance.COMMAND for line in lines)
     ranks: dict[int, Rank] = {}
     newest_outcomes: dict[str, int] = {}
     pre_votes: dict[str, int] = {}  # the latest question and answer
     seen: set[tuple[str, Importance]] = set()
     for at, line in enumerate(lines):
         if line.is_folded:
-            if at and line.ends_silence:
+            if at and line.ends_silence and not is_pre_vote(line.row):
                 ranks[at] = Rank.EVENT
             continue
         if line.importance >= Importance.COMMAND:
@@ -164,8 +203,8 @@ def _ranks(lines: Sequence[Line]) -> dict[int, Rank]:
             ranks[at] = Rank.REPEAT
             if line.row.what in PRE_VOTES:
                 pre_votes[line.row.what] = at
-        elif line.is_typed:
-            ranks[at] = _rank_of_typed(line, is_newest=at >= newest_command, is_repeat=kind in seen)
+        elif line.commands:
+            ranks[at] = _rank_of_typed(line, is_newest=not has_request, is_repeat=kind in seen)
         elif line.importance is Importance.OUTCOME:
             ranks[at] = Rank.EVENT
             newest_outcomes[line.row.what] = at
@@ -174,6 +213,29 @@ def _ranks(lines: Sequence[Line]) -> dict[int, Rank]:
             ranks[at] = Rank.REPEAT if kind in seen else _rank_of_step(line)
         seen.add(kind)
     return ranks | dict.fromkeys(newest_outcomes.values(), Rank.HEADLINE)
+
+
+def _with_newest_command(
+    ranks: dict[int, Rank], lines: Sequence[Line], shows_network: Callable[[Row], bool]
+) -> dict[int, Rank]:
+    """Return `ranks` with better ones for the rows of the newest typed command."""
+    requests = [at for at, line in enumerate(lines) if line.importance is Importance.COMMAND]
+    if not requests:
+        return ranks
+    request = requests[-1]
+    rows = find_command_rows(lines, request)
+    has_fault = any(line.importance is Importance.FAULT for line in lines[request:])
+    groups = {Rank.HEADLINE: rows.ends}
+    groups[Rank.NEWEST_COMMAND if has_fault else Rank.CONSENSUS] = rows.consensus
+    if shows_network(lines[request].row) and not has_fault:
+        groups[Rank.NEWEST_COMMAND] = rows.examples
+        groups[Rank.UNDER_WAY] = rows.others
+        later = (at for at in ranks if at > request)
+        groups[Rank.AFTERMATH] = list(takewhile(lambda at: not is_pre_vote(lines[at].row), later))
+    better = dict(ranks)
+    for rank, positions in groups.items():
+        better.update({at: min(better[at], rank) for at in positions})
+    return better
 
 
 def _rank_of_typed(line: Line, *, is_newest: bool, is_repeat: bool) -> Rank:

@@ -13,7 +13,10 @@ from paxos_engine.trace.view.incidents.incident import Incident
 MIN_CHOSEN: Final = 10
 MIN_SECONDS: Final = 0.5
 MIN_STALLED_SECONDS: Final = 0.1
-"""A fold that reaches none of these has nothing to tell."""
+"""A fold that reaches none of these gets no line."""
+
+LONG_STALL_SECONDS: Final = 2.0
+"""Under an adversary, shorter waits are normal."""
 
 
 class Summary(NamedTuple):
@@ -31,6 +34,8 @@ class Summary(NamedTuple):
         failures: how often a node went down.
         idle_seconds: the silence at its end, if no command waited during it.
         waited_before: how long the oldest unanswered command had waited at its start.
+        late: the delayed messages that arrived after later ones.
+        duplicated: the messages that arrived a second time.
     """
 
     seconds: float
@@ -44,6 +49,8 @@ class Summary(NamedTuple):
     failures: int = 0
     idle_seconds: float = 0.0
     waited_before: float = 0.0
+    late: int = 0
+    duplicated: int = 0
 
 
 @dataclass(slots=True)
@@ -122,6 +129,8 @@ class Fold:
             chosen=chosen,
             chosen_up_to=highest if is_range else 0,
             lost=after.lost - before.lost,
+            late=after.late - before.late,
+            duplicated=after.duplicated - before.duplicated,
             retries=after.retries - before.retries,
             longest_wait=after.longest_wait_since(before),
             waiting_seconds=_waited_by(self.following),
@@ -150,6 +159,39 @@ class Fold:
 def _waited_by(row: Row) -> float:
     since = row.totals.waiting_since
     return 0.0 if since is None else row.t - since
+
+
+@dataclass(slots=True)
+class NetworkFold(Fold):
+    """Rows that are hidden under an adversary while no load runs: mostly late messages.
+
+    Args:
+        shown_choices: the instances that were chosen during it, by the votes of a visible row.
+    """
+
+    shown_choices: int = 0
+
+    @property
+    def chosen(self) -> int:
+        """The number of instances that were chosen in its own rows."""
+        return self.following.totals.chosen - self.counted_from.totals.chosen - self.shown_choices
+
+    @property
+    def is_worth_a_line(self) -> bool:
+        """Always true, because even one hidden message can explain the next row."""
+        return True
+
+    def summary(self) -> Summary | None:
+        """Return its counts, or None if events are missing. Of its times only a long wait stays."""
+        summary = Fold.summary(self)
+        if summary is None:
+            return None
+        waiting = summary.waiting_seconds if self.stalled_seconds >= LONG_STALL_SECONDS else 0.0
+        if self.shown_choices:
+            summary = summary._replace(chosen_up_to=0)
+        return summary._replace(
+            seconds=0.0, longest_wait=0.0, idle_seconds=0.0, waiting_seconds=waiting
+        )
 
 
 @dataclass(slots=True)

@@ -17,17 +17,21 @@ class Importance(IntEnum):
 
     ROUTINE = 0  # the commands of a load
     REPEAT = 1  # late answers and retries
-    DETAIL = 2  # the messages of an election, of catching up, or of a typed command
-    EVENT = 3  # a leader tries to lead, gives way or finds a gap
-    OUTCOME = 4  # a new primary, or the reply to the user
-    COMMAND = 5  # a command that the user typed
-    FAULT = 6  # a fault begins or ends
-    VIOLATION = 7  # never folded
+    DETAIL = 2  # the messages of an election, or of catching up
+    PROPOSAL = 3  # the accept of a typed command
+    EVENT = 4  # a leader tries to lead, gives way or finds a gap
+    CHOICE = 5  # the votes that choose a typed command
+    OUTCOME = 6  # a new primary, or the reply to the user
+    COMMAND = 7  # a command that the user typed
+    FAULT = 8  # a fault begins or ends
+    VIOLATION = 9  # never folded
 
 
 KEY_IMPORTANCES: Final = tuple(it for it in Importance if it >= Importance.OUTCOME)
 """`<` and `>` reach such rows even if they are folded."""
 
+INDEXED_IMPORTANCES: Final = (Importance.PROPOSAL, Importance.CHOICE, *KEY_IMPORTANCES)
+"""An outline finds such rows without a scan."""
 
 _OF_EVENT: Final[dict[type[ev.Event] | None, Importance]] = {
     **dict.fromkeys(DOWN_OR_UP, Importance.FAULT),
@@ -43,8 +47,8 @@ PRE_VOTES: Final = ("pre-vote", "pre-vote-reply")
 
 _OF_NOTABLE_COMMAND: Final = {
     "request": Importance.COMMAND,
-    "accept": Importance.DETAIL,
-    "accepted": Importance.EVENT,
+    "accept": Importance.PROPOSAL,
+    "accepted": Importance.CHOICE,
     "reply": Importance.OUTCOME,
 }
 
@@ -69,9 +73,15 @@ def importance_of(row: Row) -> Importance:
 def importance_of_notable(row: Row) -> Importance:
     """Return the importance of a row that is narrowed to notable commands."""
     is_forwarded = row.what == "request" and row.node.startswith("L")
-    if row.again or is_forwarded:
+    is_retry = row.again and row.what != "accepted"  # repeated votes may be the deciding ones
+    if is_retry or is_forwarded:
         return Importance.REPEAT
     return _OF_NOTABLE_COMMAND[row.what]
+
+
+def is_pre_vote(row: Row) -> bool:
+    """Return whether a row has pre-votes or their replies, including late ones."""
+    return row.kind in PRE_VOTES
 
 
 def is_catch_up(row: Row) -> bool:

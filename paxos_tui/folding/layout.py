@@ -48,7 +48,9 @@ class Layout:
             starts.append(self._row_after_faults(starts[-1], following))
             newest = self._detail(starts[-1], following)
         wanted = min(newest.height(Rank.STEP), max(newest.min_height(), room // 2))
-        starts = _with_oldest_joined(starts, max(_min_earlier_lines(starts, room), room - wanted))
+        earlier_lines = max(_min_earlier_lines(starts, room), room - wanted)
+        earlier_lines = max(1, min(earlier_lines, room - newest.command_height()))
+        starts = _with_oldest_joined(starts, earlier_lines)
 
         spare = room - (len(starts) - 1) - newest.height(Rank.STEP)
         commands = self._key_rows(Importance.COMMAND, first, starts[-1], max(0, spare))
@@ -93,7 +95,8 @@ class Layout:
         return [line for line in lines if isinstance(line, IncidentFold) and line.incident_count]
 
     def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
-        return Detail(self._outline.excerpt(first, following, max_each), following)
+        lines = self._outline.excerpt(first, following, max_each)
+        return Detail(lines, following, self._outline.shows_network)
 
     def _sentences(self, starts: Sequence[Row], commands: Sequence[Row]) -> list[RowOrFold]:
         """Return a line from each start to the next, with `commands` and all violations."""

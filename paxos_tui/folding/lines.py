@@ -12,6 +12,7 @@ from paxos_engine.ladder.rows import Row
 from paxos_engine.ladder.totals import SILENCE_SECONDS
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.importance import Importance
+from paxos_tui.folding.notable_commands import CommandKey
 
 SEQ: Final = attrgetter("seq")
 
@@ -23,13 +24,13 @@ class Line(NamedTuple):
         row: the row, or for a routine line perhaps only a ladder's `end_marker`.
         importance: how much the row matters.
         narrowed: the row with only its notable commands, if it also has others.
-        is_typed: whether the row is about a notable command.
+        commands: the notable commands that the row is about.
     """
 
     row: Row
     importance: Importance
     narrowed: Row | None = None
-    is_typed: bool = False
+    commands: frozenset[CommandKey] = frozenset()
 
     @classmethod
     def folded(cls, row: Row) -> Line:

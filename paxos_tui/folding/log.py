@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import insort_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import islice, pairwise
 from typing import Final
 
@@ -33,6 +33,7 @@ class Anchor:
         headlines: the incidents as they were then.
         newest: the last rows that have begun by then.
         following: the row after those, or an end marker.
+        keeps_last_row: whether the user has gone to the last of them, so that it must be shown.
     """
 
     seq: int
@@ -40,6 +41,7 @@ class Anchor:
     headlines: Headlines
     newest: list[Row]
     following: Row
+    keeps_last_row: bool = False
 
 
 class FoldedLog:
@@ -80,6 +82,11 @@ class FoldedLog:
         self.opened.clear()
         self._contents.clear()
 
+    def reveal_last_row(self) -> None:
+        """Give the row at the anchor a line, even if it is one that the adversary's folds hide."""
+        if not self._moving_rows:
+            self.anchor = replace(self.anchor, keeps_last_row=True)
+
     def hides(self, seq: int, near: Ladder) -> bool:
         """Return whether the row at entry `seq` has no line of its own."""
         lines = self.lines(near)
@@ -98,7 +105,8 @@ class FoldedLog:
 
     def is_unread(self, line: RowOrFold) -> bool:
         """Return whether a line stands for rows of an opened fold that are not in memory."""
-        return isinstance(line, Fold) and type(self.open_fold_at(line.seq)) is Fold
+        opened = self.open_fold_at(line.seq) if isinstance(line, Fold) else None
+        return opened is not None and not isinstance(opened, IncidentFold)
 
     def is_notable(self, line: RowOrFold) -> bool:
         """Return whether `<` and `>` stop at a line."""
@@ -206,7 +214,10 @@ class FoldedLog:
 
     @property
     def _moving_rows(self) -> int:
-        is_crowded = len(self.anchor.headlines.incidents) >= MIN_EARLIER_LINES - 1
+        anchor = self.anchor
+        if anchor.newest and anchor.outline.shows_network(anchor.newest[-1]):
+            return int(anchor.keeps_last_row)  # late messages would push the command out
+        is_crowded = len(anchor.headlines.incidents) >= MIN_EARLIER_LINES - 1
         rows = self.height // 4 if is_crowded else (self.height + 1) // 4
         return max(1, min(rows, MAX_MOVING_ROWS))
 
@@ -219,11 +230,13 @@ class FoldedLog:
         if not anchor.outline.lines:
             return []
         first = self._first or anchor.outline.lines[0].row
-        moving = [row for row in anchor.newest[-self._moving_rows :] if row.seq >= first.seq]
-        if not moving:
+        newest = [row for row in anchor.newest if row.seq >= first.seq]
+        if not newest:
             return []
+        moving = newest[max(0, len(newest) - self._moving_rows) :]
+        following = moving[0] if moving else anchor.following
         layout = Layout(anchor.outline, anchor.headlines)
-        lines = [*layout.fit(first, moving[0], self._room), *moving]
+        lines = [*layout.fit(first, following, self._room), *moving]
         assert all(a.seq <= b.seq for a, b in pairwise(lines)), "in the order of the run"
         return lines
 

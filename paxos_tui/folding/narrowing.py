@@ -7,10 +7,10 @@ from dataclasses import replace
 from paxos_engine.ladder.rounds import instances_of
 from paxos_engine.ladder.rows import Row, RowMessage, merged
 from paxos_engine.roles.messages import Replies, Reply, Request, Requests
-from paxos_engine.roles.values import Command, Value
+from paxos_engine.roles.values import Command, Value, commands_of
 from paxos_engine.trace.holes import Spans
 from paxos_engine.trace.value_text import text_of, words
-from paxos_tui.folding.notable_commands import NotableCommands, NotableProposal
+from paxos_tui.folding.notable_commands import CommandKey, NotableCommands, NotableProposal
 
 
 def narrow(row: Row, commands: NotableCommands) -> Row | None:
@@ -33,6 +33,22 @@ def narrow(row: Row, commands: NotableCommands) -> Row | None:
         case "reply":
             return _narrow_reply(row, commands)
     return None
+
+
+def commands_in(narrowed: Row, commands: NotableCommands) -> frozenset[CommandKey]:
+    """Return the notable commands of a row that `narrow` has returned."""
+    found: list[Command | Reply] = []
+    if narrowed.what in ("accept", "accepted"):
+        for proposal in commands.proposals(narrowed.number, narrowed.instances):
+            found += commands_of(proposal.value)
+    else:
+        for message in narrowed.messages:
+            body = message.body
+            if isinstance(body, Request | Requests):
+                found += body.commands
+            elif isinstance(body, Reply | Replies):
+                found += body.replies if isinstance(body, Replies) else [body]
+    return frozenset(map(CommandKey.of, filter(commands.includes, found)))
 
 
 def _narrow_request(row: Row, commands: NotableCommands) -> Row | None:

@@ -25,6 +25,9 @@ MAX_BY_HAND: Final = 6
 BY_HAND_SECONDS: Final = 2.0
 """More commands than that within this time come from a program."""
 
+LOAD_PAUSE_SECONDS: Final = 0.5
+"""A load has ended if a notable command comes this long after its last one."""
+
 MAX_REMEMBERED: Final = 20_000
 """The number of notable commands that are kept. Older ones count as load."""
 
@@ -66,6 +69,8 @@ class NotableCommands:
 
     def __init__(self) -> None:
         self.load_seq = NOW  # the entry that submitted the first command of a load
+        self._load_changes: list[int] = []  # the entries at which a load began and ended, in turn
+        self._last_load_at = 0.0
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
         self._is_notable: BoundedDict[CommandKey, bool] = BoundedDict(MAX_REMEMBERED)
@@ -80,6 +85,13 @@ class NotableCommands:
     def has_notable(self) -> bool:
         """Whether any command so far may have been notable."""
         return bool(self._is_notable)
+
+    def unloaded_from(self, seq: int) -> int:
+        """Return the entry since which no load had run at entry `seq`; `NOW` if one was running."""
+        changes = bisect_right(self._load_changes, seq)
+        if changes % 2:
+            return NOW
+        return self._load_changes[changes - 1] if changes else 0
 
     def expect_typed(self, value: str | bytes) -> None:
         """Count the next command with this value as typed by the user."""
@@ -112,29 +124,46 @@ class NotableCommands:
             return
         if command.value in self._typed:
             self._typed -= Counter([command.value])
-            self._is_notable.put(CommandKey.of(command), True)
+            self._add_notable(_Submission(CommandKey.of(command), entry.t, entry.seq))
         elif isinstance(command.value, str) and _GENERATED.fullmatch(command.value):
-            self.load_seq = min(self.load_seq, entry.seq)
+            self._note_load(entry.seq, entry.t)
         else:
             self._classify_by_rate(_Submission(CommandKey.of(command), entry.t, entry.seq))
 
-    def on_proposed(self, event: Proposed) -> None:
-        """Remember a proposal if it is notable."""
+    def on_proposed(self, entry: Entry, event: Proposed) -> None:
+        """Remember a proposal if it is notable. Any other shows that a load is not over yet."""
         if not self._is_in(event.value):
+            if self.has_load and not self._is_loaded and _has_user_command(event.value):
+                self._note_load(entry.seq, entry.t)
             return
         proposal = NotableProposal(event.instance, event.number, event.value)
         insort(self._proposals, proposal, key=_INSTANCE)
         if len(self._proposals) > MAX_REMEMBERED:
             del self._proposals[0]
 
+    @property
+    def _is_loaded(self) -> bool:
+        return len(self._load_changes) % 2 == 1
+
+    def _add_notable(self, submission: _Submission) -> None:
+        self._is_notable.put(submission.key, True)
+        if self._is_loaded and submission.t >= self._last_load_at + LOAD_PAUSE_SECONDS:
+            self._load_changes.append(submission.seq)
+
+    def _note_load(self, first_seq: int, now: float) -> None:
+        self._last_load_at = now
+        if not self._is_loaded:
+            self.load_seq = min(self.load_seq, first_seq)
+            self._load_changes.append(max([first_seq, *self._load_changes[-1:]]))
+
     def _classify_by_rate(self, submission: _Submission) -> None:
         recent = self._recent
         recent.append(submission)
         is_load = len(recent) > MAX_BY_HAND and submission.t < recent[0].t + BY_HAND_SECONDS
         if not is_load:
-            self._is_notable.put(submission.key, True)
+            self._add_notable(submission)
             return
-        self.load_seq = min(self.load_seq, recent[0].seq)
+        self._note_load(recent[0].seq, submission.t)
         for earlier in recent:
             if earlier.key in self._is_notable:
                 self._is_notable.put(earlier.key, False)
@@ -144,3 +173,7 @@ class NotableCommands:
         if not self._is_notable:
             return False
         return any(map(self.includes, commands_of(value)))
+
+
+def _has_user_command(value: Value) -> bool:
+    return any(not command.opens_session for command in commands_of(value))

@@ -14,13 +14,13 @@ from paxos_engine.ladder.order import MAX_OPEN_ROWS
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.trace.view.incidents.record import IncidentRecord
 from paxos_tui.folding.importance import (
-    KEY_IMPORTANCES,
+    INDEXED_IMPORTANCES,
     Importance,
     importance_of,
     importance_of_notable,
 )
 from paxos_tui.folding.lines import SEQ, Line, row_at
-from paxos_tui.folding.narrowing import narrow
+from paxos_tui.folding.narrowing import commands_in, narrow
 from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.folding.notices import KINDS_WITHOUT_ROWS, notice_row
 from paxos_tui.folding.thinning import thin
@@ -35,15 +35,21 @@ class Outline:
 
     Args:
         lines: the lines.
-        key_positions: where in `lines` those of each of the `KEY_IMPORTANCES` are.
+        key_positions: where in `lines` those of each of the `INDEXED_IMPORTANCES` are.
         faults_from: the entry before which faults were folded for good.
+        unloaded_from: the entry since which no load has run; `NOW` while one is running.
     """
 
     lines: list[Line] = field(default_factory=list)
     key_positions: dict[Importance, list[int]] = field(
-        default_factory=lambda: {importance: [] for importance in KEY_IMPORTANCES}
+        default_factory=lambda: {importance: [] for importance in INDEXED_IMPORTANCES}
     )
     faults_from: int = 0
+    unloaded_from: int = NOW
+
+    def shows_network(self, row: Row) -> bool:
+        """Return whether the log is about the adversary at this row: it is on, and no load runs."""
+        return row.has_adversary and row.seq >= self.unloaded_from
 
     def extend(self, later: Iterable[Line]) -> None:
         """Append lines. A fold becomes part of a fold before it, unless a silence parts them."""
@@ -57,7 +63,7 @@ class Outline:
 
     def prefix(self, count: int) -> Outline:
         """Return a copy with the first `count` lines."""
-        positions = {key: self.positions(key, range(count)) for key in KEY_IMPORTANCES}
+        positions = {key: self.positions(key, range(count)) for key in INDEXED_IMPORTANCES}
         return Outline(self.lines[:count], positions, self.faults_from)
 
     def position_of(self, seq: int) -> int:
@@ -69,7 +75,7 @@ class Outline:
         return range(self.position_of(first.seq), self.position_of(following.seq))
 
     def positions(self, importance: Importance, span: range) -> list[int]:
-        """Return the positions within `span` of the lines with one of the `KEY_IMPORTANCES`."""
+        """Return the positions within `span` of the lines with one of the `INDEXED_IMPORTANCES`."""
         positions = self.key_positions[importance]
         return positions[bisect_left(positions, span.start) : bisect_left(positions, span.stop)]
 
@@ -77,11 +83,15 @@ class Outline:
         """Return the lines between two rows. Of many, only the first, last and key ones stay."""
         span = self.span(first, following)
         wanted = {*span[:max_each], *span[-max_each:]}
-        for importance in KEY_IMPORTANCES:
+        for importance in INDEXED_IMPORTANCES:
             positions = self.positions(importance, span)
             wanted.update(
                 positions if importance is Importance.VIOLATION else positions[-max_each:]
             )
+        for importance in (Importance.COMMAND, Importance.CHOICE):
+            for at in self.positions(importance, span)[-1:]:
+                if self.shows_network(self.lines[at].row):
+                    wanted.update(range(max(span.start, at - max_each), span.stop)[: 3 * max_each])
         begins_in_fold = not span or self.lines[span.start].row.totals.rows > first.totals.rows
         lines = [Line.folded(first)] if begins_in_fold else []
         for at in sorted(wanted):
@@ -104,6 +114,7 @@ class RunOutline:
         self, ladder: Ladder, commands: NotableCommands, incidents: IncidentRecord
     ) -> None:
         self.incidents = incidents
+        self.has_adversary = False  # whether one was on at any time
         self._ladder = ladder
         self._commands = commands
         self._settled = Outline()
@@ -117,6 +128,8 @@ class RunOutline:
         """Take in the rows that have closed. Call this after every entry."""
         if self.incidents.version != self._incidents_version:
             self._add_notices()
+        if not self.has_adversary and self._ladder.rows:
+            self.has_adversary = self._ladder.rows[-1].has_adversary
         while (open_rows := self._open_rows()) > MAX_OPEN_ROWS:
             row = self._ladder.rows[-open_rows]
             while self._notices and self._notices[0].seq <= row.seq:
@@ -134,6 +147,7 @@ class RunOutline:
             insort_left(open_lines, notice, key=SEQ)
         outline = self._settled.prefix(len(self._settled.lines))
         outline.extend(open_lines)
+        outline.unloaded_from = self._commands.unloaded_from(NOW)
         return outline
 
     def until(self, seq: int) -> Outline:
@@ -144,6 +158,7 @@ class RunOutline:
         end = whole.position_of(seq + 1)
         start = max(0, end - MAX_OPEN_ROWS)
         outline = whole.prefix(start)
+        outline.unloaded_from = self._commands.unloaded_from(seq)
         outline.extend(
             line if line.is_folded or line.row.told <= seq else self.line_of(line.row, seq)
             for line in whole.lines[start:end]
@@ -153,14 +168,16 @@ class RunOutline:
     def line_of(self, row: Row, at: int = NOW) -> Line:
         """Return the line that any row of the run has in the outline, as of entry `at`."""
         importance = importance_of(row)
-        if row.seq < self._commands.load_seq:
+        is_after_load = row.has_adversary and self._commands.unloaded_from(row.seq) != NOW
+        if row.seq < self._commands.load_seq or is_after_load:
             importance = max(importance, Importance.REPEAT)
         narrowed = narrow(row, self._commands) if self._commands.has_notable else None
         if narrowed is None or not _has_begun(narrowed, at):
             return Line(row, importance)
         importance = max(importance, importance_of_notable(narrowed))
         is_whole = narrowed is row or importance is Importance.VIOLATION
-        return Line(row, importance, None if is_whole else narrowed, is_typed=True)
+        commands = commands_in(narrowed, self._commands)
+        return Line(row, importance, None if is_whole else narrowed, commands)
 
     def _open_rows(self) -> int:
         return self._ladder.dropped + len(self._ladder.rows) - self._settled_rows

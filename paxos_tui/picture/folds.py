@@ -96,18 +96,21 @@ def _labels(summary: Summary) -> Iterator[list[Part]]:
     yield _joined([Part(first.short + duration, first.paint), *short])
     yield _joined([Part(first.short, first.paint), *short])
     for kept in reversed(range(len(short))):
+        if not summary.chosen:
+            yield _joined([Part(first.text, first.paint), *short[:kept]])
         yield _joined([Part(first.short + duration, first.paint), *short[:kept]])
         yield _joined([Part(first.short, first.paint), *short[:kept]])
 
 
 def _facts(summary: Summary) -> Iterator[_Fact]:
     """Yield what a fold hides, the most important first."""
+    network = list(_network_facts(summary))
     if summary.chosen:
         yield _chosen(summary)
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
         yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")
-    elif not summary.chosen and (summary.idle_seconds or not summary.lost):
+    elif not summary.chosen and (summary.idle_seconds or not network):
         yield _Fact("more messages", "more messages")
     if summary.failures:
         failures = counted(summary.failures, "failure")
@@ -119,9 +122,20 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
         seconds = f"{summary.longest_wait:,.1f} s"
         paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "plain"
         yield _Fact(f"longest wait {seconds}", f"wait {seconds}", paint)
-    if summary.lost:
-        lost = f"{counted(summary.lost, 'message')} lost"
-        yield _Fact(lost, lost)
+    yield from network
+
+
+def _network_facts(summary: Summary) -> Iterator[_Fact]:
+    """Yield what the network did. Losses and delays are one fact, so neither is named alone."""
+    if summary.lost and summary.late:
+        both = f"lost, {summary.late:,} late"
+        yield _Fact(f"{counted(summary.lost, 'message')} {both}", f"{summary.lost:,} {both}")
+    elif count := summary.lost or summary.late:
+        fate = "lost" if summary.lost else "late"
+        text = f"{counted(count, 'message')} {fate}"
+        yield _Fact(text, f"{count:,} {fate}" if summary.duplicated else text)
+    if summary.duplicated:
+        yield _Fact(counted(summary.duplicated, "duplicate"), f"{summary.duplicated:,} doubled")
 
 
 def _chosen(summary: Summary) -> _Fact:

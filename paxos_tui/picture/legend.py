@@ -26,7 +26,7 @@ LEGEND: Final = {
     "leads": ("primary", "a leader is primary, or believes so"),
     "focus": ("primary", "the selected node: f, C, K, D and v act on it; in the log, an incident"),
     "across": ("fault", "the network changes here"),
-    "folded": ("dim", "folded rows of a load; enter or a click opens them"),
+    "folded": ("dim", "folded rows; enter or a click opens them"),
     "knows": ("chosen", "this leader knows that the value is chosen"),
     "accepted": ("chosen", "this acceptor has accepted the value"),
     "differs": ("accepted", "this node has accepted another value; a wide column adds its number"),

@@ -9,6 +9,7 @@ from paxos_engine.ladder.label_parts import Brevity
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.messages import Accept, Accepts, Request, Requests
 from paxos_engine.roles.values import Value
 from paxos_engine.trace.value_text import text_of, words
@@ -77,6 +78,8 @@ def _search_text(row: Row, acceptors: int) -> str:
     for brevity in Brevity if has_levels else (Brevity.FULL,):  # a narrow screen has other words
         for piece in row_label(row, acceptors, NOW, brevity):
             terms += [piece.text, piece.short or ""]
+    for label in short_labels(row, acceptors, NOW):
+        terms += [piece.text for piece in label]
     if row.count > 1:  # the label may only count its values
         terms += _values_in(row)
     return f"{' '.join(dict.fromkeys(terms))} ".lower()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import Final
 
 from rich.cells import cell_len, set_cell_size
@@ -12,6 +13,7 @@ from paxos_engine.ladder.label_parts import Brevity, LabelPart
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
+from paxos_engine.ladder.short_labels import short_labels
 from paxos_engine.roles.events import BecamePrimary, Suspected
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
@@ -83,6 +85,10 @@ def quieter(parts: Iterable[Part]) -> list[Part]:
 
 def _wording(row: Row, acceptors: int, at: int, width: int) -> tuple[list[LabelPart], Brevity]:
     """Return the least terse label of a row that fits `width`, or else the tersest."""
+    if row.has_adversary:
+        for label in chain([row_label(row, acceptors, at)], short_labels(row, acceptors, at)):
+            if _cells(label) <= width:
+                return label, Brevity.FULL
     has_levels = row.kind in RESPONSE_KINDS or row.what == "violation"
     for brevity in Brevity if has_levels else (Brevity.FULL,):
         label = row_label(row, acceptors, at, brevity)

@@ -74,8 +74,9 @@ class TimelineLog:
         return next(filter(self.shows, earlier), None)
 
     def selected_fold(self) -> Fold | None:
-        """Return the line that the user has selected, if it is a fold. A filter opens none."""
-        line = self.selected_line() if self.selection and not self.filter_text else None
+        """Return the line at the cursor, if it is a fold. A filter opens none."""
+        is_settled = self.selection or (self.is_folded and not self._is_seeking)
+        line = self.selected_line() if is_settled and not self.filter_text else None
         return line if isinstance(line, Fold) else None
 
     def replace_cursor(self, cursor: Cursor, move_ends: Sequence[int]) -> None:
@@ -93,6 +94,11 @@ class TimelineLog:
         return bool(self._move_ends) or self._cursor.source.header.is_scripted
 
     @property
+    def _is_simulated(self) -> bool:
+        """Whether the run had no sockets, like a counterexample, in which every message counts."""
+        return not any((self._cursor.source.header.ports or {}).values())
+
+    @property
     def _is_seeking(self) -> bool:
         return self._cursor.target is not None
 
@@ -100,8 +106,15 @@ class TimelineLog:
 
     @property
     def is_folded(self) -> bool:
-        """Whether a load is folded. In a lab and a scenario, it never is."""
-        return self._cursor.index.milestones.commands.has_load and not self._is_scripted
+        """Whether the run has had a load or an adversary. A lab and a scenario are never folded."""
+        index = self._cursor.index
+        has_adversary = index.outline.has_adversary and not self._is_simulated
+        return (index.milestones.commands.has_load or has_adversary) and not self._is_scripted
+
+    @property
+    def is_under_load(self) -> bool:
+        """Whether the newest commands of a folded log are those of a load."""
+        return self.is_folded and self._folded.anchor.outline.unloaded_from == NOW
 
     @property
     def opened(self) -> Sequence[Fold]:
@@ -142,9 +155,11 @@ class TimelineLog:
         near = self.ladder()
         if selection and selection.folded_row:
             return _including(self._folded.lines(near), selection.folded_row)
-        is_at_row = selection and not (selection.is_fold or self._is_seeking)
-        if is_at_row and self._folded.hides(self.selected_seq, near):
+        is_now = self._cursor.follows or self._cursor.is_at_end
+        is_at_row = not selection.is_fold if selection else not is_now
+        if is_at_row and not self._is_seeking and self._folded.hides(self.selected_seq, near):
             self._move_anchor(self.selected_seq)
+            self._folded.reveal_last_row()
         return self._folded.lines(near)
 
     def is_load(self, row: Row) -> bool:

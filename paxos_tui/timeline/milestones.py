@@ -30,7 +30,7 @@ class MilestoneFinder:
         if type(event) is ev.Submitted:
             self.commands.on_submitted(entry, event)
         elif type(event) is ev.Proposed:
-            self.commands.on_proposed(event)
+            self.commands.on_proposed(entry, event)
         if chooses or is_turn(entry):
             has_load = self.commands.has_load and not self.is_scripted
             is_frequent = chooses or type(event) in _FREQUENT_UNDER_LOAD

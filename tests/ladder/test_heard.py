@@ -76,6 +76,7 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
             heard = {message.sender for message in arrived}
             label = row_label(row, acceptors, at)
             text = " ".join(part.text for part in label)
+            text = re.sub(r"(?<=CHOSEN\]) by \d+ of \d+", "", text)  # votes cast, heard or not
             said = re.search(rf"(\d+) of {acceptors}|{leader} heard ((?:A\d+(?:, )?)+|\d+)", text)
             is_simple = len({reply.body for reply in replies}) == 1 or row.what == "promise"
             assert said or not (heard and is_simple), text

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import ClassVar, Final
 
 from rich.cells import cell_len
@@ -17,6 +17,7 @@ from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.lines import row_at
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.headings import pane_heading
+from paxos_tui.picture.log_legend import ARROW_ENDS, heading_texts, signs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import visible
 from paxos_tui.timeline.coverage import coverage
@@ -89,7 +90,8 @@ class LadderPane(Drawn, can_focus=True):
             so_far = " so far" if self.spec.has_narration else " there" if covered else ""
             text = f"No row has {visible(log.filter_text, 40)}{so_far}. Press escape to show all."
             notes.append(_note(text))
-        self._shown = [LadderLine(0, tuple(_heading(self, timeline, columns))), *notes, *lines]
+        heading = _heading(self, timeline, columns, lines)
+        self._shown = [LadderLine(0, tuple(heading)), *notes, *lines]
         self.refresh_changed()
 
     @property
@@ -265,52 +267,64 @@ def _note(text: str) -> LadderLine:
     return LadderLine(0, (Part(f" {text}", "dim"),))
 
 
-def _fold_keys(timeline: Timeline, glyphs: Glyphs) -> list[str]:
-    """Return the keys of a folded log, in ever shorter words."""
+def _log_keys(log: TimelineLog, glyphs: Glyphs) -> list[str]:
+    """Return the keys of the log, in ever shorter words."""
+    if not log.is_folded:
+        both = (
+            "↑ goes back  enter explains"
+            if glyphs is GLYPHS
+            else "<up> goes back  <enter> explains"
+        )
+        return [both, "enter explains"]
     arrows = "↑↓" if glyphs is GLYPHS else "up, down"
-    keys = "enter opens  escape closes" if timeline.log.opened else "enter opens a line"
-    return [f"{arrows} select  {keys}", keys]
+    keys = "enter opens  escape closes" if log.opened else "enter opens a line"
+    return [f"{arrows} select  {keys}", keys, "escape closes" if log.opened else "enter opens"]
 
 
-def _heading(pane: LadderPane, timeline: Timeline, columns: Columns) -> list[Part]:
+def _pane_keys(pane: LadderPane, width: int) -> list[str]:
+    """Return the keys that show other panes, in ever shorter words."""
+    in_lab = pane.spec.mode is Mode.LAB
+    hidden = ["branches"] if in_lab else []
+    if pane.spec.has_one_instance and pane.is_low:
+        hidden.append("instance table")
+    hidden += ["gap filling", "heartbeats"] if in_lab else []
+    if hidden:
+        return [f"tab: {', '.join(hidden)}"]
+    return ["@ nodes  l lists", "@ nodes", ""] if width < FULL_FOOTER else ["l lists", ""]
+
+
+def _steady_signs(signs: set[str], timeline: Timeline) -> set[str]:
+    """Return the signs to name under a running load, whose rows change with every frame."""
+    rules = timeline.view.fault_rules
+    steady = (signs | ARROW_ENDS) - {"flying_right"}
+    if rules.has_adversary:
+        steady |= {"flying_right", "sent_earlier"}
+    if rules.everywhere.loss or rules.is_partitioned:
+        steady.add("lost")
+    return steady
+
+
+def _heading(
+    pane: LadderPane, timeline: Timeline, columns: Columns, lines: Sequence[LadderLine]
+) -> list[Part]:
     title = "message log" if timeline.view.tells_messages else NO_MESSAGES
     log = timeline.log
-    glyphs = pane.glyphs
-    legend = f"{glyphs.sender} sends  {glyphs.right} receives  {glyphs.flying_right} in flight"
-    legend += f"  {glyphs.lost} lost  {glyphs.down} down"
-    hint = "↑ goes back  enter explains" if glyphs is GLYPHS else "<up> goes back  <enter> explains"
     if log.filter_text:
-        legend = f"only rows with: {visible(log.filter_text, 30)}"
-        hint = "escape shows all"
+        right = f"only rows with: {visible(log.filter_text, 30)}  escape shows all"
     elif log.cleared_seq:
-        legend = "cleared"
-        hint = "escape shows all"
+        right = "cleared  escape shows all"
     elif pane.legend is not None:
-        legend = pane.legend
-        hint = ""
+        right = pane.legend
     else:
-        in_lab = pane.spec.mode is Mode.LAB
-        panes = ["branches"] if in_lab else []
-        if pane.spec.has_one_instance and pane.is_low:
-            panes.append("instance table")
-        panes += ["gap filling", "heartbeats"] if in_lab else []
-        ways: list[tuple[str, ...]] = [
-            (legend, hint),
-            (legend, "enter explains"),
-            (legend,) if in_lab else (hint,),
-            (hint,),
-            ("enter explains",),
-        ]
-        if log.is_folded:
-            hints = _fold_keys(timeline, glyphs)
-            ways = [*((legend, keys) for keys in hints), *((keys,) for keys in hints)]
-        others = "@ nodes  l lists" if columns.width < FULL_FOOTER else "l lists"
-        for parts in (*ways, ()):
-            right = "  ".join((*parts, f"tab: {', '.join(panes)}" if panes else others))
-            if cell_len(title + right) + 9 <= columns.width:
-                break
-        return heading_rule(title, columns, right)
-    return heading_rule(title, columns, "  ".join(word for word in (legend, hint) if word))
+        glyphs = pane.glyphs
+        signs = signs_in((line.parts for line in lines), columns, glyphs)
+        if timeline.is_flowing and log.is_under_load:
+            signs = _steady_signs(signs, timeline)
+        texts = heading_texts(
+            signs, glyphs, _log_keys(log, glyphs), _pane_keys(pane, columns.width)
+        )
+        right = next((text for text in texts if cell_len(title + text) + 9 <= columns.width), "")
+    return heading_rule(title, columns, right)
 
 
 def heading_rule(title: str, columns: Columns, right: str) -> list[Part]:

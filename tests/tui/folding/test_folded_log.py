@@ -104,8 +104,8 @@ def test_a_gentle_load_is_folded_too(rate):
     assert "L1 leads" in labels(last_lines(loaded_run(12, rate, {2: fail_primary}), 11))
 
 
-def test_a_run_without_a_load_is_never_folded():
-    timeline = indexed(loaded_run(5, 2, {1: turn_hostile, 2: fail_primary}, "set x {}".format))
+def test_a_run_without_a_load_or_an_adversary_is_never_folded():
+    timeline = indexed(loaded_run(5, 2, {2: fail_primary}, "set x {}".format))
     assert timeline.log.lines() == list(timeline.log.ladder().rows)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from collections import defaultdict
 
 import pytest
 
@@ -32,6 +33,7 @@ class Facts:
         self.rows = list(ladder.rows)
         self.chosen = dict(reversed(list(self._quorums())))
         self.losses = list(self._losses())
+        self.late, self.duplicates = self._late_and_duplicates()
         self.submitted = self._by_command(ev.Submitted)
         self.answered = self._by_command(ev.Answered)
 
@@ -76,6 +78,19 @@ class Facts:
                     if under_way.pop(message) not in down and reason not in ("failed", "crashed"):
                         yield entry.seq
 
+    def _late_and_duplicates(self):
+        """Return the deliveries of delayed messages that are drawn as late, and second ones."""
+        messages = [message for row in self.rows for message in row.messages]
+        shown = {message.ident for message in messages}
+        overtaken = {message.ident for message in messages if message.late}
+        delayed = {it.event.message for it in self.entries if type(it.event) is ev.Delayed}
+        deliveries = defaultdict(list)
+        for entry in self.entries:
+            if type(entry.event) is ev.Delivered and entry.event.message in shown:
+                deliveries[entry.event.message].append(entry.seq)
+        late = [deliveries[message][0] for message in overtaken & delayed]
+        return late, [seq for _, *again in deliveries.values() for seq in again]
+
     def _waited_by(self, row):
         for command, submitted in self.submitted.items():
             answer = self.answered.get(command)
@@ -101,6 +116,8 @@ class Facts:
             chosen=len(chosen),
             chosen_up_to=highest if is_newest_range else 0,
             lost=sum(seq in during for seq in self.losses),
+            late=sum(seq in during for seq in self.late),
+            duplicated=sum(seq in during for seq in self.duplicates),
             retries=kinds.count(ev.Retried),
             longest_wait=round(max((wait for wait in waits if wait >= 0.2), default=0), 1),
             waiting_seconds=self._waited_by(fold.following),

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 
 from paxos_engine import ClusterConfig
-from tests.tui.driving import open_console, painted
+from tests.tui.driving import lines_of, open_console, painted
 
 
 async def test_the_keys_give_the_figures_of_each_profile_on_a_small_screen():
@@ -19,6 +20,23 @@ async def test_the_keys_give_the_figures_of_each_profile_on_a_small_screen():
         for key, answer in zip("aAAA", answers, strict=True):
             await console.press(key)
             assert answer in " ".join(painted(console).split())
+
+
+async def test_the_legend_names_the_signs_of_a_command_and_enter_opens_the_last_fold():
+    signs = ["● sends", "▶ receives", "○ late", "✗ lost", "≈ folded", "╎ down"]
+    async with open_console((80, 24), ClusterConfig(seed=1)) as console:
+        await console.press("1", "a")
+        await console.submit("set x 1")
+        await console.wait_for_answers(1)
+        await asyncio.sleep(2)
+        await console.until(lambda: "≈" in console.ladder()[-1])
+        heading, *rows = lines_of(console.app.main.ladder)
+        drawn = [sign for sign in signs if sign[0] in "".join(rows)]
+        assert len(drawn) >= 5
+        assert [sign for sign in signs if sign in heading] == drawn
+        await console.press("enter")
+        assert console.cursor_row()[1:7] == rows[-1][1:7], "the same time"
+        assert "≈" not in console.cursor_row()
 
 
 async def test_a_wait_is_explained_by_delays_and_duplicates_as_well_as_losses():

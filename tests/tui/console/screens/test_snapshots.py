@@ -13,6 +13,7 @@ from paxos_tui.picture.parts import ASCII
 from paxos_tui.timeline.story import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, new_console, timeline_of
+from tests.tui.folding.typed_runs import typed_run
 
 SIZES = {"small": (80, 24), "usual": (120, 36), "wide": (200, 50)}
 
@@ -73,6 +74,14 @@ def _row(app: PaxosApp) -> str:
 def test_a_situation(snap_compare: Any, situation: str, size: str) -> None:
     app = console(SITUATIONS[situation])
     assert snap_compare(app, terminal_size=SIZES[size], run_before=to_the_end)
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("profile", ["hostile", "lossy", "jittery", "calm"])
+def test_a_typed_command(snap_compare: Any, profile: str) -> None:
+    entries, _ = typed_run(count=2, profile=profile)
+    app = new_console(timeline=timeline_of(entries))
+    assert snap_compare(app, terminal_size=SIZES["small"], run_before=to_the_end)
 
 
 def test_looking_back(snap_compare: Any) -> None:

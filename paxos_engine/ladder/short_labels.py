@@ -1,0 +1,130 @@
+"""Short labels for the rows of a network that loses, delays and duplicates messages.
+
+A full label names the nodes of each such message. A short one counts them: the arrows show who.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, TypeAlias
+
+from paxos_engine.ladder.label_parts import (
+    LabelPart,
+    chosen_part,
+    delay_parts,
+    format_nodes,
+    instances_part,
+)
+from paxos_engine.ladder.labels import content_parts, noun_part, row_label
+from paxos_engine.ladder.reply_labels import voter_parts
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS
+from paxos_engine.ladder.rows import Row
+from paxos_engine.roles.events import GapFound, Suspected
+
+Label: TypeAlias = list[LabelPart]
+
+_COUNTED_KINDS: Final = frozenset(
+    {"request", "accept", "reply", "decision", "prepare", "pre-vote", "pre-vote-reply"}
+    | {"catch-up-request", "catch-up-reply"}
+)
+"""The kinds of row whose short label is their subject and the fates of their messages."""
+
+
+def short_labels(row: Row, acceptors: int, at: int) -> Iterator[Label]:
+    """Yield ever shorter labels for a row as of entry `at`, each complete in itself.
+
+    A row has none on a calm network, or if it gives a reason, such as that for a no-op.
+    """
+    if not row.has_adversary or row.second:
+        return
+    if row.event in (Suspected, GapFound):
+        yield [part for part in row_label(row) if part.tone != "why"]
+    elif row.what == "arrival":
+        yield from _arrival(row, at)
+    elif row.what == "accepted":
+        yield from _votes(row, acceptors, at)
+    elif row.what in _COUNTED_KINDS and not row.why and row.links(at):
+        yield from _round(row, at)
+
+
+def _round(row: Row, at: int) -> Iterator[Label]:
+    content = list(content_parts(row, at))
+    subject = [part for part in content if part.tone != "why"]
+    brief = _shortened(subject)
+    repeats_value = row.what == "accept" or row.again
+    bare = [part for part in brief if not (repeats_value and part.tone == "value")]
+    fates = _fates(row, at)
+    if not fates:
+        yield content
+    for start in (subject, brief, bare):
+        yield [*start, *_phrase(fates)]
+    if len(fates) > 2:
+        yield [*bare, *_phrase(fates[:2])]
+    if len(fates) > 1:
+        yield [*bare, *_phrase(fates[:1])]
+
+
+def _votes(row: Row, acceptors: int, at: int) -> Iterator[Label]:
+    until = min(at, row.told)
+    if any(not tally.until(until) for tally in row.tallies):
+        return  # the full label says that the vote is not on disk
+    start = [LabelPart("accepted", "what"), *_shortened([instances_part(row)])]
+    if chosen := row.chosen_until(until):
+        start += _shortened([chosen_part(row, chosen)])
+    voters = list(voter_parts(row, acceptors, at))
+    fates = _fates(row, at)
+    yield [*start, *voters, *_phrase(fates)]
+    if chosen:
+        yield [*start, *voters]
+        yield [*start, *_shortened(voters)]
+    elif fates:
+        yield [*start, *_phrase(fates)]
+        yield [*start, *_phrase(fates[:2])]
+
+
+def _arrival(row: Row, at: int) -> Iterator[Label]:
+    if row.kind == "promise":
+        return  # the full label says what it reports
+    messages = list(row.until(at))
+    start = [noun_part(row)]
+    if row.kind == "prepare":
+        start.append(LabelPart(str(row.number), "number"))
+    elif row.instances:
+        start += _shortened([instances_part(row)])
+    if row.again:
+        ways = ["arrives again", "duplicate", "twice"]
+    elif row.kind in RESPONSE_KINDS:
+        senders = format_nodes((message.sender for message in messages), " ")
+        ways = [f"arrives late from {senders}", f"from {senders}", "late"]
+    else:
+        receivers = format_nodes((message.to for message in messages), " ")
+        ways = [f"reaches {receivers} late", f"reaches {receivers}", "late"]
+    delay = list(delay_parts(row, at))
+    for way in ways:
+        yield [*start, LabelPart(way, "count"), *delay]
+    yield [*start, *delay]
+
+
+def _fates(row: Row, at: int) -> list[str]:
+    """Return phrases such as "2 lost" for the arrows of a row, the most important first."""
+    links = row.links(at)
+    counts = {
+        "lost": sum(message.fate_at(at) == "lost" for message in links),
+        "late": sum(message.arrives_later(at) for message in links),
+        "doubled": sum(message.twice for message in links),
+    }
+    if len(row.messages) == 1:
+        return [fate for fate, count in counts.items() if count]
+    # An arrow may stand for several messages, of which it shows the one that got furthest.
+    is_exact = row.count == 1 and len(row.messages) < MAX_MESSAGES_PER_ROW
+    return [f"{count if is_exact else 'some'} {fate}" for fate, count in counts.items() if count]
+
+
+def _phrase(fates: list[str]) -> Label:
+    if not fates:
+        return []
+    return [LabelPart(", ".join(fates), "wrong" if fates == ["lost"] else "why")]
+
+
+def _shortened(parts: Label) -> Label:
+    return [LabelPart(part.short or part.text, part.tone) for part in parts if part.short != ""]

@@ -1,0 +1,126 @@
+"""Under an adversary, the last typed command stays readable on a small screen."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+
+import pytest
+
+from paxos_engine.ladder.rows import Row
+from paxos_engine.roles import events as ev
+from paxos_tui.folding.fold import Fold
+from tests.tui.driving import timeline_of
+from tests.tui.folding.runs import indexed, page
+from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, typed_run
+
+TWO_DOWN = ("A1", "A2")
+
+
+def watch(entries, commands):
+    """Yield each command, with a timeline that has followed the run until the user looked."""
+    timeline = timeline_of(entries)
+    timeline.cursor.follow()
+    for command in commands:
+        timeline.cursor.index.advance(command.seen_at - timeline.indexed_count)
+        yield command, timeline
+
+
+def at_end(entries):
+    timeline = indexed(entries)
+    timeline.cursor.follow()
+    timeline.log.resize(SMALL_HEIGHT)
+    return timeline
+
+
+def assert_readable(command, texts):
+    number = f"#{command.instance} "
+    steps = [
+        rf"request {command.value}\b",
+        f"●.* accept {number}",
+        rf"accepted {number}.*\[CHOSEN\]",
+        f"[◀○].* reply (again )?{number}",
+    ]
+    screen = "\n".join(texts)
+    assert re.search(r"[\s\S]*".join(steps), screen), screen
+
+
+class Events:
+    """The delays and votes of a run, from its raw events."""
+
+    def __init__(self, entries):
+        self.entries = entries
+        self.sent_at = {it.event.message: it.t for it in entries if type(it.event) is ev.Sent}
+        self.votes = defaultdict(list)
+        for entry in entries:
+            if type(entry.event) is ev.AcceptedValue:
+                self.votes[entry.event.instance, entry.event.number].append(entry)
+
+    def check(self, row, text):
+        if row.what == "arrival":
+            arrivals = [self.entries[message.seq] for message in row.messages]
+            delay = max(it.t - self.sent_at[it.event.message] for it in arrivals)
+            assert f"+{delay * 1000:.0f} ms" in text
+        elif found := re.search(r"accepted #(\d+) .*by (\d)", text):
+            votes = self.votes[int(found[1]), row.number]
+            assert int(found[2]) == len({it.node for it in votes if it.seq < row.told}), text
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"count": 5},
+        {"count": 3, "down": TWO_DOWN, "load": 10},
+        pytest.param({"count": 100}, marks=pytest.mark.slow),
+        pytest.param({"count": 100, "down": TWO_DOWN}, marks=pytest.mark.slow),
+        pytest.param({"count": 20, "profile": "lossy", "load": 50}, marks=pytest.mark.slow),
+        pytest.param({"count": 20, "profile": "jittery"}, marks=pytest.mark.slow),
+        pytest.param({"count": 1, "pause": 90}, marks=pytest.mark.slow),
+    ],
+    ids=str,
+)
+def test_a_command_keeps_its_four_rows_with_true_figures_and_few_labels_are_cut(options):
+    entries, commands = typed_run(**options)
+    events = Events(entries)
+    rows = []
+    for command, timeline in watch(entries, commands):
+        assert timeline.log.is_folded
+        for height in (SMALL_HEIGHT - 1, SMALL_HEIGHT):  # a long status takes a line
+            lines = page(timeline, height)
+            texts = drawn(lines, timeline.seq)
+            assert_readable(command, texts)
+        for line, text in zip(lines, texts, strict=True):
+            if isinstance(line, Row):
+                events.check(line, text)
+                rows.append(text)
+    every_row = drawn(timeline.latest_ladder.rows, timeline.seq)
+    for texts in (rows, every_row):
+        cut = [text for text in texts if "…" in text]
+        assert len(cut) <= len(texts) / 10, "\n".join(cut)
+
+
+def test_no_fold_repeats_that_the_command_was_chosen():
+    for command, timeline in watch(*typed_run(count=5)):
+        screen = "\n".join(drawn(page(timeline, SMALL_HEIGHT), timeline.seq))
+        assert "chosen" not in screen.partition(f"request {command.value}")[2]
+
+
+def test_a_tall_screen_shows_more_and_opening_the_folds_gives_every_row():
+    timeline = at_end(typed_run(count=5)[0])
+    assert len(page(timeline, 35)) > 30
+    log = timeline.log
+    log.resize(SMALL_HEIGHT)
+    while fold := next((line for line in log.lines() if isinstance(line, Fold)), None):
+        log.go_to_row(fold.seq)
+        log.open_fold(fold)
+    assert [row.seq for row in log.lines()] == [row.seq for row in timeline.latest_ladder.rows]
+
+
+def test_a_jump_to_a_folded_message_shows_its_row():
+    timeline = at_end(typed_run(count=5)[0])
+    arrivals = [row for row in timeline.latest_ladder.rows if row.what == "arrival"]
+    for row in arrivals[-8:]:
+        timeline.go_to_event(row.seq)
+        timeline.finish_seek()
+        selected = timeline.log.selected_line()
+        assert (type(selected), selected.seq) == (Row, row.seq)

@@ -1,0 +1,56 @@
+"""Runs in which a user types one command after another, under a fault profile."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import NamedTuple
+
+from paxos_engine import ClusterConfig, Entry
+from paxos_tui.console.widgets.ladder_lines import RowRenderer
+from paxos_tui.picture.columns import lay_out_overview
+from paxos_tui.picture.parts import GLYPHS, text_of
+from tests.runtime.driving import new_cluster, primaries, until
+
+NODES = ["C1", "L1", "L2", "A1", "A2", "A3", "A4", "A5"]
+
+SMALL_HEIGHT = 11
+"""The lines of the message log at 80x24."""
+
+
+class Typed(NamedTuple):
+    """A command, its instance, and the length of the trace when the user had looked at it."""
+
+    value: str
+    instance: int
+    seen_at: int
+
+
+@cache
+def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, seed=1):
+    """Return a trace and its commands. `load` commands come first; a `pause` follows each reply."""
+    cluster = new_cluster(ClusterConfig(seed=seed))
+    reader = cluster.trace.reader(limit=1_000_000)
+    entries: list[Entry] = []
+    commands = []
+    with cluster:
+        until(lambda: primaries(cluster))
+        for name in down:
+            cluster.fail(name)
+            cluster.runner.sleep(0.5)
+        cluster.faults.set_profile(profile)
+        for future in [cluster.submit(f"work-{number}") for number in range(load)]:
+            future.result()
+        cluster.runner.sleep(1)
+        for number in range(1, count + 1):
+            value = f"set x {number}"
+            instance = cluster.submit(value).result().instance
+            cluster.runner.sleep(pause)
+            entries += reader.drain(1_000_000)
+            commands.append(Typed(value, instance, len(entries)))
+    return entries, commands
+
+
+def drawn(lines, seq, width=80):
+    """Return rows and folds as the message log paints them at entry `seq`."""
+    painter = RowRenderer(lay_out_overview(NODES, width), 5, seq, GLYPHS, set(), 1)
+    return [text_of(next(painter.row(line)).parts) for line in lines]
