@@ -1,22 +1,23 @@
-"""Folds the rows of a load in the message log, so that the whole run fits on the screen.
+"""Folds routine rows of the message log, so that the whole run fits on the screen.
 
-**In** go the rows of the ladder, and the record of incidents (`trace/view/incidents/`). **Out**
-come the lines of the message log for a given height. `timeline/log.py` owns the selection and the
-filter, and the widget only paints.
+The input is the rows of the ladder, and the record of incidents (`trace/view/incidents/`). The
+output is the lines of the message log for a given height. `timeline/log.py` owns the selection and
+the filter, and the widget only paints.
 
-    outline.py      Keeps each row that is no load, and the first row of each run of load.
-                    `notable_commands.py` says what is load, and `importance.py` ranks the rest.
+    outline.py      Keeps every row that is not part of a load, and the first row of each stretch
+                    of load. `notable_commands.py` separates them, and `importance.py` ranks rows.
     headlines.py    Reads the incidents that get a line each.
-    layout.py       Divides the outline where an incident begins, and gives the parts their room.
-    detail.py       Chooses the rows of a part that has room for more than one line.
-    log.py          Lays all this out for an *anchor*, and puts opened folds in their places.
+    layout.py       Splits the outline into a section for each incident, and shares out the lines.
+    detail.py       Chooses the rows of a section that has more than one line. `command_rows.py`
+                    finds those of the newest typed command.
+    log.py          Lays all this out for an *anchor*, and expands the folds that are open.
 
 There are three kinds of line. Their words come from outside this folder:
 
     a row       `Row`            one event or broadcast. `ladder/labels.py` words it.
     a fold ≈    `Fold`           the rows between two others. Its figures are the difference of
                                  those rows' totals, and `picture/folds.py` words them.
-    a line ▸    `IncidentFold`   a whole part. Its incident and that incident's effects come from
+    a line ▸    `IncidentFold`   a whole section. Its incident and the effects of that come from
                                  the record. `incidents/summary.py` has their phrases, and
                                  `picture/incident_lines.py` shortens and joins them to fit.
 
@@ -24,6 +25,9 @@ Take "A3 was down for 8.3 s, with A1 A2 down: no quorum, wait 8.1 s". The first 
 incident. The rest is one of its `Effects`, whose `partners` are A1 and A2. `incident_lines.py` has
 cut "commands waited" to "wait". It also has the words that belong to no single incident, such as
 "meanwhile", "hides 2 commands" and "3 earlier incidents".
+
+The newest rows normally scroll by unfolded. Under an adversary without a load they do not, because
+late messages would push the typed command off the screen. A `NetworkFold` counts them instead.
 
 Nothing in this folder decides a cause.
 
@@ -38,7 +42,7 @@ These always hold:
 
 An example: under a load, A1 is down from 3 s to 9 s, and L2 fails at 12 s. The outline has the rows
 "A1 fails", "A1 is back", "L2 fails" and those of the takeover, each followed by one row of the
-load. `layout.py` divides it at 3 s and at 12 s. With room for five lines, the first two parts
+load. `layout.py` divides it at 3 s and at 12 s. With room for five lines, the first two sections
 become one `IncidentFold`, and `detail.py` gets the other four:
 
     3.0   ▸ A1 was down for 6.0 s         the record's incident, which has no effects

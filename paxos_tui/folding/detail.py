@@ -1,4 +1,4 @@
-"""Chooses the rows that tell a part of the run in a given number of lines, and folds the rest."""
+"""Chooses which rows of a section fit in a given number of lines, and folds the rest."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from paxos_tui.folding.importance import PRE_VOTES, Importance, is_catch_up, is_
 from paxos_tui.folding.lines import SEQ, Line
 
 RESERVED_FOLDS: Final = 2
-"""Essential rows leave this many lines: for a wait, and for the time since."""
+"""Lines that even the best-ranked rows leave to folds: one for a wait, one for the time after."""
 
 
 class Rank(IntEnum):
@@ -40,7 +40,7 @@ _OLDEST_FIRST: Final = (Rank.HEADLINE, Rank.UNDER_WAY, Rank.AFTERMATH, Rank.REPE
 
 
 class Detail:
-    """A part of the run, told row by row.
+    """A section of the run that is shown as rows and folds, instead of as one sentence.
 
     Args:
         lines: its lines in the outline.
@@ -76,7 +76,7 @@ class Detail:
         return self.min_height()
 
     def fit(self, room: int) -> list[RowOrFold]:
-        """Return rows and folds for `room` lines. Only violations can make them more."""
+        """Return at most `room` rows and folds. Violations are included even beyond that."""
         kept = self._choose(room)
         lines = [self._lines[at] for at in kept[1:-1]]
         rows = [line.shown_row for line in lines if not line.is_folded]
@@ -87,7 +87,7 @@ class Detail:
         return sorted(shown, key=SEQ)
 
     def _up_to(self, max_rank: Rank) -> list[int]:
-        """Return the positions of the rows up to a rank, between one for each end."""
+        """Return the sorted positions of the rows up to a rank, with a sentinel at each end."""
         positions = sorted(at for at, rank in self._ranks.items() if rank <= max_rank)
         return [-1, *positions, len(self._lines)]
 
@@ -149,7 +149,11 @@ class Detail:
 
 
 def _as_shown(fold: Fold, rows: Sequence[Row]) -> RowOrFold:
-    """Return a fold without what the `rows` outside it show, or its row if it has only one."""
+    """Return the line to show for a fold. Only a `NetworkFold` changes.
+
+    One that hides a single row becomes that row. Any other stops counting the instances that
+    `rows`, which lie outside it, already mark as chosen.
+    """
     if not isinstance(fold, NetworkFold):
         return fold
     has_one_row = fold.following.totals.rows == fold.first.totals.rows + 1
@@ -161,7 +165,10 @@ def _as_shown(fold: Fold, rows: Sequence[Row]) -> RowOrFold:
 
 
 def _fit_folds(folds: Sequence[Fold], room: int) -> list[Fold]:
-    """Return the folds that get a line. Each of the others appears when its neighbour is opened."""
+    """Return up to `room` folds: the last one, and those with the longest waits and most values.
+
+    Each other fold goes into `omitted` of a returned one, and appears when that is opened.
+    """
     worthy = [fold for fold in folds if fold.is_worth_a_line] or folds[-1:]
     by_weight = sorted(worthy, key=lambda it: (it is worthy[-1], it.stalled_seconds, it.chosen))
     shown = sorted(by_weight[-max(1, room) :], key=SEQ)
@@ -179,7 +186,7 @@ def _ranks(lines: Sequence[Line]) -> dict[int, Rank]:
     """Return the rank of each line that may be shown, by position.
 
     A kind of row that has occurred since the last fault or command counts as a repeat. So the gaps
-    of a hostile network give way before the steps of a takeover do.
+    of a hostile network are folded before the steps of a takeover are.
     """
     # Without a request, the rows of a typed command continue one from before the incident.
     has_request = any(line.importance is Importance.COMMAND for line in lines)

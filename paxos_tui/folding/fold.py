@@ -57,8 +57,12 @@ class Summary(NamedTuple):
 class Fold:
     """The rows from `first` up to, but not including, `following`.
 
-    Its figures begin at `counted_from`, because the rows of a typed command just above it leave
-    out their share of the load. The `omitted` folds near it have no line until it is opened.
+    Args:
+        first: the first hidden row.
+        following: the row after the last hidden one, or an end marker.
+        counted_from: the row at which its counts start. That is before `first` if the rows just
+            above are narrowed to a typed command, so that their other commands count here.
+        omitted: nearby folds that had no room. They appear when this one is opened.
     """
 
     first: Row
@@ -83,7 +87,7 @@ class Fold:
 
     @property
     def key(self) -> tuple[int, ...]:
-        """What identifies it in a later layout, where it may have grown."""
+        """An identifier that stays the same in later layouts, even if the fold grows."""
         return (self.seq,)
 
     @property
@@ -93,7 +97,7 @@ class Fold:
 
     @property
     def stalled_seconds(self) -> float:
-        """For how much of the fold a command has waited that is unanswered at its end."""
+        """How long the oldest command that is pending at its end has waited within the fold."""
         return min(_waited_by(self.following), self.following.t - self.t)
 
     @property
@@ -182,7 +186,7 @@ class NetworkFold(Fold):
         return True
 
     def summary(self) -> Summary | None:
-        """Return its counts, or None if events are missing. Of its times only a long wait stays."""
+        """Return its counts and any long wait, but no other times; None if events are missing."""
         summary = Fold.summary(self)
         if summary is None:
             return None
@@ -196,16 +200,16 @@ class NetworkFold(Fold):
 
 @dataclass(slots=True)
 class IncidentFold(Fold):
-    """The rows from the start of an incident to that of a later one, or those before the first.
+    """One sentence that stands for one or more incidents, or for the time before the first.
 
     Args:
-        incidents: those that it names; empty if it only counts them.
-        incident_count: all that begin in it.
+        incidents: the incidents that the sentence names; empty if it only counts them.
+        incident_count: the number of incidents that begin in it.
         command_count: the typed commands in it that have no row of their own below it.
         command: the value of the oldest of those.
-        longest_wait: the longest that its incidents have caused, even after its end.
+        longest_wait: the longest wait that its incidents have caused, even after its end.
         overlaps: whether the incident before was not over when this one began.
-        after_calm: the first row of the incident that it names, if it also holds the calm before.
+        after_calm: the incident's first row, if the fold also covers the fault-free time before.
     """
 
     incidents: Sequence[Incident] = ()
@@ -223,7 +227,7 @@ class IncidentFold(Fold):
 
     @property
     def key(self) -> tuple[int, ...]:
-        """What tells it from the first line that it opens into."""
+        """An identifier that includes its end, since a fold inside it may have the same start."""
         return self.seq, self.following.seq
 
 

@@ -11,15 +11,15 @@ from paxos_engine.trace.view.incidents.incident import Incident
 from paxos_engine.trace.view.incidents.record import IncidentRecord
 
 RECENT_HEADLINES: Final = 8
-"""The newest ones are read again whenever the record changes, the others only if they have."""
+"""How many headlines are rebuilt at every change of the record. Older ones are cached."""
 
 
 class Headlines(NamedTuple):
     """What the log takes from the record.
 
     Args:
-        incidents: those that get a line each.
-        dropped: how many older ones the record has only counted.
+        incidents: the incidents that get a line each.
+        dropped: the number of older incidents that the record has evicted.
     """
 
     incidents: list[Incident]
@@ -27,7 +27,7 @@ class Headlines(NamedTuple):
 
 
 class HeadlineCache:
-    """Keeps the headlines of the part of a record that stays the same."""
+    """Computes the headlines of a record, and reuses those of old incidents that are unchanged."""
 
     def __init__(self) -> None:
         self._old_incidents: list[Incident] = []

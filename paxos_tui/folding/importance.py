@@ -13,7 +13,7 @@ from paxos_engine.trace.milestones import DOWN_OR_UP
 
 
 class Importance(IntEnum):
-    """Routine rows are always folded. The others follow, if room is short."""
+    """How much a row matters. Routine rows are always folded, others only if they do not fit."""
 
     ROUTINE = 0  # the commands of a load
     REPEAT = 1  # late answers and retries
@@ -43,7 +43,7 @@ _OF_EVENT: Final[dict[type[ev.Event] | None, Importance]] = {
 }
 
 PRE_VOTES: Final = ("pre-vote", "pre-vote-reply")
-"""They say no more than the row "tries to lead" that follows."""
+"""The row kinds of a pre-vote. They rank low, since "tries to lead" follows if it succeeds."""
 
 _OF_NOTABLE_COMMAND: Final = {
     "request": Importance.COMMAND,
@@ -54,7 +54,7 @@ _OF_NOTABLE_COMMAND: Final = {
 
 
 def importance_of(row: Row) -> Importance:
-    """Return the importance of a row whose commands, if it has any, are those of a load."""
+    """Return the importance of a row, assuming that any commands in it belong to a load."""
     if row.violation is not None or row.wrong or row.second:
         return Importance.VIOLATION
     if not row.is_round:

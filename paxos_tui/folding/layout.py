@@ -23,10 +23,10 @@ MIN_EARLIER_LINES: Final = 4
 """Three incidents before the newest, and one line for all older ones."""
 
 EXCERPT_LINES: Final = 30
-"""Of a long incident, a page considers this many lines at each end, and of each important kind."""
+"""The `max_each` of `Outline.excerpt` for a page. It bounds the cost of a long incident."""
 
 MAX_OPENED_LINES: Final = 100
-"""The lines into which one line of incidents opens."""
+"""The maximum number of lines that an opened `IncidentFold` shows."""
 
 
 class Layout:
@@ -38,7 +38,11 @@ class Layout:
         self._headlines = headlines
 
     def fit(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
-        """Return `room` lines from row `first` up to `following`. Violations can make them more."""
+        """Return at most `room` lines for the rows from `first` up to `following`.
+
+        The newest section is shown row by row, and earlier ones too if there is room. The others
+        get one sentence each, or share one. Violations are included even beyond `room`.
+        """
         starts = self._section_starts(first, following, room + 1)
         newest = self._detail(starts[-1], following)
         violations = self._key_rows(Importance.VIOLATION, first, starts[-1])
@@ -69,14 +73,17 @@ class Layout:
         return [*earlier, *newest.fit(room + len(violations) - len(earlier))]
 
     def fit_after_cursor(self, first: Row, following: Row, room: int) -> list[RowOrFold]:
-        """Return the rest of the section that row `first` is in, and then a page for all others."""
+        """Return the lines for the rows after the cursor, from `first` up to `following`.
+
+        The rest of the current section gets up to `room` lines, and all later ones share as many.
+        """
         later = self._incidents_between(first, following)
         start = self._first_row_of(later[0], following) if later else following
         rest = self._detail(first, start).fit(room)
         return rest if start is following else [*rest, *self.fit(start, following, room)]
 
     def open(self, fold: IncidentFold) -> list[RowOrFold]:
-        """Return the next level: the incidents that share a line, or the rows of one incident."""
+        """Return the contents of a fold: a line for each incident, or the rows of its only one."""
         starts = self._section_starts(fold.first, fold.following, MAX_OPENED_LINES)
         rows: list[RowOrFold] = []
         if len(starts) == 1 or fold.after_calm:
@@ -99,7 +106,7 @@ class Layout:
         return Detail(lines, following, self._outline.shows_network)
 
     def _sentences(self, starts: Sequence[Row], commands: Sequence[Row]) -> list[RowOrFold]:
-        """Return a line from each start to the next, with `commands` and all violations."""
+        """Return an `IncidentFold` for each section, merged with `commands` and violations."""
         folds = [self._fold(*pair, shown=commands) for pair in pairwise(starts)]
         violations = self._key_rows(Importance.VIOLATION, starts[0], starts[-1])
         lines: list[RowOrFold] = [*commands, *violations, *folds]
@@ -177,5 +184,5 @@ def _min_earlier_lines(starts: Sequence[Row], room: int) -> int:
 
 
 def _with_oldest_joined(starts: list[Row], max_earlier: int) -> list[Row]:
-    """Return the starts that leave up to `max_earlier` sections before the newest."""
+    """Return `starts` with the oldest sections joined, so that `max_earlier` precede the newest."""
     return [starts[0], *starts[1:][-max_earlier:]]

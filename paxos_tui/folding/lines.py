@@ -69,7 +69,7 @@ def row_at(rows: Sequence[RowOrFold | Line], seq: int) -> int:
 
 
 def join_folds(lines: Iterable[Line]) -> list[Line]:
-    """Return the lines without each fold that follows a fold, and so is part of that one."""
+    """Return the lines with each run of adjacent folds reduced to its first."""
     joined: list[Line] = []
     for line in lines:
         if not (line.is_folded and joined and joined[-1].is_folded):
@@ -78,7 +78,7 @@ def join_folds(lines: Iterable[Line]) -> list[Line]:
 
 
 def merge(lines: Iterable[Line]) -> list[Line]:
-    """Return the lines in order, and each row once: as its first line that is not folded."""
+    """Return the lines sorted and without duplicates. An unfolded line wins over a folded one."""
     by_row: dict[tuple[int, str], Line] = {}
     for line in lines:
         key = (line.row.seq, line.row.what)  # a replay makes the same rows as other objects
@@ -93,7 +93,7 @@ def _position(line: Line) -> tuple[int, bool, int]:
 
 
 def shown(lines: Sequence[Line], end: Row) -> list[RowOrFold]:
-    """Return what the lines show, up to the row `end`. A fold of one row is that row."""
+    """Convert lines to rows and folds, up to the row `end`. A fold of one row becomes that row."""
     result: list[RowOrFold] = []
     for line, next_line in zip_longest(lines, lines[1:]):
         row = line.row

@@ -1,4 +1,4 @@
-"""The message log of a run with a load: its outline as of one moment, with some folds opened."""
+"""The folded message log: a run's outline as of one moment, with some folds opened."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from paxos_tui.folding.notices import NOTICE
 from paxos_tui.folding.outline import Outline, RunOutline
 
 MAX_MOVING_ROWS: Final = 8
-"""The newest rows are never folded. They get about a quarter of the pane, up to this many."""
+"""The newest rows scroll by unfolded. They get about a quarter of the pane, up to this many."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -45,7 +45,7 @@ class Anchor:
 
 
 class FoldedLog:
-    """Lays out a run as somebody saw it at the anchor, followed by the rest of it.
+    """Computes the log's lines: the page as it looked at the anchor, and then the later rows.
 
     Args:
         outline: the outline of the run.
@@ -68,7 +68,13 @@ class FoldedLog:
         self._contents: dict[tuple[int, ...], list[RowOrFold]] = {}  # of opened incidents, by key
 
     def move_anchor(self, seq: int, near: Ladder, incidents: IncidentRecord) -> None:
-        """Lay the log out for entry `seq`, from the rows around it and the record as of then."""
+        """Move the anchor to entry `seq`, and close all folds.
+
+        Args:
+            seq: the entry.
+            near: a ladder that has the rows around it.
+            incidents: the record as of that entry.
+        """
         if seq == self.anchor.seq:
             return
         outline = self._outline.until(seq)
@@ -96,7 +102,7 @@ class FoldedLog:
         return isinstance(lines[at], Fold) or _row_after(near, lines[at].seq).seq <= seq
 
     def clear(self, seq: int, near: Ladder) -> None:
-        """Begin the log after entry `seq`, or with 0 at the start again."""
+        """Hide all rows up to entry `seq`. A `seq` of 0 shows them again."""
         self._first = _row_after(near, seq) if seq else None
 
     def open_fold_at(self, seq: int) -> Fold | None:
@@ -173,12 +179,12 @@ class FoldedLog:
     def sentences_until(
         self, seq: int, near: Ladder, incidents: IncidentRecord
     ) -> list[IncidentFold]:
-        """Return a line for every incident, from the rows around entry `seq` and its record."""
+        """Return a line for each incident up to `seq`. The arguments are as in `move_anchor`."""
         layout = Layout(self._outline.until(seq), HeadlineCache().read(incidents))
         return layout.incident_lines(_row_after(near, seq))
 
     def page_top(self, lines: Sequence[RowOrFold]) -> int:
-        """Return where in `lines` the page begins that ends at the anchor when no fold is open."""
+        """Return the index in `lines` of the top line of `last_page`."""
         page = self.last_page()[-self.height :]
         return row_at(lines, page[0].seq - 1) + 1 if page else 0
 
@@ -187,7 +193,8 @@ class FoldedLog:
     ) -> list[RowOrFold]:
         """Return every row that is in memory, and folds for the others.
 
-        A row that a typed command shares with the load is whole, unless `narrows` wants that part.
+        A row may hold both a typed command and the load. It is narrowed to the typed command if
+        `narrows` returns True for that narrowed row.
         """
         outline = self._outline.whole().lines
         lines = [*self._evicted(outline, near), *self._latest.rows]
@@ -200,7 +207,7 @@ class FoldedLog:
         return lines
 
     def _evicted(self, outline: list[Line], near: Ladder) -> list[RowOrFold]:
-        """Return what the outline and `near` have of the time before the latest ladder's rows."""
+        """Return lines for the rows that the latest ladder evicted, from `outline` and `near`."""
         if not self._latest.dropped:
             return []
         end = self._latest.rows[0]
@@ -247,7 +254,10 @@ class FoldedLog:
         near: Ladder,
         unused: dict[tuple[int, ...], Fold],
     ) -> Iterator[RowOrFold]:
-        """Yield the lines, with the contents of each opened fold, which is taken from `unused`."""
+        """Yield the lines, with each opened fold replaced by its contents.
+
+        `unused` has the opened folds by key. Each one that is found is removed from it.
+        """
         replaced_until = 0  # the rows that stood below an incident's line are among its contents
         for line in lines:
             opened = unused.pop(line.key, None) if isinstance(line, Fold) else None

@@ -1,4 +1,4 @@
-"""Tells the commands that a person follows from those of a load."""
+"""Classifies commands as notable, such as typed ones, or as part of a load."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class _Submission(NamedTuple):
 
 
 class NotableCommands:
-    """The commands of a run that are no part of a load, and their proposals.
+    """The commands of a run that are not part of a load, and their proposals.
 
     A command that was typed in this console is always notable. A trace does not say who submitted
     the others, so they are notable unless the console generated them or they come too fast.

@@ -19,7 +19,7 @@ NOTICE: Final = "notice"
 
 
 def notice_row(incidents: Sequence[Incident], ladder: Ladder) -> Row:
-    """Return the row for incidents that have come to light with the ladder's last entry."""
+    """Return the row for incidents that were detected at the ladder's last entry."""
     following = ladder.end_marker()
     seq = following.seq - 1
     if ladder.rows and ladder.rows[-1].seq == seq:

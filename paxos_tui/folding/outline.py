@@ -52,7 +52,7 @@ class Outline:
         return row.has_adversary and row.seq >= self.unloaded_from
 
     def extend(self, later: Iterable[Line]) -> None:
-        """Append lines. A fold becomes part of a fold before it, unless a silence parts them."""
+        """Append lines. A fold becomes part of a fold before it, except after a silence."""
         lines = self.lines
         for line in later:
             if line.is_folded and lines and lines[-1].is_folded and not line.ends_silence:
@@ -80,7 +80,11 @@ class Outline:
         return positions[bisect_left(positions, span.start) : bisect_left(positions, span.stop)]
 
     def excerpt(self, first: Row, following: Row, max_each: int) -> list[Line]:
-        """Return the lines between two rows. Of many, only the first, last and key ones stay."""
+        """Return a bounded selection of the lines between two rows, with the others folded.
+
+        It has `max_each` lines from each end and of each indexed importance, and all violations.
+        Under an adversary, it also has the lines around the newest typed command.
+        """
         span = self.span(first, following)
         wanted = {*span[:max_each], *span[-max_each:]}
         for importance in INDEXED_IMPORTANCES:
@@ -102,11 +106,13 @@ class Outline:
 
 
 class RunOutline:
-    """Takes each row from a ladder when it can no longer change, and so outlives the ladder's rows.
+    """Builds the outline of a run from its ladder.
+
+    A row is added once it can no longer change, and stays after the ladder has evicted it.
 
     Args:
-        ladder: the rows of the run, which has not begun yet.
-        commands: tells the load from other commands.
+        ladder: the run's ladder, which must have no rows yet.
+        commands: says which commands belong to a load.
         incidents: the record that follows the same entries as the ladder.
     """
 
@@ -125,7 +131,7 @@ class RunOutline:
         self._newest_incident_id = -1
 
     def update(self) -> None:
-        """Take in the rows that have closed. Call this after every entry."""
+        """Add the rows that can no longer change. Call this after every entry."""
         if self.incidents.version != self._incidents_version:
             self._add_notices()
         if not self.has_adversary and self._ladder.rows:
@@ -202,7 +208,7 @@ class RunOutline:
 
 
 def _has_begun(narrowed: Row, at: int) -> bool:
-    """Return whether a row has told of its notable command by entry `at`."""
+    """Return whether a narrowed row has a message about its notable command by entry `at`."""
     if narrowed.told <= at:
         return True
     return any(message.seq > narrowed.chosen for message in narrowed.until(at))

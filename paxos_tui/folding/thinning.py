@@ -1,4 +1,4 @@
-"""Folds lines of an outline for good, to keep its memory bounded."""
+"""Permanently folds lines of an outline, to keep its memory bounded."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ from paxos_tui.folding.lines import Line, join_folds
 
 
 def thin(lines: Sequence[Line], max_lines: int) -> list[Line]:
-    """Fold the least important and oldest lines, but never a violation or the newest lines."""
+    """Return about `max_lines` lines, by folding the least important ones, oldest first.
+
+    Violations and the newest lines are never folded.
+    """
     split = len(lines) - max_lines // 4
     older = join_folds(lines[:split])
     newest = lines[split:]
