@@ -84,6 +84,12 @@ STEPS: Final = (
     Step("split", ("Escape", "End", "w", "x"), ("≈", "cut off"), seconds=4.0),
     Step("nodes", ("@",), ("promised", "hears", "a quorum", "but needs 3", "■", "□"), seconds=1.0),
     Step("whole-run", ("Escape", "h", "5"), ("▸", "were cut off for", "A5 fails"), seconds=3.0),
+    Step(
+        "adversary",
+        ("w", "r", "a", Answer("s", "set y 1")),
+        ("request set y 1", "[CHOSEN]", "reply"),
+        seconds=2.0,
+    ),
 )
 
 
