@@ -27,12 +27,11 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
     ("sentence", "row"),
     [
         (
-            "takes {} ms in memory, and one in a hundred takes {} ms",
-            "| five acceptors | {} ms | {} ms |",
+            "| a single command: median, p99 | {} ms, {} ms | {} ms, {} ms |",
+            "| five acceptors | {} ms | {} ms | PySyncObj: {} ms, {} ms |",
         ),
-        ("a cluster chooses {} a second", "| the default | {}/s |"),
-        ("or {} with `--batch 32`", "#choosing-a-batch) | {}/s |"),
-        ("up to {} commands a second, or {} while", "| at `W 5000` | {}, {} |"),
+        ("| 256 commands outstanding | {}/s | {}/s |", "| the default | {}/s | PySyncObj: {}/s |"),
+        ("with batching | {}/s | {}/s |", "a-batch) | {}/s | PySyncObj with batching: {}/s |"),
     ],
 )
 def test_a_headline_figure_is_the_one_on_the_page_of_figures(sentence: str, row: str) -> None:
