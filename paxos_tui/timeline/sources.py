@@ -136,17 +136,19 @@ class LiveSource:
         while recent and seq < recent[-1].seq:
             last = recent[0].seq - 1
             if seq < last:
+                entry = None
                 for entry in self.archive.entries(seq + 1, last):
                     yield entry
+                if entry is not None:
                     seq = seq_after(entry) - 1
                 if seq < last:
                     yield Entry(seq + 1, recent[0].t, "trace", Skipped(last - seq))
                 seq = last
             else:
                 at = bisect_right(recent, seq, key=lambda entry: entry.seq)
-                for entry in list(islice(recent, at, None)):
-                    yield entry
-                    seq = seq_after(entry) - 1
+                newer = list(islice(recent, at, None))
+                yield from newer
+                seq = seq_after(newer[-1]) - 1
 
 
 class _SequentialReader:

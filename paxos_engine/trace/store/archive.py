@@ -74,38 +74,51 @@ class EntryArchive:
 
     def entries(self, first: int, last: int) -> Iterator[Entry]:
         """Yield the entries numbered `first` to `last`, with a `Skipped` for dropped ones."""
-        for entry in self._entries_around(first):
-            if (dropped := min(entry.seq, last + 1) - first) > 0:
-                yield Entry(first, entry.t, "trace", Skipped(dropped))
-            if entry.seq > last:
-                return
-            if entry.seq >= first:
-                yield entry
-                first = seq_after(entry)
+        for block in self._blocks_around(first):
+            if _is_gapless(block, first, last):  # nearly all are, and need no test for each entry
+                yield from block
+                first = seq_after(block[-1])
+                continue
+            for entry in block:
+                if (dropped := min(entry.seq, last + 1) - first) > 0:
+                    yield Entry(first, entry.t, "trace", Skipped(dropped))
+                if entry.seq > last:
+                    return
+                if entry.seq >= first:
+                    yield entry
+                    first = seq_after(entry)
 
-    def _entries_around(self, first: int) -> Iterator[Entry]:
-        """Yield the stored entries, beginning with the block that has entry `first`."""
+    def _blocks_around(self, first: int) -> Iterator[list[Entry]]:
+        """Yield the stored blocks, beginning with the one that has entry `first`."""
         with self._lock:
             passed = max(0, bisect_right(self._firsts, first) - 1)
             numbers = range(self._blocks.first + passed, len(self._blocks))
             newest = self._newest.copy()
         for number in numbers:
-            yield from self._read(number)
-        yield from newest
+            yield self._read(number)
+        yield newest
 
-    def _read(self, number: int) -> Iterator[Entry]:
-        """Yield the entries of a block; none if it was dropped or lost."""
+    def _read(self, number: int) -> list[Entry]:
+        """Return the entries of a block; none if it was dropped or lost."""
         with self._lock:
             try:
                 data = self._blocks.read(number)
             except LookupError:
-                return
+                return []
             except OSError as error:
                 self._report("read", error)
-                return
-        yield from pickle.loads(zlib.decompress(data))  # the file has no name, and is our own
+                return []
+        # The file has no name, and is our own.
+        entries: list[Entry] = pickle.loads(zlib.decompress(data))
+        return entries
 
     def _report(self, operation: str, error: OSError) -> None:
         if not self.error:
             _log.warning("the past is incomplete: its temporary file failed", exc_info=error)
         self.error = f"the temporary file could not be {operation}: {error.strerror or error}"
+
+
+def _is_gapless(block: list[Entry], first: int, last: int) -> bool:
+    """Return whether `block` is numbered consecutively from `first`, and ends by `last`."""
+    end = first + len(block) - 1
+    return first <= end <= last and (block[0].seq, block[-1].seq) == (first, end)
