@@ -47,6 +47,7 @@ from paxos_tui.console.keymap import Keymap, is_non_latin_letter, key_event
 from paxos_tui.console.lab_actions import LAB_ACTIONS, SELECTION_ACTIONS
 from paxos_tui.console.lesson_actions import LESSON_ACTIONS
 from paxos_tui.console.loop import ThrottledLoop
+from paxos_tui.console.paint_hold import PaintHold
 from paxos_tui.console.restrictions import help_text, refusal
 from paxos_tui.console.screens.commands import PaletteProvider, palette_actions
 from paxos_tui.console.screens.main import MainScreen
@@ -150,11 +151,12 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch, runner)
         self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
-        use_occlusion(self.main)
+        self._paint_hold = PaintHold(self)
+        use_occlusion(self.main, self._paint_hold.is_active)
         self.main.start_with(found)
         self.keyboard = Keyboard(self, self._dispatch_input)
         self._alt_keys = AltKeyFilter()
-        self.dialogs: Dialogs = Dialogs(self, self.main.redraw, runner.clock)
+        self.dialogs: Dialogs = Dialogs(self, self.main.redraw, self._paint_hold, runner.clock)
         self.shutdown = Shutdown(
             self, self.stop_cluster, lambda: self.main.ready, self._report_crash
         )
@@ -314,6 +316,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
     async def _dispatch_input(self, event: KeyOrPaste) -> None:
         """Dispatch a key or paste event; reject a paste outside an input field."""
         if isinstance(event, events.Key):
+            self._paint_hold.begin()
             self._frame_rate.record_key()
             self.time.forget_waiting_key()
             if self.keyboard.is_delivering:

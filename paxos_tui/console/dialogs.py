@@ -9,6 +9,7 @@ from typing import Final, TypeVar
 from textual.app import App
 from textual.screen import Screen
 
+from paxos_tui.console.paint_hold import PaintHold
 from paxos_tui.console.screens.prompt import ConfirmScreen, PromptScreen
 from paxos_tui.console.textual_private.compositor import use_occlusion
 from paxos_tui.picture.parts import Part
@@ -28,6 +29,7 @@ class Dialogs:
     Args:
         app: the application whose screens the dialogs cover.
         redraw: repaints the status line.
+        paint_hold: holds back the painting of dialogs too.
         clock: a monotonic clock in seconds.
     """
 
@@ -35,10 +37,12 @@ class Dialogs:
         self,
         app: App[None],
         redraw: Callable[[], None],
+        paint_hold: PaintHold,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._app = app
         self._redraw = redraw
+        self._paint_hold = paint_hold
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
@@ -88,7 +92,7 @@ class Dialogs:
 
     def open(self, screen: Screen[T], callback: Callable[[T | None], None] | None = None) -> None:
         """Cover the main screen with `screen`, and pass its result to `callback`."""
-        use_occlusion(screen)
+        use_occlusion(screen, self._paint_hold.is_active)
         self._app.push_screen(screen, callback)
 
     def ask(

@@ -125,10 +125,9 @@ class ConsoleDriver:
 
     async def why(self, *keys: str) -> str:
         """Press keys that explain something, and return the explanation."""
-        before = list(self.app.main.why.children)
+        before = self.app.main.why.body.paragraphs
         await self.press(*keys)
-        await self.until(lambda: set(self.app.main.why.children).isdisjoint(before))
-        await self.until(lambda: self.app.main.why.children)
+        await self.until(lambda: self.app.main.why.body.paragraphs is not before)
         await self.pilot.pause()
         return self.app.main.why.text
 

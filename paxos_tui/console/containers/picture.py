@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from textual.app import ComposeResult
-from textual.containers import Horizontal, Vertical
+from textual.containers import Horizontal
 
 from paxos_tui.console.containers.lab import LabPanes
 from paxos_tui.console.containers.lesson import LessonPanes
@@ -20,6 +20,7 @@ from paxos_tui.console.widgets.heads import Heads
 from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
+from paxos_tui.console.widgets.sizing import Stack
 from paxos_tui.console.widgets.welcome import WelcomePane
 from paxos_tui.picture.columns import (
     Columns,
@@ -49,7 +50,7 @@ MAX_STORY_ROWS: Final = 5
 """The limits of a scenario's instance table in a low terminal."""
 
 
-class Picture(Vertical):
+class Picture(Stack):
     """The node headers, the instance table and the ladder, and the columns that they share.
 
     It also places some panes of `lab`, `lesson` and `playback`, which their owners update.

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final
 
 from textual.app import ComposeResult
-from textual.containers import Vertical
 
 from paxos_engine import ClusterView
 from paxos_tui.console.screens.lists import TITLES
@@ -21,6 +20,7 @@ from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.node_panes import NodePanes
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
+from paxos_tui.console.widgets.sizing import Stack
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.picture.parts import Glyphs
 from paxos_tui.timeline.lab import LabTimeline
@@ -29,7 +29,7 @@ SHORT: Final = {"code": "code", "gaps": "gaps", "hearts": "beats", "log": "msgs"
 """Short tab titles for narrow terminals, in the order in which they replace the long ones."""
 
 
-class SidePanes(Vertical):
+class SidePanes(Stack):
     """The panes of the nodes and some tables, of which one is in front, below a line of tabs."""
 
     def __init__(self, glyphs: Glyphs) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from textual.widgets import Static
-
 from paxos_engine import (
     Entry,
     Explanation,
@@ -28,16 +26,17 @@ from paxos_tui.console.widgets.client_pane import ClientPane
 from paxos_tui.console.widgets.disk_pane import DiskPane
 from paxos_tui.console.widgets.gap_pane import GapPane
 from paxos_tui.console.widgets.heartbeat_pane import HeartbeatPane
-from paxos_tui.console.widgets.instance_text import InstanceText, facts_of
+from paxos_tui.console.widgets.instance_text import facts_of, instance_details
 from paxos_tui.console.widgets.instances import Instances, InstanceTable, NodeTable
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.console.widgets.quoting import QuotedText
+from paxos_tui.console.widgets.paragraphs import Paragraph
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
 from paxos_tui.folding.fold import IncidentFold
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.picture.nodes.instances import describe_run
+from paxos_tui.picture.parts import Part
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.rereading import Steps
@@ -155,7 +154,7 @@ class ExplainHandler(Handler):
         own = describe_run(self.timeline.view.nodes[node], run)
         whole = self._explain_stretch(run.first, run.last)
         facts = " ".join(visible(reason.text, full=True) for reason in whole.lines)
-        texts = [QuotedText(own), QuotedText(f"In the whole cluster: {facts}")]
+        texts = [Paragraph([Part(own)]), Paragraph([Part(f"In the whole cluster: {facts}")])]
         self.main.explain(None, texts, headings="nodes")
 
     def _node(self, name: str, headings: str = "") -> Steps[None]:
@@ -195,7 +194,7 @@ class ExplainHandler(Handler):
             return
         facts = facts_of(evidence.view, instance, self.main.glyphs)
         # The details name commands and clients, which the textbook case does not have.
-        details = [] if evidence.wording.is_textbook else [InstanceText(facts)]
+        details = [] if evidence.wording.is_textbook else [Paragraph(instance_details(facts))]
         self._show(explain_instance(evidence, instance), *details)
 
     def _stretch(self, instances: range) -> None:
@@ -205,7 +204,7 @@ class ExplainHandler(Handler):
         is_wrong = bool(self.timeline.rules_played.name)
         return explain_stretch(self.timeline.view, first, last, has_wrong_rule=is_wrong)
 
-    def _show(self, explanation: Explanation, *more: Static, headings: str = "") -> None:
+    def _show(self, explanation: Explanation, *more: Paragraph, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self.main
         verb = explanation.remedy[0] if explanation.remedy else ""

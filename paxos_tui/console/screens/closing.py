@@ -12,12 +12,13 @@ from textual.message import Message
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
+from paxos_tui.console.textual_private.backdrop import TintsLines
 from paxos_tui.console.textual_private.resizing import UsesLatestSize
 from paxos_tui.console.widgets.options import FilterableOptionList
 from paxos_tui.console.widgets.quoting import Quoting
 
 
-class ClosesOnce(UsesLatestSize, Quoting):
+class ClosesOnce(UsesLatestSize, TintsLines, Quoting):
     """A screen mixin that ignores `dismiss` unless the screen is on top. List it first.
 
     Close requests arrive as messages. A second one may already be queued when the first is handled,

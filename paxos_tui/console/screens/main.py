@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Vertical
 from textual.screen import Screen
 from textual.widgets import Input, Static
 
@@ -29,7 +28,9 @@ from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.lines import StatusLine, TopLine
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
+from paxos_tui.console.widgets.paragraphs import Paragraph
 from paxos_tui.console.widgets.quoting import Field
+from paxos_tui.console.widgets.sizing import Stack
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.columns import Columns
@@ -99,7 +100,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         """Build the widget tree; the stylesheet sets the sizes."""
         yield Static(id="too-small", markup=False)
         yield self._top
-        with Vertical(id="body"):
+        with Stack(id="body"):
             yield self.picture
             yield self.side
             yield self.why
@@ -233,11 +234,12 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _show_lists(self, timeline: Timeline, columns: Columns) -> None:
         """Update the tables and the ladder, as far as they are on the screen."""
         view = timeline.view
-        view_changed = (timeline.follows, view) != self._seen
-        self._seen = (timeline.follows, view)
+        moment = (view, self.active, None if timeline.follows else view.version)
+        has_moved = moment != self._seen
+        self._seen = moment
         self.picture.fit_instance_table(timeline, is_active=self.active == "instances")
         for table in self._lists.values():
-            if view_changed or not timeline.follows:
+            if has_moved:
                 table.invalidate()  # time may have gone backwards
             if table.is_on_screen and table.size:
                 table.show(view)
@@ -385,7 +387,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def explain(
         self,
         explanation: Explanation | None,
-        more: Sequence[Static] = (),
+        more: Sequence[Paragraph] = (),
         remedy: str = "",
         headings: str = "",
     ) -> None:
@@ -393,7 +395,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
         Args:
             explanation: the sentences, or None to show only the legend.
-            more: extra widgets to show below the sentences.
+            more: extra paragraphs to show below the sentences.
             remedy: advice to the user, or "".
             headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
@@ -407,7 +409,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         has_load = self._timeline is not None and self._timeline.log.is_folded
         self.set_class(has_load and self.active == "instances", "-why-table")
         self._set_explaining(is_open=True)
-        self.call_later(self.why.show_explanation, explanation, more, glyphs, remedy)
+        self.why.show_explanation(explanation, more, glyphs, remedy)
         self.why.focus()
         self.call_after_refresh(self.redraw)
 

@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Any, Final, cast
 
 import textual.screen
+from rich.console import RenderableType
 from textual._compositor import Compositor  # the class has no public name
 from textual.geometry import Region
 from textual.screen import Screen
@@ -20,7 +21,29 @@ class OcclusionCompositor(Compositor):
     """Skips the widgets and lines that are unchanged, or covered by other widgets.
 
     Textual's own renders every line of every widget near a change, and of each container behind.
+
+    Args:
+        is_held: returns whether changes should be collected for a later paint.
     """
+
+    def __init__(self, is_held: Callable[[], bool]) -> None:
+        super().__init__()
+        self._is_held = is_held
+
+    def render_update(
+        self,
+        full: bool = False,
+        screen_stack: list[Screen[Any]] | None = None,
+        simplify: bool = False,
+    ) -> RenderableType | None:
+        """Render the changes, unless they are held. A screenshot asks for a `full` update."""
+        if self._is_held() and not full:
+            return None
+        return super().render_update(full, screen_stack, simplify)
+
+    def update_widgets(self, widgets: set[Widget]) -> None:
+        """Note the changes of visible widgets. For a hidden one, Textual would lay out again."""
+        super().update_widgets(widgets & self.visible_widgets.keys())
 
     def _render_chops(
         self, crop: Region, is_rendered_line: Callable[[int], bool]
@@ -66,9 +89,9 @@ class OcclusionCompositor(Compositor):
         return cast("Sequence[Mapping[int, Strip]]", chops)
 
 
-def use_occlusion(screen: Screen[Any]) -> None:
+def use_occlusion(screen: Screen[Any], is_held: Callable[[], bool]) -> None:
     """Give a screen that is not shown yet an `OcclusionCompositor`."""
-    screen._compositor = OcclusionCompositor()  # a screen takes no compositor as an argument
+    screen._compositor = OcclusionCompositor(is_held)  # a screen takes none as an argument
 
 
 def paint_without_delay() -> None:
@@ -97,6 +120,12 @@ def repaint_soon(widget: Widget, *regions: Region) -> None:
     screen = widget.screen
     screen._dirty_widgets.add(widget)  # what the screen does when the widget's message arrives
     screen.check_idle()
+
+
+def paint_held_changes(screen: Screen[Any]) -> None:
+    """Have `screen` paint what its compositor has collected."""
+    repaint_soon(screen, Region())  # it paints only if some widget has changed
+    screen.call_next(repaint_now, screen)
 
 
 def repaint_now(screen: Screen[Any]) -> None:

@@ -17,12 +17,17 @@ Matches = tuple[list[RuleSet], list[bool]]
 
 
 class _Candidates:
-    """The rules that may apply to a widget, and their selectors, each with the classes it needs."""
+    """The rules that may apply to a widget, and the selectors to check, each with its classes."""
 
     def __init__(self, rules: list[RuleSet]) -> None:
         self.rules = rules
         selectors = (selector_set.selectors for rule in rules for selector_set in rule.selector_set)
-        self.selectors = [(selector, _classes_in(selector)) for selector in selectors]
+        self.selectors = [(it, _classes_in(it)) for it in selectors if _can_change(it)]
+
+
+def _can_change(selectors: list[Selector]) -> bool:
+    """Return whether a match can begin or end. A widget keeps its type, its id and its parents."""
+    return any(it.type is SelectorType.CLASS or it.pseudo_classes for it in selectors)
 
 
 def _classes_in(selectors: list[Selector]) -> set[str]:

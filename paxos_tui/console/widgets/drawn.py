@@ -16,6 +16,7 @@ from textual.strip import Strip
 from paxos_tui.console.textual_private.compositor import repaint_soon
 from paxos_tui.console.textual_private.widgets import CachingWidget
 from paxos_tui.console.widgets.paint import Painter
+from paxos_tui.console.widgets.sizing import virtual_size_without_layout
 from paxos_tui.picture.parts import Part
 
 MAX_CACHED_STRIPS: Final = 512
@@ -107,6 +108,8 @@ class Drawn(Painter, CachingWidget):
     A line is rendered once, and reused when it scrolls. That saves most in a widget without
     border and padding, whose lines go to the compositor as they are.
     """
+
+    virtual_size = virtual_size_without_layout()
 
     def __init__(self, *args: Any, **options: Any) -> None:
         self._drawn: dict[int, DrawnLine] = {}  # on the screen, or there after the next paint

@@ -6,14 +6,9 @@ from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
-from rich.text import Text
-from textual.widgets import Static
-
 from paxos_engine import Batch, Cell, CellState, ClusterView, Command, Value
-from paxos_tui.console.widgets.paint import Painter
-from paxos_tui.console.widgets.quoting import Quoting
 from paxos_tui.picture.instances import NOT_SEEN, cell_glyph
-from paxos_tui.picture.parts import GLYPHS, Glyphs
+from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
 from paxos_tui.text import counted, visible
 
 _NONE: Final[Mapping[Command, int]] = MappingProxyType({})
@@ -95,53 +90,42 @@ def _state(view: ClusterView, instance: int) -> str:
     return "no acceptor has voted yet"
 
 
-class InstanceText(Quoting, Painter, Static):
-    """A widget that shows the details of one instance."""
+def instance_details(facts: InstanceFacts) -> list[Part]:
+    """Return state, nodes and values; each command of a value begins a line."""
+    parts = _heading("state", facts.state)
+    if facts.holders:
+        parts += _heading("nodes")
+    several = len(facts.values) > 1
+    for holder in facts.holders:
+        value = holder.cell.value
+        label = f"value {facts.values.index(value) + 1}" if several and value else ""
+        parts += _holder_line(holder, label)
+    for count, value in enumerate(facts.values, 1):
+        parts += _value_lines(value, count, facts)
+    return parts
 
-    def __init__(self, facts: InstanceFacts) -> None:
-        super().__init__(markup=False, classes="facts")
-        self._facts = facts
 
-    def on_mount(self) -> None:
-        """Render the details."""
-        self.update(self.text(self._facts))
+def _heading(words: str, more: str = "") -> list[Part]:
+    return [Part("\n"), Part(words, "head"), Part(f"  {more}\n" if more else "\n")]
 
-    def text(self, facts: InstanceFacts) -> Text:
-        """Return state, nodes and values; each command of a value begins a line."""
-        text = Text()
-        self._head(text, "state", facts.state)
-        if facts.holders:
-            text.append("\n")
-            self._head(text, "nodes")
-        several = len(facts.values) > 1
-        for holder in facts.holders:
-            value = holder.cell.value
-            label = f"value {facts.values.index(value) + 1}" if several and value else ""
-            self._holder(text, holder, label)
-        for count, value in enumerate(facts.values, 1):
-            text.append("\n")
-            self._value(text, value, count, facts)
-        return text
 
-    def _head(self, text: Text, words: str, more: str = "") -> None:
-        text.append(words, self.paint("head"))
-        text.append(f"  {more}\n" if more else "\n")
+def _holder_line(holder: Holder, value: str) -> list[Part]:
+    return [
+        Part(f"  {holder.node:<4}", "strong"),
+        Part(f"{holder.glyph} {_holder_label(holder):<26} ", holder.paint),
+        Part(f"{holder.cell.number or ''!s:<8} {value}".rstrip() + "\n"),
+    ]
 
-    def _holder(self, text: Text, holder: Holder, value: str) -> None:
-        cell = holder.cell
-        text.append(f"  {holder.node:<4}", self.paint("strong"))
-        text.append(f"{holder.glyph} {_holder_label(holder):<26} ", self.paint(holder.paint))
-        text.append(f"{cell.number or ''!s:<8} {value}".rstrip() + "\n")
 
-    def _value(self, text: Text, value: Value, count: int, facts: InstanceFacts) -> None:
-        chosen = count <= facts.chosen
-        name = f" {count}" if len(facts.values) > 1 else ""
-        has_votes = any(not h.is_leader and h.cell.value == value for h in facts.holders)
-        leads = count == 1 and has_votes
-        status = "chosen" if chosen else "highest vote" if leads else "not chosen"
-        self._head(text, f"value{name}, {status}", _kind(value))
-        for line in lines_of(value, facts.duplicates):
-            text.append(f"  {line}\n", self.paint("chosen" if chosen else "accepted"))
+def _value_lines(value: Value, count: int, facts: InstanceFacts) -> Iterator[Part]:
+    chosen = count <= facts.chosen
+    name = f" {count}" if len(facts.values) > 1 else ""
+    has_votes = any(not h.is_leader and h.cell.value == value for h in facts.holders)
+    leads = count == 1 and has_votes
+    status = "chosen" if chosen else "highest vote" if leads else "not chosen"
+    yield from _heading(f"value{name}, {status}", _kind(value))
+    for line in lines_of(value, facts.duplicates):
+        yield Part(f"  {line}\n", "chosen" if chosen else "accepted")
 
 
 def _holder_label(holder: Holder) -> str:

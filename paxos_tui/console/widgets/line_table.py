@@ -77,9 +77,9 @@ class LineTable(ScrollView, Drawn, can_focus=True):
     # --- painting ------------------------------------------------------------------------
 
     def show(self, view: ClusterView) -> Self:
-        """Paint `view` if its fingerprint has changed."""
+        """Paint `view` if its fingerprint or the table's size has changed."""
         self.load(view)
-        stamp = self.fingerprint(view)
+        stamp = (self.fingerprint(view), self.size)
         if stamp != self._painted:
             self._painted = stamp
             self._resize_to(self.row_count())

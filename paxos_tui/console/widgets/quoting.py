@@ -35,17 +35,21 @@ class _QuotedAsciiFilter(LineFilter):
 _QUOTED_ASCII_FILTER: Final = _QuotedAsciiFilter()
 
 
+def quoting_filters(widget: Widget) -> Sequence[LineFilter]:
+    """Return the line filters for user-supplied text in `widget`."""
+    return [
+        _QUOTED_ASCII_FILTER if isinstance(line_filter, AsciiFilter) else line_filter
+        for line_filter in widget.app.get_line_filters()
+    ]
+
+
 class Quoting:
     """A mixin for widgets that show user-supplied text and draw no glyphs. List it first."""
 
     def get_line_filters(self) -> Sequence[LineFilter]:
         """Replace the ASCII filter by one that preserves user-supplied text."""
         assert isinstance(self, Widget)
-        filters = self.app.get_line_filters()
-        return [
-            _QUOTED_ASCII_FILTER if isinstance(line_filter, AsciiFilter) else line_filter
-            for line_filter in filters
-        ]
+        return quoting_filters(self)
 
 
 class QuotedText(Quoting, Static):

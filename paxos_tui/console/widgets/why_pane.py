@@ -5,50 +5,28 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar, Final, TypeAlias
 
-from rich.text import Text
 from textual import events
+from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import VerticalScroll
-from textual.widgets import Static
 
 from paxos_engine import Explanation, Reason, words_in
 from paxos_engine.why.wording import Wording
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.line_table import CURSOR_BINDINGS
-from paxos_tui.console.widgets.paint import Painter
-from paxos_tui.console.widgets.quoting import Quoting
+from paxos_tui.console.widgets.paragraphs import Paragraph, Paragraphs
+from paxos_tui.console.widgets.sizing import virtual_size_without_layout
+from paxos_tui.picture.parts import Part, text_of
 from paxos_tui.text import visible
 
 MAX_GLOSSARY_TERMS: Final = 4
 """Maximum number of glossary terms defined below an explanation."""
 
+INDENT: Final = 2
+"""The cells by which the sentences below the title are indented."""
+
 Legend: TypeAlias = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
-
-
-class ReasonLine(Quoting, Painter, Static):
-    """One sentence of an explanation.
-
-    Args:
-        reason: the sentence and its supporting events.
-        is_title: whether this is the statement that the other sentences explain.
-    """
-
-    def __init__(self, reason: Reason, *, is_title: bool = False) -> None:
-        super().__init__(markup=False, classes="title" if is_title else "reason")
-        self.reason = reason
-        self._is_title = is_title
-
-    def on_mount(self) -> None:
-        """Render the sentence."""
-        wrong = self.reason.wording.calls_wrong(self.reason.kind)
-        style = self.paint("down" if wrong else "strong" if self._is_title else "plain")
-        self.update(Text(visible(self.reason.text, full=True), style))
-
-    def on_click(self) -> None:
-        """Seek to the sentence's last supporting event."""
-        if self.reason.events:
-            self.post_message(Do("time.event", self.reason.events[-1]))
 
 
 class WhyPane(VerticalScroll, can_focus=True):
@@ -56,88 +34,106 @@ class WhyPane(VerticalScroll, can_focus=True):
 
     BINDINGS: ClassVar[list[BindingType]] = list(CURSOR_BINDINGS)
 
+    virtual_size = virtual_size_without_layout()
+
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
         self.border_title = "why?   up down: sentence   enter: its event   escape: close"
-        self._lines: list[ReasonLine] = []
-        self._selected_index = 0
+        self.body = Paragraphs()
+        self._reasons: Sequence[Reason] = ()  # those of the first paragraphs
+
+    def compose(self) -> ComposeResult:
+        """Show the text."""
+        yield self.body
 
     @property
     def text(self) -> str:
         """The pane as plain text."""
-        return "\n".join(str(child.content) for child in self.children if isinstance(child, Static))
+        return "\n".join(text_of(paragraph.parts) for paragraph in self.body.paragraphs)
 
     @property
     def sentences(self) -> list[str]:
         """The explanation itself, without the glossary and the legend."""
-        return [visible(line.reason.text, full=True) for line in self._lines]
+        return [visible(reason.text, full=True) for reason in self._reasons]
 
-    async def show_explanation(
-        self, explanation: Explanation | None, more: Sequence[Static], legend: Legend, remedy: str
+    def show_explanation(
+        self,
+        explanation: Explanation | None,
+        more: Sequence[Paragraph],
+        legend: Legend,
+        remedy: str,
     ) -> None:
         """Replace the pane's content.
 
         Args:
             explanation: the sentences, or None to show only the legend.
-            more: extra widgets to show below the sentences.
+            more: extra paragraphs to show below the sentences.
             legend: the relevant glyphs and headings, with their meanings.
             remedy: advice to the user, or "".
         """
-        await self.remove_children()
         reasons = explanation.lines if explanation is not None else ()
-        self._lines = [ReasonLine(r, is_title=not n) for n, r in enumerate(reasons)]
-        below = [Static(remedy, markup=False, classes="remedy")] if remedy else []
-        await self.mount_all([*self._lines, *below, *more, WordsText(reasons, legend)])
-        self.scroll_home(animate=False)
-        self._selected_index = -1
+        self._reasons = reasons
+        sentences = [_sentence(reason, is_title=not at) for at, reason in enumerate(reasons)]
+        advice = [Paragraph([Part(remedy, "strong")], INDENT, is_quoted=False)] if remedy else []
+        self.body.show([*sentences, *advice, *more, _definitions(reasons, legend)])
+        self.scroll_home(animate=False, immediate=True)
         if any(reason.events for reason in reasons):  # otherwise the move would hide the title
             self.action_move(1)
 
     @property
     def event(self) -> int:
         """The `seq` of the selected sentence's latest event; 0 if there is none."""
-        if not 0 <= self._selected_index < len(self._lines):
+        if self.body.selected < 0:
             return 0
-        return max(self._lines[self._selected_index].reason.events, default=0)
+        return max(self._reasons[self.body.selected].events)
 
     def action_move(self, step: int) -> None:
         """Choose the next sentence that has an event, or scroll where there is none."""
-        at = self._selected_index + step
-        while 0 <= at < len(self._lines) and not self._lines[at].reason.events:
+        at = self.body.selected + step
+        while 0 <= at < len(self._reasons) and not self._reasons[at].events:
             at += step
-        if 0 <= at < len(self._lines):
-            self._selected_index = at
-            for number, line in enumerate(self._lines):
-                line.set_class(number == at, "-here")
-            self._lines[at].scroll_visible(animate=False)
+        if 0 <= at < len(self._reasons):
+            self.body.select(at)
+            self.body.call_after_refresh(self._scroll_to_selected)
         else:
             self.scroll_relative(y=step, animate=False)
+
+    def _scroll_to_selected(self) -> None:
+        if self.body.selected >= 0 and self.body.size:
+            region = self.body.regions()[self.body.selected]
+            self.scroll_to_region(region, animate=False, immediate=True)
 
     def action_page(self, pages: int) -> None:
         """Scroll by screens."""
         self.scroll_relative(y=pages * max(1, self.size.height - 1), animate=False)
 
     def on_click(self, event: events.Click) -> None:
-        """Focus the pane."""
+        """Focus the pane, and seek to the last supporting event of the clicked sentence."""
         self.focus()
+        if event.screen_offset not in self.scrollable_content_region:
+            return
+        clicked = event.screen_offset - self.body.region.offset
+        for reason, region in zip(self._reasons, self.body.regions(), strict=False):
+            if reason.events and clicked in region:
+                self.post_message(Do("time.event", reason.events[-1]))
 
 
-class WordsText(Painter, Static):
-    """The glossary terms and the legend below an explanation."""
+def _sentence(reason: Reason, *, is_title: bool) -> Paragraph:
+    """Return a sentence; the title is the statement that the others explain."""
+    is_wrong = reason.wording.calls_wrong(reason.kind)
+    paint = "down" if is_wrong else "strong" if is_title else "plain"
+    return Paragraph([Part(visible(reason.text, full=True), paint)], 0 if is_title else INDENT)
 
-    def __init__(self, reasons: Sequence[Reason], legend: Legend) -> None:
-        super().__init__(markup=False, classes="words")
-        named = {name for name, _ in legend}
-        words = words_in(" ".join(reason.text for reason in reasons))
-        wording = reasons[0].wording if reasons else Wording()
-        self._legend = [entry for entry in legend if wording.fits(" ".join(entry))]
-        defined = [(word, wording.definition(word)) for word in words if word not in named]
-        self._terms = [(word, text) for word, text in defined if text][:MAX_GLOSSARY_TERMS]
 
-    def on_mount(self) -> None:
-        """Render the definitions."""
-        text = Text()
-        for name, meaning in (*self._terms, *self._legend):
-            text.append(f"\n{name}  ", self.paint("head"))
-            text.append(meaning, self.paint("dim"))
-        self.update(text)
+def _definitions(reasons: Sequence[Reason], legend: Legend) -> Paragraph:
+    """Return the glossary terms of `reasons`, and the legend."""
+    named = {name for name, _ in legend}
+    words = words_in(" ".join(reason.text for reason in reasons))
+    wording = reasons[0].wording if reasons else Wording()
+    glyphs = [entry for entry in legend if wording.fits(" ".join(entry))]
+    defined = [(word, wording.definition(word)) for word in words if word not in named]
+    terms = [(word, text) for word, text in defined if text][:MAX_GLOSSARY_TERMS]
+    parts = []
+    for name, meaning in (*terms, *glyphs):
+        parts += [Part(f"\n{name}  ", "head"), Part(meaning, "dim")]
+    return Paragraph(parts, is_quoted=False)

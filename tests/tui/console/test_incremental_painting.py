@@ -2,46 +2,19 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
-from rich.cells import cell_len
-from rich.style import Style
-from textual._compositor import ChopsUpdate, Compositor, LayoutUpdate
+from textual._compositor import Compositor
 from textual.css.stylesheet import Stylesheet
+from textual.screen import Screen
 from textual.strip import Strip
 
 from paxos_tui.console.app import PaxosApp
+from paxos_tui.console.textual_private.backdrop import TintsLines
 from paxos_tui.console.widgets.drawn import Drawn
 from tests.tui.driving import ConsoleDriver, open_run, open_trace
-
-Cells = list[tuple[str, Style | None]]
-
-
-def cells_of(strip: Strip) -> Cells:
-    return [
-        (glyph, style and style.clear_meta_and_links())
-        for text, style, _ in strip
-        for glyph in text
-        for _ in range(cell_len(glyph))
-    ]
-
-
-class FakeTerminal:
-    """Applies a console's updates as a terminal would."""
-
-    def __init__(self) -> None:
-        self.lines: list[Cells] = []
-
-    def display(self, _: object, update: object) -> None:
-        if isinstance(update, LayoutUpdate):
-            self.lines = [cells_of(Strip.join(line)) for line in update.strips]
-        elif isinstance(update, ChopsUpdate):
-            for y, left, right in update.spans:
-                for end, (x, strip) in zip(
-                    update.chop_ends[y], update.chops[y].items(), strict=True
-                ):
-                    if strip is not None and x < right and end > left:
-                        cells = cells_of(strip)[: right - x]
-                        self.lines[y][x : x + len(cells)] = cells
+from tests.tui.fake_terminal import Cells, FakeTerminal, cells_of
 
 
 def painted_afresh(console: ConsoleDriver, monkeypatch: pytest.MonkeyPatch) -> list[Cells]:
@@ -82,3 +55,27 @@ async def test_a_widget_that_has_no_size_yet_leaves_its_place_to_the_one_behind(
         ladder = console.app.main.ladder
         ladder.render_lines = lambda crop: [Strip([])] * crop.height
         assert "paxos-tui" in console.app.export_screenshot()
+
+
+async def test_the_screen_behind_a_dialog_is_tinted_as_textual_would(monkeypatch) -> None:
+    terminal = FakeTerminal()
+    monkeypatch.setattr(PaxosApp, "_display", terminal.display)
+    async with open_trace("gap", (80, 24)) as console:
+        await console.press("l")
+        ours = terminal.lines
+        monkeypatch.setattr(TintsLines, "render_lines", Screen.render_lines)
+        console.app.screen.refresh()
+        await console.next_frame()
+        assert terminal.lines is not ours
+        assert terminal.lines == ours
+
+
+async def test_a_paused_table_builds_its_rows_again_only_when_the_cursor_moves() -> None:
+    async with open_trace("gap", (80, 24)) as console:
+        await console.press("up")
+        table = console.pane("instances")
+        table.row = Mock(wraps=table.row)
+        console.app.frame()
+        assert not table.row.called
+        await console.press("up")
+        assert table.row.called

@@ -37,8 +37,7 @@ async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> No
         await console.press("end", "tab")
         explanation = await console.why("down", "enter")
         assert explanation.startswith("#4 holds 'Y'")
-        chosen = [child for child in main.why.children if child.has_class("-here")]
-        assert len(chosen) == 1
+        assert main.why.body.selected == 0
         await console.press("down", "enter")
         assert console.app.timeline.seq == main.why.event > 0
         assert main.why.text == explanation

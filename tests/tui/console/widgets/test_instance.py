@@ -22,7 +22,6 @@ from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised,
 from paxos_tui.console.widgets.instance_text import (
     Holder,
     InstanceFacts,
-    InstanceText,
     facts_of,
     lines_of,
 )
@@ -70,7 +69,7 @@ async def read(console: ConsoleDriver) -> str:
     """Press Enter in the list of instances and return the details shown."""
     console.app.main.activate("instances")
     why = await console.why("enter")
-    assert "nodes\n" in str(console.app.main.why.query_one(InstanceText).content)
+    assert "nodes\n" in why
     return why
 
 
