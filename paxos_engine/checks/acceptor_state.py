@@ -132,8 +132,20 @@ class TrackedAcceptor:
 
     def votes_up_to(self, mark: int) -> int:
         """Return the number of instances with a vote in the records up to `mark`."""
-        oldest = [self._superseded.get(i, (vote,))[0] for i, vote in self.latest_votes()]
-        return sum(vote.mark <= mark for vote in oldest)
+        return len(self.voted_up_to(mark))
+
+    def voted_up_to(self, mark: int) -> list[int]:
+        """Return the instances with a vote in the records up to `mark`."""
+        oldest = {i: self._superseded.get(i, (vote,))[0] for i, vote in self.latest_votes()}
+        return [instance for instance, vote in oldest.items() if vote.mark <= mark]
+
+    def promises_up_to(self, mark: int) -> list[PromiseKey]:
+        """Return the promises in the records up to `mark`, ignoring compacted instances."""
+        return [
+            (number, first, last)
+            for (number, first, last), record in self._promises.items()
+            if record.mark <= mark and (last is None or first > self.compacted)
+        ]
 
     def highest_up_to(self, mark: int) -> ProposalNumber:
         """Return the highest number promised or accepted in the records up to `mark`."""
@@ -144,11 +156,7 @@ class TrackedAcceptor:
 
     def binding_up_to(self, mark: int) -> ProposalNumber:
         """Return the highest number promised up to `mark`, ignoring compacted instances."""
-        numbers = [
-            number
-            for (number, first, last), record in self._promises.items()
-            if record.mark <= mark and (last is None or first > self.compacted)
-        ]
+        numbers = [number for number, _, _ in self.promises_up_to(mark)]
         numbers += [vote.number for _, vote in self.latest_votes() if vote.mark <= mark]
         return max(numbers, default=ZERO)
 

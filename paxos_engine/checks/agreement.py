@@ -142,6 +142,13 @@ class AgreementChecker(InvariantCheck):
         """Return whether any value is chosen for `instance`."""
         return 0 < instance <= self._settled_up_to or instance in self._decided
 
+    def decided_up_to(self, known: int) -> int:
+        """Return the instance before the first undecided one; all up to `known` are decided."""
+        last = max(known, self._settled_up_to)
+        while last + 1 in self._decided:
+            last += 1
+        return last
+
     def is_chosen(self, instance: int, value: Value) -> bool | None:
         """Return whether `value` is chosen for `instance`; None if nothing is chosen yet."""
         recent = self._recent.get(instance)

@@ -13,7 +13,7 @@ from collections import defaultdict
 from typing import Final
 
 from paxos_engine.checks.base import Invariant, InvariantCheck, violated
-from paxos_engine.roles.events import Delivered, Entry, Sent, Violation
+from paxos_engine.roles.events import Delivered, Entry, Sent, SentOwn, Violation
 
 SENT_FIRST: Final = "every delivery has a sending"
 
@@ -24,7 +24,7 @@ GENERATION_SIZE: Final = 20_000
 class DeliveryCheck(InvariantCheck):
     """Checks that every `Delivered` event matches an earlier `Sent` event."""
 
-    watches = (Sent, Delivered)
+    watches = (Sent, SentOwn, Delivered)
     needs_messages = True
     rules = (
         Invariant(
@@ -47,7 +47,7 @@ class DeliveryCheck(InvariantCheck):
     def observe(self, entry: Entry) -> Violation | None:
         """Check one trace entry, and return the violation that it reveals, if any."""
         event = entry.event
-        if type(event) is Sent:
+        if type(event) is Sent or type(event) is SentOwn:
             to = self._new[entry.node].setdefault(event.message, event.to)
             if to != event.to:
                 self._extra_recipients.setdefault((entry.node, event.message), set()).add(event.to)

@@ -81,9 +81,13 @@ class ClientHistory:
     """Collects clients' submissions and replies for a final linearizability check.
 
     Memory: grows with the number of key-value commands; other commands are dropped once answered.
+
+    Args:
+        allows_repeats: whether to ignore an answer to a command that no longer waits for one.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, allows_repeats: bool = False) -> None:
+        self._allows_repeats = allows_repeats
         self.inherited = False  # whether there was a state before this trace began
         self._seq_after_header: int | None = None  # the `seq` that follows the header
         self._pending: dict[tuple[str, int], Operation] = {}
@@ -151,6 +155,8 @@ class ClientHistory:
         name = (event.client, event.sequence)
         submitted = self._pending.get(name)
         if submitted is None:
+            if self._allows_repeats:
+                return
             self.mark_incomplete(
                 f"{event.client}#{event.sequence} was answered without an open submission"
             )

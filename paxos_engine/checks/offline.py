@@ -11,14 +11,16 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
 from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.design_choices import WEAKER_SERVICES
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.recording_checker import ORDER_FREE_RULES, RecordingChecker
 from paxos_engine.roles.events import Answered, Header, Sent, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.line_decoder import place_text
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.reader import SEQ_RULE, Damage, Recording, place_text
+from paxos_engine.trace.recording.reader import SEQ_RULE, Damage, Recording
 
 MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""
@@ -64,7 +66,10 @@ class Judgement:
         unordered: why the order between the files of several processes is unknown; or empty.
         answers: how many commands were answered.
         chosen_before_violation: the instances with a chosen value at the first violation.
-        leads: for a variant, its first departure from each rule that is no outcome.
+        leads: the warnings. For a variant or another program, they are its first departure from
+            each rule that it need not keep.
+        own_events: the number of events that the header lists as the program's own.
+        other_lines: the number of lines that are other output of the program.
     """
 
     header: Header
@@ -85,6 +90,8 @@ class Judgement:
     answers: int = 0
     chosen_before_violation: int = 0
     leads: list[Violation] = field(default_factory=list)
+    own_events: int = 0
+    other_lines: int = 0
 
     def __post_init__(self) -> None:
         # The first release had no `other_machine`, so its positional calls arrive one field early.
@@ -129,7 +136,8 @@ def judge_recording(
     """Check a trace against every rule; `read` opens it at its start, as often as is needed."""
     recording = read()
     checker = RecordingChecker(recording.header, read)
-    clients = ClientHistory()
+    checker.follow(recording)
+    clients = ClientHistory(allows_repeats=recording.header.is_foreign)
     judgement = Judgement(recording.header, checker.rules)
     claims: list[Violation] = []
     first_gap = ""
@@ -149,6 +157,8 @@ def judge_recording(
     checker.finish(recording)
     judgement.agreed = checker.agreed
     judgement.left_out = recording.left_out
+    judgement.own_events = recording.own_events
+    judgement.other_lines = recording.other_lines
     judgement.damage = recording.damage
     judgement.slip = str(checker.format_error or "")
     judgement.why_unchecked = _why_unchecked(checker, recording)
@@ -196,7 +206,14 @@ def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None
         judgement.why_unchecked = f"whether {LINEARIZABLE.name}: {error}"
         return
     judgement.rules = (*judgement.rules, LINEARIZABLE)
-    if found is not None:
+    if found is None:
+        return
+    is_weaker = any(warning.rule in WEAKER_SERVICES for warning in judgement.leads)
+    if is_weaker and not judgement.header.variant_file:
+        judgement.why_unchecked = (
+            f"the answers are not linearizable, which this design may allow: {found.text}"
+        )
+    else:
         judgement.violations = [found]
 
 

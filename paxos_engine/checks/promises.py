@@ -152,9 +152,10 @@ class _PromiseTable:
         if index and self._open_ended[index - 1].number >= promise.number:
             return
         keep = bisect_left(self._starts, promise.first)
-        del self._starts[keep:], self._open_ended[keep:]
-        self._starts.append(promise.first)
-        self._open_ended.append(promise)
+        # Higher promises for later instances still bind. Only another program has any here.
+        higher = [later for later in self._open_ended[keep:] if later.number > promise.number]
+        self._open_ended[keep:] = [promise, *higher]
+        self._starts[keep:] = [kept.first for kept in self._open_ended[keep:]]
 
 
 def _overlaps(instances: IntSet, first: int, last: int | None, compacted: int) -> bool:
@@ -171,6 +172,9 @@ class PromiseCheck(InvariantCheck):
     wipe clears all promises; `new_disks.py` checks how the node rejoins.
 
     Memory: an `IntSet` of instances per acceptor and proposal number.
+
+    Args:
+        votes_bind: whether a vote also promises its number, as it does in our acceptor.
     """
 
     watches = (Promised, AcceptedValue, Dropped, *DURABILITY_EVENTS)
@@ -189,7 +193,8 @@ class PromiseCheck(InvariantCheck):
         ),
     )
 
-    def __init__(self) -> None:
+    def __init__(self, *, votes_bind: bool = True) -> None:
+        self._votes_bind = votes_bind
         self._current: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
         self._durable: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
         self._compacted: dict[str, int] = {}
@@ -228,9 +233,10 @@ class PromiseCheck(InvariantCheck):
         node = entry.node
         current = self._current[entry.node]
         before = current.highest(promise.first, promise.last, self._compacted.get(node, 0))
-        current.add(promise)
-        if self._written.add(node, mark, (node, promise)):
-            self._durable[node].add(promise)
+        if self._votes_bind or not promise.is_vote:
+            current.add(promise)
+            if self._written.add(node, mark, (node, promise)):
+                self._durable[node].add(promise)
         if promise.number >= before.number:
             return None
         instances = format_instance_range(promise.first, promise.last)

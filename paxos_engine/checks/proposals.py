@@ -14,11 +14,14 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Final
 
+from msgspec.structs import replace
+
 from paxos_engine.checks.base import IntSet, Invariant, InvariantCheck, violated
 from paxos_engine.roles.events import Delivered, Entry, Prepared, Proposed, Sent, Violation
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ZERO, ProposalNumber
+from paxos_engine.trace.reports import highest_reports
 
 QUORUM_PROMISED: Final = "a quorum promises before a value is proposed"
 DEMANDED: Final = "what is proposed is what the promises demand"
@@ -91,6 +94,9 @@ def _covers(pages: list[Promise], instance: int) -> bool:
 class ProposalValueCheck(InvariantCheck):
     """Checks each proposal against the promise messages that it cites.
 
+    If it `tries_all_quorums`, it also asks whether other promises that the leader has received
+    allow the value. Another program may cite more promises than it has used, or none.
+
     Args:
         quorums: the acceptors and the phase 1 quorum size.
     """
@@ -113,6 +119,7 @@ class ProposalValueCheck(InvariantCheck):
     )
 
     def __init__(self, quorums: Quorums) -> None:
+        self.tries_all_quorums = False
         self._quorums = quorums
         self._numbers: dict[ProposalNumber, _PromiseSet] = {}
         self._retired: dict[int, ProposalNumber] = {}  # rank -> the highest number dropped
@@ -213,6 +220,8 @@ class ProposalValueCheck(InvariantCheck):
             justification = self._with_uncited(stored, event, justification)
         too_few = None if has_quorum else self._check_quorum(entry, event, justification, stored)
         found = too_few or _check_value(entry, event, justification)
+        if found and not too_few and self.tries_all_quorums and self._is_allowed(stored, event):
+            found = replace(found, kind="needless report ignored") if has_quorum else None
         if event.instance in stored.singles:
             self._close(stored, event.instance)
             stored.justification = None
@@ -266,6 +275,18 @@ class ProposalValueCheck(InvariantCheck):
                 found.evidence += tuple(page.seq for page in pages)
                 _merge_highest_votes(found.highest_votes, pages)
         return found
+
+    def _is_allowed(self, stored: _PromiseSet, event: Proposed) -> bool:
+        """Return whether the delivered promises rule out that another value is chosen."""
+        votes = [
+            (page.acceptor, highest_reports(page.body.reported).get(event.instance))
+            for page in stored.pages.values()
+            if page.arrived and _covers([page.body], event.instance)
+        ]
+        numbers = (vote.number for _, vote in votes if vote and vote.value == event.value)
+        highest = max(numbers, default=ZERO)
+        without_higher = {name for name, vote in votes if vote is None or vote.number <= highest}
+        return len(set(self._quorums.acceptors) - without_higher) < self._quorums.phase2
 
     def _check_quorum(
         self, entry: Entry, event: Proposed, justification: _Justification, stored: _PromiseSet

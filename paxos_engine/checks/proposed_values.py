@@ -86,6 +86,25 @@ class UniqueProposalCheck(InvariantCheck):
             return self._check_accepts(entry, body)
         return self._check_decision(entry, body) if type(body) is Decision else None
 
+    def has_proposal(self, number: ProposalNumber, instance: int) -> bool:
+        """Return whether anything was proposed for `instance` under `number`."""
+        return instance in self._proposed.get(number, ())
+
+    def repeats(self, event: Proposed) -> bool:
+        """Return whether the same value was already proposed under this number and instance."""
+        if proposal := self._proposals.get((event.number, event.instance)):
+            return proposal.value == event.value
+        was_dropped = self.has_proposal(event.number, event.instance)
+        return was_dropped and bool(self._agreement.is_chosen(event.instance, event.value))
+
+    def check_chosen(self, entry: Entry, number: ProposalNumber, instance: int) -> Violation | None:
+        """Check the claim of `entry` that the proposal under `number` is chosen."""
+        if self._is_chosen(number, instance):
+            return None
+        fields = {"number": number, "instance": instance}
+        evidence = self._agreement.evidence(instance)
+        return violated(entry, LEARNED_IS_CHOSEN, "decision unchosen", *evidence, **fields)
+
     def _add(self, entry: Entry, event: Proposed) -> Violation | None:
         key = (event.number, event.instance)
         if not self._proposed[event.number].add(event.instance):
@@ -138,10 +157,7 @@ class UniqueProposalCheck(InvariantCheck):
         for low, high in decision.intervals:
             for instance in range(low, min(high, low + MAX_INTERVAL_LENGTH) + 1):
                 if not self._is_chosen(decision.number, instance):
-                    fields = {"number": decision.number, "instance": instance}
-                    evidence = self._agreement.evidence(instance)
-                    kind = "decision unchosen"
-                    return violated(entry, LEARNED_IS_CHOSEN, kind, *evidence, **fields)
+                    return self.check_chosen(entry, decision.number, instance)
         return None
 
     def _is_chosen(self, number: ProposalNumber, instance: int) -> bool:

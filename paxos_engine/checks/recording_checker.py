@@ -8,8 +8,14 @@ from typing import Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
+from paxos_engine.checks.claims import LearnedValues
+from paxos_engine.checks.design_choices import DesignChoices
 from paxos_engine.checks.explain import explain
-from paxos_engine.checks.format_errors.causes import format_error_behind
+from paxos_engine.checks.format_errors.causes import (
+    APPLY_ADVICE,
+    MISSING_LINE_KINDS,
+    format_error_behind,
+)
 from paxos_engine.checks.format_errors.lines import LineValidator
 from paxos_engine.checks.format_errors.suspect import Suspect
 from paxos_engine.checks.format_errors.uncounted import UncountedVotes
@@ -19,8 +25,9 @@ from paxos_engine.checks.quorums import ConfiguredQuorums, QuorumIntersectionChe
 from paxos_engine.checks.reports import PromiseReportCheck
 from paxos_engine.checks.restarts import RestartCheck
 from paxos_engine.checks.safety import MAX_VIOLATIONS, SafetyChecker
-from paxos_engine.roles.events import Entry, Header, Skipped, Violation
+from paxos_engine.roles.events import Crashed, Entry, Header, Learned, Restarted, Skipped, Violation
 from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.recording.caveats import Caveats
 from paxos_engine.trace.recording.reader import MERGE_NODE, EntryReader, FormatError
 
 ORDER_FREE_CHECKS: Final = (
@@ -41,8 +48,10 @@ ORDER_FREE_RULES: Final = frozenset(
 class RecordingChecker(SafetyChecker):
     """A `SafetyChecker` that reports no violation which a format error may have caused.
 
-    After a format error, only two chosen values count as a violation, and only if the error
-    leaves the votes intact. Without such a violation, the trace is `unchecked`.
+    After a format error, only two chosen or learned values count as a violation, and only if the
+    error leaves the votes intact. Without such a violation, the trace is `unchecked`.
+
+    In another program's log, a departure from a rule that Paxos does not require is a warning.
 
     Args:
         header: the first line of the trace.
@@ -63,8 +72,18 @@ class RecordingChecker(SafetyChecker):
         self._are_votes_sound = True
         self._lines = LineValidator(header)
         self._votes = UncountedVotes(header, self.agreement)
+        self._learned = LearnedValues()
+        self._caveats = Caveats()
+        self._design: DesignChoices | None = None
         if header.variant_file:
             self.judge_variant(quorums.phase2)
+        elif header.is_foreign and self.checks:
+            self._design = DesignChoices(header, self.checks)
+
+    @property
+    def leads(self) -> list[Violation]:
+        """The warnings: the first departure from each rule that need not hold in this trace."""
+        return list(self._design.warnings.values()) if self._design else super().leads
 
     @property
     def checked(self) -> bool:
@@ -76,7 +95,7 @@ class RecordingChecker(SafetyChecker):
         """Why the trace cannot be declared safe; empty if it can."""
         if self._is_format_error_first:
             return str(self.format_error)
-        return self.agreement.unchecked or self.unordered
+        return self.agreement.unchecked or self.unordered or self._caveats.unknown_names
 
     @property
     def chosen_before_violation(self) -> int:
@@ -95,14 +114,24 @@ class RecordingChecker(SafetyChecker):
             if type(event) is Skipped:
                 self._lose_order(event.summary)
                 return None
+        if self._design and type(event) is Restarted:
+            self._assume_crash(self._design, entry)
         count = len(self.violations)
-        found = super().observe(entry)
+        if self._design and self.agreement.checked and not self.format_error:
+            found = self._observe_foreign(self._design, entry)
+        else:
+            found = super().observe(entry)
+        if self._design and type(event) is Learned:
+            conflict = self._learned.add(entry, event)
+            if conflict and not self.violations:
+                found = self._record(conflict, entry)
         if found is None or count == MAX_VIOLATIONS:
             return found
         return self.violations[count] if len(self.violations) > count else None
 
     def follow(self, reader: EntryReader) -> None:
         """Take note of what `reader` has left out before its last entry, or before its end."""
+        self._caveats = reader.decoder.caveats
         if reader.slip and (self.format_error is None or self._are_votes_sound):
             self.note(reader.slip)
         if reader.skip:
@@ -110,6 +139,7 @@ class RecordingChecker(SafetyChecker):
 
     def entries_of(self, reader: EntryReader) -> Iterator[Entry]:
         """Yield what the caller is to `observe`, with a `Skipped` for each hole; then `finish`."""
+        self._caveats = reader.decoder.caveats
         for entry in reader.with_skips():
             if reader.slip:
                 self.note(reader.slip)
@@ -133,7 +163,10 @@ class RecordingChecker(SafetyChecker):
         """Return the format error that the trace has if it ends here, unless lines are missing."""
         if self.format_error or self.violations or reader.damage or not self.agreement.checked:
             return None
-        return self._votes.format_error(reader.first_unknown, reader.left_out >= self.events)
+        if self._design and (answer := self._design.unverified_answer):
+            return FormatError(answer.seq, f"no line is `applied`: {APPLY_ADVICE}")
+        left_out = reader.left_out + reader.own_events + reader.other_lines
+        return self._votes.format_error(reader.first_unknown, left_out >= self.events)
 
     def finish(self, reader: EntryReader) -> None:
         """Take note of the end of the trace, and find the line of the format error."""
@@ -151,20 +184,42 @@ class RecordingChecker(SafetyChecker):
         if isinstance(entries, EntryReader) and any(entry.seq == seq for entry in entries):
             self.format_error = replace(self.format_error, place=entries.place)
 
+    def _observe_foreign(self, design: DesignChoices, entry: Entry) -> Violation | None:
+        if design.excuse_repetition(entry):
+            self.events += 1
+            return None
+        design.observe(entry)
+        found = super().observe(entry)
+        if not self.unordered and (false_claim := design.check_claim(entry)):
+            return self._record(false_claim, entry)
+        return found
+
+    def _assume_crash(self, design: DesignChoices, restart: Entry) -> None:
+        """Let the mark of a restart decide what survived: a killed process logs no `crashed`."""
+        crash = Entry(restart.seq, restart.t, restart.node, Crashed("power cut", ""))
+        design.observe(crash)
+        for check in self._active:
+            if isinstance(check, AgreementChecker | PromiseCheck):
+                check.observe(crash)
+
     def _lose_order(self, reason: str) -> None:
+        if self._design:
+            self._design.is_ordered = False
         self.unordered = reason
         self.agreement.on_decided = lambda decided: None
         self._active = tuple(check for check in self._active if type(check) in ORDER_FREE_CHECKS)
         self._observers = self._dispatch_table()
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
-        is_doubtful = not self.violations and self.agreement.checked and self._is_earned(violation)
-        if is_doubtful and self._reread is not None:
-            involved = [*self.recent.find(violation.evidence), entry]
-            header = self._header
-            suspect = Suspect(violation, entry, involved, header, self._reread, self._is_merged)
-            if error := format_error_behind(suspect):
-                self.note(error)
+        if self._design and not self.format_error:
+            violation = self._design.underlying(violation, entry)
+            if self._design.excuse(violation, entry):
+                return violation
+            if reason := self._design.why_unchecked(violation, entry):
+                self.note(FormatError(entry.seq, f"{violation.text}: {reason}", spares_votes=True))
+        is_doubtful = not self.violations and self._is_earned(violation)
+        if is_doubtful and (error := self._cause_of(violation, entry)):
+            self.note(error)
         if not self._is_earned(violation):
             return violation
         is_first = not self.violations
@@ -175,5 +230,23 @@ class RecordingChecker(SafetyChecker):
             self.explanation = explain(recorded, [*self.recent, entry], self.hole)
         return recorded
 
+    def _cause_of(self, violation: Violation, entry: Entry) -> FormatError | None:
+        """Return the format error that may have caused a violation, or None if it stands."""
+        if restart := self._caveats.unclear_restart:
+            return FormatError(entry.seq, f"{violation.text}, but see {restart}")
+        if not self.agreement.checked:
+            return None
+        if self._reread is not None:
+            involved = [*self.recent.find(violation.evidence), entry]
+            header = self._header
+            suspect = Suspect(violation, entry, involved, header, self._reread, self._is_merged)
+            if error := format_error_behind(suspect):
+                return error
+        unknown = self._caveats.unknown_names
+        if self._design and unknown and violation.kind in MISSING_LINE_KINDS:
+            return FormatError(entry.seq, f"{violation.text}, but see {unknown}", spares_votes=True)
+        return None
+
     def _is_earned(self, violation: Violation) -> bool:
-        return self.format_error is None or (self._are_votes_sound and violation.rule == ONE_VALUE)
+        is_disagreement = violation.rule == ONE_VALUE or violation.kind == "learned two"
+        return self.format_error is None or (self._are_votes_sound and is_disagreement)

@@ -7,7 +7,7 @@ optional, because they reveal nothing about values chosen under lower numbers.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import Final
 
 from msgspec import Struct
@@ -17,6 +17,7 @@ from paxos_engine.checks.base import Invariant, InvariantCheck, digest, violated
 from paxos_engine.roles.events import Crashed, Dropped, Entry, Promised, Restarted, Sent, Violation
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.reports import highest_reports
 
 TRUE_REPORT: Final = "a promise reports what was accepted"
 
@@ -28,7 +29,7 @@ class _ReportPage(Struct, frozen=True, gc=False):
     first: int
     last: int | None
     compacted: int
-    reported: Iterable[AcceptedReport]
+    reported: Sequence[AcceptedReport]
 
 
 class PromiseReportCheck(InvariantCheck):
@@ -82,16 +83,16 @@ class PromiseReportCheck(InvariantCheck):
 
     def _check_page(self, entry: Entry, page: _ReportPage) -> Violation | None:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
-        if page.compacted > state.compacted and not state.inherited:
-            fields = {"claimed": page.compacted, "up_to": state.compacted}
-            return violated(entry, TRUE_REPORT, "compaction invented", **fields)
-        reports = {report.instance: report for report in page.reported}
-        for report in reports.values():
+        reports = highest_reports(page.reported)
+        for report in page.reported:
             if invented := _check_not_invented(entry, state, report):
                 return invented
         for instance, _ in state.latest_votes(page.first, page.last):
             if hidden := _check_not_hidden(entry, state, page, instance, reports.get(instance)):
                 return hidden
+        if page.compacted > state.compacted and not state.inherited:
+            fields = {"claimed": page.compacted, "up_to": state.compacted}
+            return violated(entry, TRUE_REPORT, "compaction invented", **fields)
         return None
 
 

@@ -7,6 +7,7 @@ that the acceptor must remember.)
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
@@ -41,7 +42,8 @@ class _Disk:
 class RestartCheck(InvariantCheck):
     """Checks the state in each `Restarted` event against the node's earlier writes.
 
-    State from before the trace is unknown, and a wiped disk is expected to be empty.
+    State from before the trace is unknown, and a wiped disk is expected to be empty. A restart may
+    break several rules; the first violation that `is_excused` does not accept is reported.
 
     Args:
         acceptors: the acceptors' state, which must observe each entry after this check.
@@ -63,6 +65,7 @@ class RestartCheck(InvariantCheck):
     )
 
     def __init__(self, acceptors: AcceptorTracker) -> None:
+        self.is_excused: Callable[[Violation, Entry], bool] = lambda violation, entry: False
         self._acceptors = acceptors
         self._disks: dict[str, _Disk] = defaultdict(_Disk)
 
@@ -97,46 +100,44 @@ class RestartCheck(InvariantCheck):
             return None  # the node's state predates this trace
         disk = known or _Disk()
         expected = state or TrackedAcceptor()
-        return (
-            _check_disk(entry, event, disk)
-            or _check_votes(entry, event, expected)
-            or _check_promises(entry, event, expected)
+        violations = (
+            *_check_disk(entry, event, disk),
+            *_check_votes(entry, event, expected),
+            *_check_promises(entry, event, expected),
         )
+        return next((found for found in violations if not self.is_excused(found, entry)), None)
 
 
-def _check_disk(entry: Entry, event: Restarted, disk: _Disk) -> Violation | None:
+def _check_disk(entry: Entry, event: Restarted, disk: _Disk) -> Iterator[Violation]:
     if (found := event.mark) < disk.mark:
-        return violated(entry, SURVIVES, "records lost", disk.mark_seq, found=found, had=disk.mark)
+        yield violated(entry, SURVIVES, "records lost", disk.mark_seq, found=found, had=disk.mark)
     if (found := event.applied) < (had := disk.applied_durably):
-        return violated(entry, SURVIVES, "history lost", disk.applied_seq, found=found, had=had)
+        yield violated(entry, SURVIVES, "history lost", disk.applied_seq, found=found, had=had)
     if found > disk.applied:
-        return violated(entry, NOT_INVENTED, "history gained", found=found, had=disk.applied)
-    return None
+        yield violated(entry, NOT_INVENTED, "history gained", found=found, had=disk.applied)
 
 
-def _check_votes(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Violation | None:
+def _check_votes(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Iterator[Violation]:
     is_acceptor = event.promised is not None
     mark_unknown = state.compaction_in_doubt or state.wiped
     if is_acceptor and event.mark > state.written and not mark_unknown:
-        return violated(entry, NOT_INVENTED, "records gained", found=event.mark, had=state.written)
+        yield violated(entry, NOT_INVENTED, "records gained", found=event.mark, had=state.written)
     votes = state.votes_up_to(event.mark)
     if event.accepted < votes:
-        return violated(entry, SURVIVES, "votes lost", found=event.accepted, had=votes)
+        yield violated(entry, SURVIVES, "votes lost", found=event.accepted, had=votes)
     if event.accepted > votes and not (state.inherited or state.compaction_in_doubt):
-        return violated(entry, NOT_INVENTED, "votes gained", found=event.accepted, had=votes)
-    return None
+        yield violated(entry, NOT_INVENTED, "votes gained", found=event.accepted, had=votes)
 
 
-def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Violation | None:
+def _check_promises(entry: Entry, event: Restarted, state: TrackedAcceptor) -> Iterator[Violation]:
     promised = event.promised
     if promised is None:
-        return None
+        return
     binding = state.binding_up_to(event.mark)
     if promised < binding:
         kind = "promise lost" if promised == ZERO else "promise lowered"
         if not state.has_promised(binding):
             kind = "restarts below vote"
-        return violated(entry, SURVIVES, kind, found=promised, had=binding)
+        yield violated(entry, SURVIVES, kind, found=promised, had=binding)
     if promised > state.highest_up_to(event.mark):
-        return violated(entry, NOT_INVENTED, "promise gained", found=promised)
-    return None
+        yield violated(entry, NOT_INVENTED, "promise gained", found=promised)

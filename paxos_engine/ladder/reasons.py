@@ -11,6 +11,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport, Promise
 from paxos_engine.roles.values import NoOp, ProposalNumber
 from paxos_engine.trace.old_reports import are_compacted, is_sweep_due
+from paxos_engine.trace.reports import highest_reports
 from paxos_engine.trace.value_text import text_of, words
 
 MAX_PROMISES: Final = 4_000
@@ -40,8 +41,8 @@ class ProposalReasons:
         self._is_variant = source._is_variant
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
-        """Note whether the run is a variant, which may have good reasons to ignore a report."""
-        self._is_variant = bool(event.variant_file)
+        """Note whether this is a variant or another program, which may ignore a report safely."""
+        self._is_variant = bool(event.variant_file) or event.is_foreign
 
     def get(self, number: ProposalNumber, instance: int) -> LabelPart:
         """Return the reason for a proposal, which may be empty; its tone says if it is wrong."""
@@ -50,7 +51,7 @@ class ProposalReasons:
     def record_promise(self, message: RowMessage, body: Promise) -> None:
         """Remember the votes that a promise reports."""
         if body.reported:
-            reports = {report.instance: report for report in body.reported}
+            reports = highest_reports(body.reported)
             self._reported.put(message.ident, (message.sender, reports))
 
     def on_dropped(self, entry: ev.Entry, event: ev.Dropped) -> None:

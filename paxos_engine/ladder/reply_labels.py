@@ -19,6 +19,7 @@ from paxos_engine.ladder.label_parts import (
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, instances_of
 from paxos_engine.ladder.rows import Row, RowMessage, merged
 from paxos_engine.roles.messages import AcceptedReport, Promise
+from paxos_engine.trace.reports import highest_reports
 from paxos_engine.trace.value_text import text_of, words
 
 NO_VOTES: Final = "no votes"
@@ -273,7 +274,8 @@ def _reported(
     """Label the reported votes from `start` on, preferring an instance with two values."""
     reports: dict[int, dict[str, AcceptedReport]] = {}
     for message in messages:
-        for report in message.body.reported if isinstance(message.body, Promise) else ():
+        reported = message.body.reported if isinstance(message.body, Promise) else ()
+        for report in highest_reports(reported).values():
             reports.setdefault(report.instance, {})[message.sender] = report
     if not reports:
         if last is None or start <= last:

@@ -41,6 +41,9 @@ class Header(Event, frozen=True):
     scenario or a lab, whose ladder merges no rows. It `has_wrong_rule` if it is a scenario played
     under its wrong rule; other runs name their rules in `turns`. `variant_file` names the user's
     variant that it ran, and is left out if empty. Only the outcomes of such a run are judged.
+
+    Only our own recordings have `ports`. Another program leaves it out, and lists in `own` the
+    events and kinds of message that it adds to the format.
     """
 
     name: ClassVar[str] = "header"
@@ -59,6 +62,12 @@ class Header(Event, frozen=True):
     is_scripted: bool = False
     has_wrong_rule: bool = False
     variant_file: str = ""
+    own: tuple[str, ...] = ()
+
+    @property
+    def is_foreign(self) -> bool:
+        """Whether another program has written the trace."""
+        return self.ports is None
 
 
 # --- messages: node is the receiver (for `sent` the sender), `message` the unique id ---------
@@ -77,6 +86,18 @@ class Sent(Event, frozen=True):
     body: Message
     after: int  # the mark of the last record that must be durable first; 0 for none
     cause: str = ""  # the id of the message that triggered it, or `timer`
+
+
+class SentOwn(Event, frozen=True):
+    """Another program sends a message of its own kind, which only orders the events.
+
+    A reader makes this event from a `sent` whose `kind` is not in the format.
+    """
+
+    name: ClassVar[str] = "sent_own"
+    message: str  # the unique id of the message
+    to: str  # the receiver
+    kind: str
 
 
 class Delivered(Event, frozen=True):

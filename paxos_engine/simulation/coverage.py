@@ -18,7 +18,7 @@ from paxos_engine.simulation.plan import PlannedFault
 from paxos_engine.simulation.swarm import KINDS as FAULTS
 
 _ONLY_IN_REAL_RUNS: Final = (ev.Overflowed, ev.Waiting, ev.TurnsTaken)  # or in recordings
-_NOT_EXPECTED: Final = (ev.Refused, ev.Skipped, ev.Violation, *_ONLY_IN_REAL_RUNS)
+_NOT_EXPECTED: Final = (ev.Refused, ev.Skipped, ev.Violation, ev.SentOwn, *_ONLY_IN_REAL_RUNS)
 
 EVENTS: Final = tuple(event.name for event in ev.ALL_EVENTS if event not in _NOT_EXPECTED)
 """The events of a correct simulated run, which has no malformed messages or skipped entries."""

@@ -54,6 +54,7 @@ _SKIPS: Final = "skips {command}| in instance {instance}|, because "
 
 SENTENCES: Final = {
     "header": "starts| with {nodes}|: phase 1 needs {quorum[0]}|, and phase 2 needs {quorum[1]}",
+    "sent_own": "sends {kind} to {to}",
     "delivered": "receives {message} from {from_}",
     "lost": "never receives {message} from {from_}|: {reason}",
     "refused": "drops {message} from {from_} as invalid| ({reason})",
@@ -71,7 +72,7 @@ SENTENCES: Final = {
     "primary": "leads| under {number}| ({reason})",
     "yielded": "gives way to {number}| ({reason})",
     "chosen": "casts the deciding vote| for instance {instance}| under {number}",
-    "learned": "learns that {value} is chosen| for instance {instance}| under {number}| ({how})",
+    "learned": "learns that {value} is chosen| for instance {instance}{how}",
     "synced": "has synced {records} to disk so far",
     "compacted": "drops everything up to instance {up_to}",
     "submitted": "submits command {sequence}|, {command.value!r:.60}",
@@ -331,14 +332,25 @@ def _promiser_clauses(promises: tuple[str, ...]) -> list[str]:
     return ["", ",", f" with promises from {first}", *rest]
 
 
+def _learning_clauses(event: ev.Learned) -> list[str]:
+    """Name the number and the source of a learned value, as far as the event has them."""
+    clauses = [""]
+    if event.number != ZERO:
+        clauses.append(f" under {event.number}")
+    if event.source == "votes":
+        clauses.append(f" (votes from {listed(event.voters)})")
+    elif event.peer:
+        clauses.append(f" (told by {event.peer})")
+    return clauses
+
+
 def _worded_fields(event: ev.Event) -> dict[str, Any]:
     """Return the placeholders that are not plain fields, each as text or as a list of clauses."""
     match event:
         case ev.Proposed(promises=promises):
             return {"grounds": _promiser_clauses(promises)}
-        case ev.Learned(source=source, voters=voters, peer=peer):
-            how = f"votes from {listed(voters)}" if source == "votes" else f"told by {peer}"
-            return {"how": how}
+        case ev.Learned():
+            return {"how": _learning_clauses(event)}
         case ev.Applied(command=None):
             return {"command": "the no-op"}
         case ev.Header(acceptors=names):

@@ -17,6 +17,7 @@ _PROPOSES: Final = "{node} proposes {value}< for #{instance}>[ under {number}]"
 _ACCEPTED: Final = "{node} accepted {value}< for #{instance}>[ under {number}], but "
 _ASKS: Final = "{node} sends an accept of {value}< for #{instance}>[ under {number}], "
 _TOO_FEW: Final = _PROPOSES + " after only {count:promise}, {needed} needed"
+_IGNORES: Final = _PROPOSES + "[, although| but] its promises report {other_number} {other}< there>"
 _REPORTS: Final = "{node} reports {number} {value}< for #{instance}>"
 _HIDES: Final = (
     "< for #{instance}>[ in its promise of {number}][, although it| but] had accepted"
@@ -63,9 +64,8 @@ SENTENCES: Final = {
     "cites no promise": _TOO_FEW + ": {cited} is no promise of {number}",
     "cites undelivered": _TOO_FEW + ": {cited} has not arrived",
     "cites partial": _TOO_FEW + ": the promise of {cited} is not whole",
-    "report ignored": (
-        _PROPOSES + "[, although| but] its promises report {other_number} {other}< there>"
-    ),
+    "report ignored": _IGNORES,
+    "needless report ignored": _IGNORES,
     # --- promises and their reports ------------------------------------------------------
     "promised lower": "{node} promised" + _BELOW + "promised {highest}",
     "accepted lower": "{node} accepted" + _BELOW + "promised {highest}",

@@ -165,7 +165,9 @@ def _learned(evidence: Evidence, node: NodeView, instance: int, cell: Cell) -> R
             return wrong
         if event.source == "votes":
             return because("learned by votes", [entry], acceptors=event.voters, **fields)
-        return because("was told", [entry], other=event.peer or "a leader", **fields)
+        if not event.peer:
+            return because("knows it", [entry], **fields)
+        return because("was told", [entry], other=event.peer, **fields)
     if cell.number is None:  # no proposal number: the leader never learned the value
         done = [e for e, _ in evidence.about(instance, ev.Applied) if e.node == node.name]
         return because("applied too early", done, leader=node.name, value=value, instance=instance)

@@ -148,6 +148,8 @@ class Evidence:
         is_unsure = bool(self.rules.name) or self._shows_a_wrong_rule
         header = self.view.header
         has_variant = self.rules.is_variant or bool(header and header.variant_file)
+        if header and header.is_foreign and not is_unsure:
+            has_variant = True  # until it violates Paxos, another program has only another design
         return Wording(self._is_textbook, is_unsure, self.rules.is_user_code, has_variant)
 
     @cached_property
@@ -386,4 +388,5 @@ def in_range(instance: int, first: int, last: int | None) -> bool:
 
 
 def _report(reported: Iterable[AcceptedReport], instance: int) -> AcceptedReport | None:
-    return next((report for report in reported if report.instance == instance), None)
+    reports = (report for report in reported if report.instance == instance)
+    return max(reports, key=lambda report: report.number, default=None)

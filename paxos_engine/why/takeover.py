@@ -11,6 +11,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.reports import highest_reports
 from paxos_engine.trace.view.takeovers import Takeover
 from paxos_engine.why.broken_rules import (
     broken_promise,
@@ -193,7 +194,7 @@ def _hidden(evidence: Evidence, takeover: Takeover, promises: Promises) -> list[
     """Report the first promise that omitted a vote, if any."""
     voted_on = evidence.voted_on
     for entry, promise in promises:
-        reports = {report.instance: report for report in promise.reported}
+        reports = highest_reports(promise.reported)
         first = max(promise.from_instance, promise.compacted + 1)
         for instance in voted_on[bisect_left(voted_on, first) :]:
             received = ReceivedPromise(entry.node, entry, reports.get(instance))

@@ -262,7 +262,7 @@ HARMLESS_SUBJECTS = {
         " sent heartbeat-reply, sent pre-vote, sent pre-vote-reply, sent redirect,"
         " sent catch-up-request, sent snapshot-request"
     ),
-    NETWORK: "lost, duplicated, delayed, refused, overflow",
+    NETWORK: "lost, duplicated, delayed, refused, overflow, sent_own",
     ANY_PROMISE: "rejected, sent prepare, sent nack, sent compacted",
     HINT: (
         "sent heartbeat, sent request, sent requests, sent snapshot-chunk, sent rejoin, sent admit,"

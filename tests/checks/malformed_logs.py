@@ -154,12 +154,8 @@ AT_ANY_LEVEL = {
         '"reported": []',
     ),
     "compacted 1": (setting("promised", "compacted", 1), '"compacted": 0'),
-    "no voters": (lacking("learned", "voters"), '"voters": ["A1", "A2"]'),
-    "voters by number": (setting("learned", "voters", ["1", "2"]), '"voters": ["A1", "A2"]'),
     "another source": (setting("learned", "source", "quorum"), '"source": "votes"'),
     "another outcome": (setting("answered", "outcome", "ok"), '"outcome": "chosen"'),
-    "proposed for each acceptor": (repeated("proposed"), "write it once"),
-    "prepared for each acceptor": (repeated("prepared"), "write it once"),
     "proposed after sending": (postponed("proposed"), "before its effect"),
     "submitted when answered": (postponed("submitted", 60.5), "before its effect"),
     "merged by clocks": (merged_by_clocks, "one file for each process"),
@@ -171,11 +167,10 @@ AT_ANY_LEVEL = {
     "null for no vote": (setting("promised", "reported", lambda it: it or None), '"reported": [{'),
     "no mark": (lacking("accepted", "mark"), '"mark": 1'),
     "camel case": (renamed("prepared", "from_instance", "fromInstance"), "'fromInstance'"),
-    "dates": (setting("", "t", "2026-01-01T10:00:00Z"), '"t": 0.5'),
+    "dates": (setting("", "t", "1 Jan, 10:00"), '"t": 0.5'),
     "nodes as numbers": (setting("", "node", 1), '"node": "A1"'),
     "type for event": (renamed("", "event", "type"), '"event": "accepted"'),
     "seq of each node": (setting("synced", "seq", 1), "one more than the last"),
-    "the header twice": (repeated("header"), "only the first line"),
 }
 
 WITH_MESSAGES = {
@@ -212,9 +207,9 @@ HARMLESS = {
     "no promises cited": setting("proposed", "promises", []),
     "acceptors cited": setting("proposed", "promises", ["A1", "A2"]),
     "only the acceptors and leaders": without("applied", "answered", "learned", "prepared"),
-    "an event of a later version": lambda lines: [
-        *lines[:9],
-        {"t": 0, "node": "A1", "event": "lease_granted", "number": [1, "L1"], "seconds": 2},
-        *lines[9:],
-    ],
+    "no voters": lacking("learned", "voters"),
+    "voters by number": setting("learned", "voters", ["1", "2"]),
+    "proposed for each acceptor": repeated("proposed"),
+    "prepared for each acceptor": repeated("prepared"),
+    "the header twice": repeated("header"),
 }

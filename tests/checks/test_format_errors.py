@@ -108,7 +108,7 @@ def test_chosen_lines_do_not_replace_the_votes():
         setting("accepted", "voters", ["A1", "A2"]), setting("accepted", "event", "chosen")
     )
     lines = votes(ONLY_VOTES(without("promised")(run(bug="ignores reports", level="protocol"))))
-    assert "`chosen` is not counted" in judged(lines).why_unchecked
+    assert "no line is `accepted`" in judged(lines).why_unchecked
 
 
 @pytest.mark.parametrize(

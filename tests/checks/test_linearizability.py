@@ -23,7 +23,7 @@ from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.reader import Recording
 from tests.checks.histories import History, cmd
 
-HEADER = Entry(0, 0.0, "cluster", Header((), (), (0, 0), "", 0, {}))
+HEADER = Entry(0, 0.0, "cluster", Header((), (), (0, 0), "", 0, {}, ports={}))
 
 
 class ClientHistory(History):

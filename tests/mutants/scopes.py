@@ -92,4 +92,26 @@ PANES: Final = Scope(
     ),
 )
 
-SCOPES: Final = (SAFETY, INCIDENTS, PANES)
+LOGS: Final = Scope(
+    "logs",
+    sources=(
+        "paxos_engine/checks/format_errors/*",
+        "paxos_engine/checks/claims",
+        "paxos_engine/checks/design_choices",
+        "paxos_engine/checks/recording_checker",
+        "paxos_engine/distributed/events/log_merge",
+        "paxos_engine/distributed/events/process_*",
+        "paxos_engine/trace/recording/caveats",
+        "paxos_engine/trace/recording/line_decoder",
+        "paxos_engine/trace/recording/loggers",
+    ),
+    tests=(
+        "checks/test_design_choices.py",
+        "checks/test_format_errors.py",
+        "checks/test_offline.py",
+        "trace/test_foreign_logs.py",
+        "trace/test_process_logs.py",
+    ),
+)
+
+SCOPES: Final = (SAFETY, INCIDENTS, PANES, LOGS)

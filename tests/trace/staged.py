@@ -41,7 +41,7 @@ class TracedStage(Stage):
         leaders = tuple(f"L{i}" for i in range(1, shape.get("leaders", 2) + 1))
         quorum = (count // 2 + 1, count // 2 + 1)
         self.now = 0.0
-        self.say("cluster", Header(acceptors, leaders, quorum, "multi", 0, {}))
+        self.say("cluster", Header(acceptors, leaders, quorum, "multi", 0, {}, ports={}))
         super().__init__(**{"session": False, **shape})
 
     def say(self, node: str, event: Event) -> None:

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import pytest
 
-from paxos_engine import TraceFormatError
+from paxos_engine import Recording, TraceFormatError
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.offline import judge_recording
 from paxos_engine.checks.proposals import DEMANDED
@@ -185,6 +185,30 @@ def test_messages_that_are_not_logged_cause_no_violation(change, seeds):
         assert not judgement.violations, (seed, judgement.violations[0].kind)
 
 
+def test_a_value_that_is_learned_before_its_votes_is_a_violation_in_any_layout():
+    lines = run(commands=1)
+    events = [line["event"] for line in lines]
+    lines.insert(events.index("proposed") + 1, lines.pop(events.index("learned")))
+    assert judged(written(by_process(lines))).violations[0].kind == "learned early"
+    one_file = encoded(without_kind("accepted")(lines))
+    assert judge_recording(lambda: Recording(one_file)).violations[0].kind == "learned early"
+
+
+def test_a_value_without_enough_votes_is_a_violation_in_any_order():
+    lines = without_kind("accepted")(run(commands=1))
+    first_vote = next(line for line in lines if line["event"] == "accepted")
+    lines = [line for line in lines if line["event"] != "accepted" or line is first_vote]
+    assert judged(written(by_process(lines))).violations[0].kind == "learned early"
+
+
+@pytest.mark.parametrize("batch", [1, 2, 1_000])
+def test_all_lines_are_merged_whenever_the_queues_run_empty(monkeypatch, batch):
+    monkeypatch.setattr(process_logs, "BATCH_LINES", batch)
+    lines = run(commands=1)
+    for files in (by_process(lines), {"all": lines, "idle": lines[:1]}):
+        assert judged(written(files)).entries == len(lines) + 1  # the merge adds `chosen`
+
+
 def test_a_format_error_is_reported_with_its_file():
     for change in (setting("accepted", "event", "Accepted"), setting("accepted", "instance", 0)):
         files = by_process(run())
@@ -193,7 +217,8 @@ def test_a_format_error_is_reported_with_its_file():
         assert judged(written(files)).why_unchecked.startswith(f"p3.jsonl, line {line}: ")
 
 
-def test_a_node_in_two_files_is_not_checked():
+def test_a_node_that_turns_up_late_in_a_second_file_is_not_checked(monkeypatch):
+    monkeypatch.setattr(process_logs, "SAMPLE_LINES", 1)
     files = by_process(run())
     header, *rest = files["p1.jsonl"]
     files |= {"p1.jsonl": [header, *rest[:30]], "p1-restarted.jsonl": [header, *rest[30:]]}

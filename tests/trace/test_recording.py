@@ -24,7 +24,9 @@ from paxos_engine.trace.recording.json_codec import TraceFormatError, to_json, t
 from paxos_engine.trace.recording.reader import Damage, Recording, read_trace
 from paxos_engine.trace.recording.recorder import Recorder, RecorderError, write_trace
 
-HEADER = Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 5, {}, command="paxos-tui run")
+HEADER = Header(
+    ("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 5, {}, command="paxos-tui run", ports={}
+)
 FULL = Path("/dev/full")
 
 

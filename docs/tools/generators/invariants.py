@@ -5,14 +5,20 @@ from __future__ import annotations
 from docs.tools.markdown import bullet
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant
+from paxos_engine.checks.design_choices import EXCEPTIONS, OUR_RULES
 from paxos_engine.checks.invariants import INVARIANTS, all_checks
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.quorum import Quorums
 
 
-def at_every_event() -> str:
-    """Return the invariants of `SafetyChecker`."""
-    return "\n".join(map(_item, INVARIANTS))
+def required() -> str:
+    """Return the invariants of `SafetyChecker` that Paxos requires."""
+    return "\n".join(_item(rule) for rule in INVARIANTS if rule.name not in OUR_RULES)
+
+
+def ours() -> str:
+    """Return those that are only rules of our implementation."""
+    return "\n".join(_item(rule) for rule in INVARIANTS if rule.name in OUR_RULES)
 
 
 def linearizability() -> str:
@@ -30,4 +36,9 @@ def needing_messages() -> str:
 
 
 def _item(rule: Invariant) -> str:
-    return bullet(f"**{rule.name}:** {rule.sentence} ({rule.source})")
+    text = f"**{rule.name}:** {rule.sentence} ({rule.source})"
+    if exception := EXCEPTIONS.get(rule.name):
+        text += f" *Only a warning* if {exception}."
+    if other_design := OUR_RULES.get(rule.name):
+        text += f" *Other designs:* {other_design}"
+    return bullet(text)

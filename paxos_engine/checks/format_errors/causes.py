@@ -112,6 +112,8 @@ def _unsent_promise(suspect: Suspect) -> str:
                 promisers.add(entry.node)
             case ev.Sent(to=suspect.entry.node, body=msg.Promise()):
                 senders.add(entry.node)
+            case ev.SentOwn(message=message, kind=kind) if message in proposed.promises:
+                return f'a {kind!r:.60} is cited as a promise: write it with "kind": "promise"'
     for name in sorted(promisers - senders):
         return f"{name} has promised {proposed.number}, but sends no `promise`: {_MESSAGE_ADVICE}"
     return ""
@@ -132,8 +134,19 @@ def _unwritten_news(suspect: Suspect) -> str:
             carriers = (msg.Accepted,)
     if not suspect.is_merged or suspect.has_arrival(*carriers):
         return ""
+    if isinstance(learned := suspect.entry.event, ev.Learned) and _lacks_votes(suspect, learned):
+        return ""
     kind = msg.KINDS[carriers[0]]
     return f'no message of "kind": "{kind}" arrives, so its order is open: {_MESSAGE_ADVICE}'
+
+
+def _lacks_votes(suspect: Suspect, learned: ev.Learned) -> bool:
+    """Return whether too few acceptors ever vote for a learned value, whatever the order."""
+    voters = {name for name in suspect.header.acceptors if not suspect.has_node(name)}  # they may
+    for entry, vote in suspect.events(ev.AcceptedValue):
+        if (vote.instance, vote.value) == (learned.instance, learned.value):
+            voters.add(entry.node)
+    return len(voters) < suspect.header.quorum[1]
 
 
 def _absent_client(suspect: Suspect) -> str:
@@ -153,6 +166,41 @@ def _unapplied_no_op(suspect: Suspect) -> str:
     if any(event.command is None for _, event in suspect.events(ev.Applied)):
         return ""
     return 'a no-op is left out: it needs an `applied` too, with "command": null, "result": null'
+
+
+def _unapplied_duplicate(suspect: Suspect) -> str:
+    """Report a leader that skips an instance whose command it has applied before."""
+    applied = suspect.entry.event
+    assert isinstance(applied, ev.Applied)
+    skipped = int(dict(suspect.violation.fields)["before"]) + 1
+    if not suspect.header.is_foreign or skipped > applied.instance:
+        return ""
+    votes = suspect.events(ev.AcceptedValue)
+    values = {vote.value for _, vote in votes if vote.instance == skipped}
+    for _, earlier in suspect.events(ev.Applied, suspect.entry.node):
+        if earlier.instance < skipped and earlier.command in values:
+            return (
+                f"#{skipped} repeats a command and is left out: it needs an `applied` too, with"
+                f' "duplicate_of": {earlier.instance}'
+            )
+    return ""
+
+
+def _unreported_compaction(suspect: Suspect) -> str:
+    """Report a promise that omits an instance which every leader has learned."""
+    fields = dict(suspect.violation.fields)
+    instance = int(fields.get("instance") or fields["up_to"])
+    learners = {
+        entry.node
+        for entry, learned in suspect.events(ev.Learned)
+        if learned.instance == instance and entry.seq < suspect.entry.seq
+    }
+    if not suspect.header.is_foreign or not learners.issuperset(suspect.header.leaders):
+        return ""
+    return (
+        f"{suspect.violation.text}. If it has dropped #{instance}, which every leader has learned,"
+        f' its promises should say so: "compacted": {instance}'
+    )
 
 
 # --- syncs and marks -------------------------------------------------------------------------
@@ -246,7 +294,7 @@ def _uncounted_restart(suspect: Suspect) -> str:
     return f'the node has kept its state, so its marks should go on too: "mark": {had}'
 
 
-# --- lines in the wrong order, or repeated ---------------------------------------------------
+# --- lines in the wrong order ----------------------------------------------------------------
 
 
 def _late_submission(suspect: Suspect) -> str:
@@ -285,31 +333,6 @@ def _late_vote(suspect: Suspect) -> str:
     for name in learned.voters:
         if first_votes.get(name, 0) > suspect.entry.seq:
             return f"the vote of {name} comes later, but {ORDER_ADVICE}"
-    return ""
-
-
-def _repeated_line(suspect: Suspect) -> str:
-    """Find the same line before this one, with nothing between them but sending."""
-    previous = None
-    for entry in suspect.entries():
-        if entry.seq >= suspect.entry.seq:
-            break
-        is_kept = type(entry.event) is type(suspect.entry.event) or type(entry.event) is ev.Crashed
-        if entry.node == suspect.entry.node and (is_kept or type(entry.event) is ev.Delivered):
-            previous = entry.event
-    if previous != suspect.entry.event:
-        return ""
-    return f"`{previous.name}` is repeated: write it once, and a `sent` for each receiver and retry"
-
-
-def _repeated_proposal(suspect: Suspect) -> str:
-    again = suspect.entry.event
-    assert isinstance(again, ev.Proposed)
-    for _, first in suspect.events(ev.Proposed, suspect.entry.node):
-        if (first.instance, first.number) == (again.instance, again.number):
-            if first.value != again.value:
-                break
-            return "`proposed` is repeated: write it once, and a `sent` for each receiver and retry"
     return ""
 
 
@@ -362,19 +385,11 @@ def _unknown_receiver(suspect: Suspect) -> str:
     )
 
 
-def _unnamed_voters(suspect: Suspect) -> str:
-    acceptors = set(suspect.header.acceptors)
-    if any(acceptors.intersection(other.voters) for _, other in suspect.events(ev.Learned)):
-        return ""
-    return (
-        'with "source": "votes", a `learned` should name its voters as the header does, such as'
-        ' "voters": ["A1", "A2"]'
-    )
-
-
 def _no_final_page(suspect: Suspect) -> str:
     if any(promise.final for _, _, promise in suspect.messages(msg.Promise)):
         return ""
+    if not suspect.has_message(msg.Promise):
+        return f'no message has "kind": "promise": {_MESSAGE_ADVICE}'
     return 'no promise is complete: one that fits into one message has "final": true'
 
 
@@ -477,7 +492,15 @@ _UNCHOSEN: Final = (
 _OTHER_VALUE: Final = (
     "two values", "number shared", "not submitted", "accepted another", "sent another",
     "report ignored", "vote altered", "learned another", "applied unchosen", "applied another",
+    "learned two",
 )  # fmt: skip
+
+MISSING_LINE_KINDS: Final = (
+    *_UNPROPOSED, *_UNPROMISED, *_UNCHOSEN, "not submitted", "not asked", "not sent",
+    "sent before sync", "vote unrecorded", "promise unrecorded", "vote invented",
+    "compaction invented", "snapshot unchosen", "out of order", "begins late",
+)  # fmt: skip
+"""The violations that consist in a missing line, which one with an unknown name may have been."""
 
 _SUBMIT_ADVICE: Final = (
     'before a command is proposed, write "event": "submitted", "client": "C1", "sequence": 1,'
@@ -491,9 +514,9 @@ _PROMISE_ADVICE: Final = (
     'before its answer, an acceptor should write "event": "promised" with "number",'
     ' "from_instance", "to_instance", "reported", "compacted" and "mark"'
 )
-_APPLY_ADVICE: Final = (
-    'before an answer, a leader should write "event": "applied" with "instance", "command",'
-    ' "result" and "state"'
+APPLY_ADVICE: Final = (
+    'to have its answers checked, a leader should write "event": "applied" with "instance",'
+    ' "command", "result" and "state"'
 )
 _COMPACT_ADVICE: Final = 'an acceptor that has dropped nothing should write "compacted": 0'
 
@@ -504,7 +527,6 @@ _CAUSES: Final = (
     _Cause(_never(ev.Proposed, _PROPOSE_ADVICE), _UNPROPOSED),
     _Cause(_never(ev.Promised, _PROMISE_ADVICE), ("promise unrecorded",)),
     _Cause(_never(ev.AcceptedValue, VOTE_ADVICE), (*_UNCHOSEN, "vote unrecorded", "vote invented")),
-    _Cause(_never(ev.Applied, _APPLY_ADVICE), ("answer unapplied",)),
     _Cause(_never(ev.Dropped, _COMPACT_ADVICE), ("compaction invented",)),
     _Cause(_no_deliveries, _UNPROMISED),
     _Cause(_unsent_promise, _UNPROMISED),
@@ -517,15 +539,14 @@ _CAUSES: Final = (
     _Cause(_late_submission, ("not submitted",)),
     _Cause(_late_proposal, _UNPROPOSED),
     _Cause(_late_vote, ("learned early",)),
-    _Cause(_unwritten_news, (*_UNCHOSEN, "answer unapplied")),
-    _Cause(_repeated_line, ("prepared twice", "instance prepared twice")),
-    _Cause(_repeated_proposal, ("proposed twice",)),
+    _Cause(_unwritten_news, _UNCHOSEN),
     _Cause(_unlisted_acceptor, ("disjoint quorums",), spares_votes=False),
     _Cause(_unmatched_delivery, ("not sent",)),
     _Cause(_unknown_receiver, ("misdelivered",)),
-    _Cause(_unnamed_voters, ("too few voters",)),
     _Cause(_no_final_page, ("cites partial", "too few promises")),
     _Cause(_open_interval, ("vote unrecorded",)),
     _Cause(_reports_only_in_messages, ("vote hidden",)),
+    _Cause(_unreported_compaction, ("vote hidden", "compaction hidden")),
+    _Cause(_unapplied_duplicate, ("out of order",)),
     _Cause(_unapplied_no_op, ("out of order", "begins late")),
 )

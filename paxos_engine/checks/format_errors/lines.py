@@ -64,7 +64,7 @@ class LineValidator:
             names.add(name)
         return None
 
-    def _on_sent(self, entry: ev.Entry, event: ev.Sent) -> FormatError | None:
+    def _check_id(self, entry: ev.Entry, event: ev.Sent | ev.SentOwn) -> FormatError | None:
         first = self._old.get(event.message) or self._new.setdefault(event.message, entry)
         if first is not entry and not _is_same_message(first, entry):
             text = (
@@ -75,6 +75,11 @@ class LineValidator:
         if len(self._new) >= GENERATION_SIZE:
             self._old = self._new
             self._new = {}
+        return None
+
+    def _on_sent(self, entry: ev.Entry, event: ev.Sent) -> FormatError | None:
+        if error := self._check_id(entry, event):
+            return error
         body = event.body
         if type(body) is Accept:
             return _instance(entry, body.instance)
@@ -149,6 +154,7 @@ class LineValidator:
     _FINDERS: ClassVar[dict[type, Callable[..., FormatError | None]]] = {
         ev.Header: _on_header,
         ev.Sent: _on_sent,
+        ev.SentOwn: _check_id,
         ev.Prepared: _on_prepared,
         ev.Promised: _on_promised,
         ev.Proposed: _on_proposed,
@@ -164,9 +170,8 @@ class LineValidator:
 
 def _is_same_message(first: ev.Entry, second: ev.Entry) -> bool:
     """Return whether `second` repeats `first`, as a broadcast or a retransmission may."""
-    assert isinstance(first.event, ev.Sent)
-    assert isinstance(second.event, ev.Sent)
-    return first.node == second.node and first.event.body == second.event.body
+    first_body = getattr(first.event, "body", None)  # a program's own message has none
+    return first.node == second.node and first_body == getattr(second.event, "body", None)
 
 
 def _stranger(entry: ev.Entry, role: str, names: tuple[str, ...]) -> FormatError:

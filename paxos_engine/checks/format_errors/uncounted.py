@@ -47,14 +47,13 @@ class UncountedVotes:
     """
 
     watches: Final = frozenset({
-        ev.AcceptedValue, ev.Synced, ev.Crashed, ev.Restarted, ev.ValueChosen, ev.Proposed,
+        ev.AcceptedValue, ev.Synced, ev.Crashed, ev.Restarted, ev.Proposed,
     })  # fmt: skip
 
     def __init__(self, header: ev.Header, agreement: AgreementChecker) -> None:
         self._quorum = header.quorum[1]
         self._agreement = agreement
         self._disks = {name: _Disk() for name in header.acceptors}
-        self._first_chosen: int | None = None
         self._has_proposals = False
 
     def observe(self, entry: ev.Entry) -> None:
@@ -62,8 +61,6 @@ class UncountedVotes:
         event = entry.event
         if type(event) is ev.Proposed:
             self._has_proposals = True
-        elif type(event) is ev.ValueChosen:
-            self._first_chosen = self._first_chosen or entry.seq
         elif (disk := self._disks.get(entry.node)) is None:
             return
         elif type(event) is ev.AcceptedValue:
@@ -82,17 +79,13 @@ class UncountedVotes:
         """Return the error that keeps votes from counting, or None. Call it at the end.
 
         Args:
-            first_unknown: the place of the first line with an unknown event; empty if none has.
-            is_mostly_unknown: whether most lines have one.
+            first_unknown: the place of the first line that the reader left out; empty if none.
+            is_mostly_unknown: whether it left out most lines.
         """
         if any(disk.first_vote for disk in self._disks.values()):
             return self._never_synced() or self._left_behind() or self._decisive()
-        if self._first_chosen is not None:
-            return FormatError(
-                self._first_chosen, f"`chosen` is not counted, only votes: {VOTE_ADVICE}"
-            )
         if first_unknown and (self._has_proposals or is_mostly_unknown):
-            text = f"this event is unknown, and no line is a vote: {VOTE_ADVICE}"
+            text = f"this line is left out, and no line is a vote: {VOTE_ADVICE}"
             return FormatError(0, text, first_unknown)
         return None
 

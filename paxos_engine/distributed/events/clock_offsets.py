@@ -41,7 +41,7 @@ def _shortest_delays(samples: Mapping[str, Sequence[TimedEvent]]) -> _Delays:
     sendings: dict[tuple[str, str], tuple[str, float]] = {}
     for name, events in samples.items():
         for t, node, event in events:
-            if type(event) is ev.Sent:
+            if type(event) is ev.Sent or type(event) is ev.SentOwn:
                 sendings.setdefault((node, event.message), (name, t))
     delays: _Delays = {}
     for name, events in samples.items():

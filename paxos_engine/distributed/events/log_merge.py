@@ -12,14 +12,13 @@ from typing import Final, NamedTuple
 
 from paxos_engine.distributed.events.merge import ARRIVALS, CausalMerge, Stream
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent
+from paxos_engine.distributed.events.process_files import NETWORK_EVENTS
 from paxos_engine.roles import events as ev
-from paxos_engine.trace.recording.reader import MERGE_NODE, place_text
+from paxos_engine.trace.recording.line_decoder import place_text
+from paxos_engine.trace.recording.reader import MERGE_NODE
 
 _ANY_FILE: Final = "\0"
 """What an arrival waits for while no file has shown a line of its sender."""
-
-_NETWORK_EVENTS: Final = frozenset({ev.Lost, ev.Duplicated, ev.Delayed, ev.Skipped})
-"""Events that another process than that of their node may write."""
 
 
 class SourceLine(NamedTuple):
@@ -30,14 +29,14 @@ class SourceLine(NamedTuple):
 
 
 class LogMerge(CausalMerge):
-    """Merges one stream for each file. An arrival waits until a `sent` with its id is merged.
+    """Merges one stream for each process. An arrival waits until a `sent` with its id is merged.
 
     If all files wait or have ended, a `sent` is missing. A `Skipped` then says that the order is
     unknown, and the merge goes on.
 
     Args:
         header: describes the cluster.
-        files: the names of the files.
+        files: the name of each process's first file.
     """
 
     def __init__(self, header: ev.Header, files: Iterable[str]) -> None:
@@ -45,33 +44,34 @@ class LogMerge(CausalMerge):
         self.sources: deque[SourceLine] = deque()  # of the drained entries; the caller pops them
         self.unordered = ""  # why the order between the files is unknown from some entry on
         self._source = SourceLine(next(iter(self._streams)), 1)
-        self._lines: dict[str, deque[int]] = {name: deque() for name in self._streams}
+        self._lines: dict[str, deque[SourceLine]] = {name: deque() for name in self._streams}
         self._servers = frozenset((*header.acceptors, *header.leaders))
         self._file_of: dict[str, str] = {}
         self._sent: set[int] = set()
         self._addressed: set[str] = set()
         self._absent: set[str] = set()  # senders that no file had when all files waited
         self._is_split = False
-        self._has_votes = False
 
     @property
     def silent_nodes(self) -> list[str]:
         """The acceptors and leaders that were sent messages, and have no line so far."""
         return sorted((self._addressed & self._servers) - self._file_of.keys())
 
-    def feed_lines(self, file: str, lines: Iterable[tuple[int, TimedEvent]], is_last: bool) -> None:
-        """Queue the next events of a file, each with the number of its line."""
+    def feed_lines(
+        self, file: str, lines: Iterable[tuple[SourceLine, TimedEvent]], is_last: bool
+    ) -> None:
+        """Queue the next events of the process that begins with `file`, each with its source."""
         stream = self._streams[file]
         stream.complete_until = math.inf if is_last else -math.inf
-        numbers = self._lines[file]
-        for line, timed in lines:
+        sources = self._lines[file]
+        for source, timed in lines:
             _, node, event = timed
             is_elsewhere = self._file_of.get(node) != file
-            if is_elsewhere and type(event) not in _NETWORK_EVENTS:
+            if is_elsewhere and type(event) not in NETWORK_EVENTS:
                 self._place_node(node, stream)
             stream.queue.append(timed)
             if type(event) is not ev.Skipped:
-                numbers.append(line)
+                sources.append(source)
 
     def lose_order(self, reason: str) -> None:
         """Say, once, that the order between the files is unknown from here on."""
@@ -86,7 +86,7 @@ class LogMerge(CausalMerge):
             self._is_split = True
             reason = (
                 f"{node} writes to both {first} and {stream.name}, so the order of its lines is"
-                " unknown: a node should keep to one file, also after a restart"
+                " unknown: a new file should begin with a `restarted` for each of its nodes"
             )
             stream.queue.append((-math.inf, "trace", ev.Skipped(1, reason, (node,))))
 
@@ -116,7 +116,7 @@ class LogMerge(CausalMerge):
         arrival = stream.queue[0][2]
         assert isinstance(arrival, ARRIVALS)
         if type(arrival) is ev.Delivered:
-            place = place_text(stream.name, self._lines[stream.name][0])
+            place = place_text(*self._lines[stream.name][0])
             self.lose_order(f"{place}: {self._why_unsent(arrival)}")
         if arrival.from_ not in self._file_of:
             self._absent.add(arrival.from_)
@@ -153,13 +153,11 @@ class LogMerge(CausalMerge):
     def _merge_next(self, stream: Stream) -> None:
         t, node, event = stream.queue.popleft()
         self._advance_clock(t)
-        self._source = SourceLine(stream.name, self._lines[stream.name].popleft())
-        if type(event) is ev.Sent:
+        self._source = self._lines[stream.name].popleft()
+        if type(event) is ev.Sent or type(event) is ev.SentOwn:
             self._sent.add(hash((node, event.message)))
             self._addressed.add(event.to)
-        elif type(event) is ev.AcceptedValue:
-            self._has_votes = True
-        elif type(event) is ev.ValueChosen and self._has_votes:
+        elif type(event) is ev.ValueChosen and not self.header.is_foreign:
             return  # the merge says itself which vote completes a quorum in its order
         self._publish(node, event)
 

@@ -125,7 +125,7 @@ class CausalMerge:
                 blocked.setdefault(sender, []).append(head)
                 continue
             self._merge_next(stream)
-            if type(event) is ev.Sent:
+            if type(event) is ev.Sent or type(event) is ev.SentOwn:
                 for waiting in blocked.pop(stream.name, ()):
                     heapq.heappush(ready, waiting)
             if not stream.queue:

@@ -1,7 +1,8 @@
-"""Reads the logs of several processes, one file each, as one recording."""
+"""Reads the logs of several processes, each in its own files, as one recording."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain, islice
@@ -10,19 +11,21 @@ from typing import Final, TypeAlias
 from msgspec import structs
 
 from paxos_engine.distributed.events.clock_offsets import clock_offsets
-from paxos_engine.distributed.events.log_merge import LogMerge
+from paxos_engine.distributed.events.log_merge import LogMerge, SourceLine
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent
+from paxos_engine.distributed.events.process_files import FileStart, files_by_process, guessed_order
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.files import DamagedFile
-from paxos_engine.trace.recording.json_codec import TraceFormatError, to_json, to_line
+from paxos_engine.trace.recording.json_codec import TraceFormatError, to_line
+from paxos_engine.trace.recording.line_decoder import ForeignDecoder, header_difference, place_text
 from paxos_engine.trace.recording.reader import (
+    MAX_HEADER_LINE,
     MERGE_NODE,
     SEQ_RULE,
     TRUNCATED,
     Damage,
     Recording,
-    place_text,
 )
 from paxos_engine.trace.wording import listed
 
@@ -32,16 +35,13 @@ BATCH_LINES: Final = 1_000
 SAMPLE_LINES: Final = 1_000
 """Lines at the start of each file, from whose messages the offset of its clock is estimated."""
 
-SHARED_FIELDS: Final = ("acceptors", "leaders", "quorum", "mode", "level")
-"""The fields in which the headers must agree. Others, such as `command`, describe the process."""
-
 NO_MESSAGES: Final = (
     "the files have no messages (level protocol), so the order between them is unknown: only"
     " agreement and each node's own lines were checked"
 )
 
-_Lines: TypeAlias = Iterator[tuple[int, TimedEvent]]
-"""The events of a file, each with the number of its line."""
+_Lines: TypeAlias = Iterator[tuple[SourceLine, TimedEvent]]
+"""The events of a process, each with its file and line."""
 
 
 class MergedRecording(Recording):
@@ -60,18 +60,29 @@ class MergedRecording(Recording):
     def __init__(self, files: Mapping[str, Iterable[bytes]]) -> None:
         self._parts: dict[str, Recording] = {}
         cut: list[Damage] = []
+        starts: dict[str, FileStart] = {}
         for name, lines in files.items():
-            part = _open_part(name, iter(lines), is_last_hope=len(cut) == len(files) - 1)
+            sample, whole = _peek(iter(lines), MAX_HEADER_LINE + SAMPLE_LINES)
+            part = _open_part(name, whole, is_last_hope=len(cut) == len(files) - 1)
             if isinstance(part, Damage):
                 cut.append(part)
             else:
                 self._parts[name] = part
+                starts[name] = _start_of(Recording(sample))
         header = _shared_header(self._parts)
         super().__init__([to_line(ev.Entry(0, 0.0, MERGE_NODE, header))])
         self.damage = next(iter(cut), None)
         self._headless = cut
         self._file = next(iter(self._parts))
-        self._merge = LogMerge(header, self._parts)
+        self._has_idle_process = False
+        for name, part in self._parts.items():
+            part.decoder.file = name
+            part.decoder.caveats = self.decoder.caveats
+        groups = files_by_process(starts) if header.is_foreign else [[name] for name in starts]
+        self._processes = {names[0]: names for names in groups}
+        guesses = (guessed_order(names, starts) for names in groups)
+        self.decoder.caveats.unclear_restart = next(filter(None, guesses), "")
+        self._merge = LogMerge(header, self._processes)
 
     @property
     def file(self) -> str:
@@ -92,7 +103,7 @@ class MergedRecording(Recording):
         merge = self._merge
         if self.header.level == TraceLevel.PROTOCOL:
             merge.lose_order(NO_MESSAGES)
-        unread = {name: self._events(name, part) for name, part in self._parts.items()}
+        unread = {name: self._process_events(names) for name, names in self._processes.items()}
         unread = _on_one_clock(unread)
         while True:
             for name in [name for name in unread if not merge.queued(name)]:
@@ -102,7 +113,7 @@ class MergedRecording(Recording):
                 if is_last:
                     del unread[name]
             yield from self._drain()
-            if not (unread or any(map(merge.queued, self._parts))):
+            if not (unread or any(map(merge.queued, self._processes))):
                 break
         if reason := self._missing_end():
             merge.lose_order(reason)
@@ -118,34 +129,54 @@ class MergedRecording(Recording):
         """Return why lines are missing although no arrival has waited for them, or ""."""
         if self.damage:
             return f"{self.damage.file} is {self.damage}"
-        has_idle_process = any(part.line == 1 for part in self._parts.values())
         silent = self._merge.silent_nodes
-        if silent and not has_idle_process:
+        if silent and not self._has_idle_process:
             return f"messages go to {listed(silent)}, of which no file has a line: is one missing?"
         return ""
 
-    def _events(self, name: str, part: Recording) -> _Lines:
-        """Yield the events of a file with their lines, and a `Skipped` wherever one is missing."""
+    def _process_events(self, names: list[str]) -> _Lines:
+        """Yield the events in the files of one process, with times that never begin again."""
+        end = -math.inf
+        for name in names:
+            part = self._parts[name]
+            if name != names[0] and isinstance(part.decoder, ForeignDecoder):
+                part.decoder.expect_restart()
+            lost_time = None
+            for t, node, event in self._events(name, part):
+                if type(event) is not ev.Skipped:
+                    if lost_time is None:
+                        lost_time = max(0.0, end - t)
+                    end = t + lost_time
+                yield SourceLine(name, part.line), (end, node, event)
+            if part.damage and name != names[-1]:
+                yield SourceLine(name, part.line), _hole(f"{name} is {part.damage}")
+        self._has_idle_process |= end == -math.inf
+
+    def _events(self, name: str, part: Recording) -> Iterator[TimedEvent]:
+        """Yield the events of a file, and a `Skipped` wherever one is missing."""
         has_format_error = False
         for entry in chain(islice(part, 1, None), [None]):
             if part.slip and not has_format_error:
                 has_format_error = True
                 error = replace(part.slip, place=f"{name}, {part.slip.place}")
                 self.slip = self.slip or error
-                yield part.line, _hole(str(error))
+                yield _hole(str(error))
             if part.skip:
-                yield part.line, _hole(f"in {name}, {part.gap} ({SEQ_RULE})")
+                yield _hole(f"in {name}, {part.gap} ({SEQ_RULE})")
             if entry is None:
                 break
             event = entry.event
+            t = part.decoder.origin + entry.t
             if type(event) is ev.Skipped:
                 why = f"it has {part.unknown_messages}" if part.unknown_messages else event.summary
-                yield part.line, _hole(f"{place_text(name, part.line)}: {why}")
+                yield _hole(f"{place_text(name, part.line)}: {why}")
             elif type(event) is ev.Violation:  # its evidence is numbered as in its file
-                yield part.line, (entry.t, entry.node, structs.replace(event, evidence=()))
+                yield t, entry.node, structs.replace(event, evidence=())
             elif type(event) is not ev.TurnsTaken:
-                yield part.line, (entry.t, entry.node, event)
+                yield t, entry.node, event
         self.left_out += part.left_out
+        self.own_events += part.own_events
+        self.other_lines += part.other_lines
         if part.first_unknown and not self.first_unknown:
             self.first_unknown = f"{name}, {part.first_unknown}"
         if part.damage and not self.damage:
@@ -168,6 +199,26 @@ def _hole(reason: str) -> TimedEvent:
     return 0.0, "trace", ev.Skipped(1, reason)
 
 
+def _start_of(part: Recording) -> FileStart:
+    entries = list(islice(part, SAMPLE_LINES))
+    return FileStart.of(part.header, entries, part.decoder.origin)
+
+
+def _peek(lines: Iterator[bytes], count: int) -> tuple[list[bytes], Iterator[bytes]]:
+    """Return the first `count` lines, and all lines. Only the latter raise a read error."""
+    first: list[bytes] = []
+    try:
+        first.extend(islice(lines, count))
+    except (DamagedFile, OSError) as error:
+        return first, _failing_after(first, error)
+    return first, chain(first, lines)
+
+
+def _failing_after(lines: list[bytes], error: Exception) -> Iterator[bytes]:
+    yield from lines
+    raise error
+
+
 def _open_part(name: str, lines: Iterator[bytes], *, is_last_hope: bool) -> Recording | Damage:
     """Open one file. It may have been cut before its header was whole, unless all were."""
     try:
@@ -185,18 +236,8 @@ def _open_part(name: str, lines: Iterator[bytes], *, is_last_hope: bool) -> Reco
 
 def _shared_header(parts: Mapping[str, Recording]) -> ev.Header:
     (first_name, first), *others = parts.items()
-    expected = _shared_fields(first.header)
     for name, part in others:
-        for key, value in _shared_fields(part.header).items():
-            if value != expected[key]:
-                raise TraceFormatError(
-                    f"{name}, line 1: {key!r} is {value!r:.80}, but in {first_name} it is"
-                    f" {expected[key]!r:.80}: each file should begin with the same header"
-                )
+        if difference := header_difference(part.header, first.header, first_name):
+            advice = "each file should begin with the same header"
+            raise TraceFormatError(f"{place_text(name, part.line)}: {difference}: {advice}")
     return first.header
-
-
-def _shared_fields(header: ev.Header) -> dict[str, object]:
-    written = to_json(ev.Entry(0, 0.0, "", header))
-    written["acceptors"].sort()
-    return {key: written[key] for key in SHARED_FIELDS}

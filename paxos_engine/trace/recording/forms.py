@@ -61,7 +61,8 @@ _FORMS: Final[dict[Any, Form]] = {
 
 FORMS_BY_KEY: Final = {
     "seq": Form("the number of the line, one more than the last", "1"),
-    "t": _FORMS[float],
+    "t": Form("a number of seconds or an ISO 8601 time", "0.5"),
+    "own": Form("a list of the program's own events and kinds of message", '["gc", "ping"]'),
     "node": Form("the name of a node", '"A1"'),
     "event": Form("the name of an event", '"accepted"'),
     "from": Form("the name of the sender", '"A1"'),
@@ -119,6 +120,12 @@ def other_spelling(name: str, names: Iterable[str]) -> str:
 def intended_name(name: str, known: tuple[str, ...]) -> str:
     """Return the `known` name of which `name` is a misspelling, or ""."""
     return "" if len(name) > MAX_NAME_LENGTH else _closest(name, known)
+
+
+def synonym(name: str) -> str:
+    """Return our name for an event that other programs often call `name`, or ""."""
+    is_decision = _letters(name) in ("decide", "decided", "decision", "commit", "committed")
+    return "learned" if is_decision else ""
 
 
 @lru_cache(1_024)

@@ -56,20 +56,18 @@ class UnknownEvent(TraceFormatError):
         text: the error message.
         seq: the entry's sequence number.
         correction: what the line should say, if it is a known event under another name.
+        name: the unknown name.
     """
 
-    def __init__(self, text: str, seq: int, correction: str = "") -> None:
+    def __init__(self, text: str, seq: int, correction: str = "", name: str = "") -> None:
         super().__init__(text)
+        self.name = name
         self.seq = seq
         self.correction = correction
 
 
 class UnknownMessage(UnknownEvent):
-    """A `sent` entry has a message of the unknown `kind`, which is given in quotes."""
-
-    def __init__(self, kind: str, seq: int, correction: str = "") -> None:
-        super().__init__(f"unknown kind of message {kind}", seq, correction)
-        self.kind = kind
+    """A `sent` entry has a message of an unknown kind."""
 
 
 class _Field(NamedTuple):
@@ -94,8 +92,13 @@ def from_line(line: bytes) -> Entry:
 
 
 def _decode_any(line: bytes) -> Entry:
+    return from_json(parse_json(line))
+
+
+def parse_json(line: bytes) -> Any:
+    """Return the JSON value in a line; raise `TraceFormatError` if it has none."""
     try:
-        raw = _DECODE(line.removeprefix(codecs.BOM_UTF8).decode())  # Windows tools add a BOM
+        return _DECODE(line.removeprefix(codecs.BOM_UTF8).decode())  # Windows tools add a BOM
     except UnicodeDecodeError as error:
         raise TraceFormatError(describe_utf8_error(error)) from error
     except json.JSONDecodeError as error:
@@ -105,7 +108,6 @@ def _decode_any(line: bytes) -> Entry:
         raise TraceFormatError("not JSON (nested too deeply)") from error
     except ValueError as error:
         raise TraceFormatError(f"not JSON ({error!s:.60})") from error
-    return from_json(raw)
 
 
 def describe_utf8_error(error: UnicodeDecodeError) -> str:
@@ -125,8 +127,10 @@ def to_json(entry: Entry) -> dict[str, Any]:
     }
     for field in _fields(type(event)):
         out[field.key] = field.write(getattr(event, field.name))
-    if event.name == "header" and not out["variant_file"]:  # existing seeds keep their recordings
-        del out["variant_file"]
+    if event.name == "header":
+        for key in ("variant_file", "own"):
+            if not out[key]:  # existing seeds keep their recordings
+                del out[key]
     if isinstance(event, Sent):
         out["kind"] = KINDS[type(event.body)]
         for field in _fields(type(event.body)):
@@ -154,9 +158,10 @@ def from_json(raw: dict[str, Any]) -> Entry:
     kind = EVENTS_BY_NAME.get(name)
     if kind is None:
         meant = forms.event_with_fields(raw) or forms.intended_name(name, tuple(EVENTS_BY_NAME))
+        meant = meant or forms.synonym(name)
         correction = meant and f'the event {name!r:.60} is unknown: write "event": "{meant}"'
         seq = _read_common("an entry", raw, "seq", _integer)
-        raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction)
+        raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction, name)
     values = _read_fields(kind, name, raw)
     seq = _read_common(name, raw, "seq", _integer)
     if kind is Sent:
@@ -192,7 +197,7 @@ def _message(raw: dict[str, Any], seq: int) -> Message:
     if kind is None:
         meant = forms.intended_name(name, tuple(MESSAGES_BY_KIND))
         correction = meant and f'the message {name!r:.60} is unknown: write "kind": "{meant}"'
-        raise UnknownMessage(f"{name!r:.60}", seq, correction)
+        raise UnknownMessage(f"unknown kind of message {name!r:.60}", seq, correction, name)
     message: Message = kind(**_read_fields(kind, name, raw))
     return message
 

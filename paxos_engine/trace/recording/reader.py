@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from itertools import chain
+from itertools import chain, islice
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
 from paxos_engine.trace.level import TraceLevel
+from paxos_engine.trace.recording.caveats import own_advice
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.recording.forms import HEADER_EXAMPLE
 from paxos_engine.trace.recording.json_codec import (
@@ -19,6 +20,12 @@ from paxos_engine.trace.recording.json_codec import (
     from_line,
 )
 from paxos_engine.trace.recording.json_schema import decode_usual
+from paxos_engine.trace.recording.line_decoder import (
+    ForeignDecoder,
+    LineDecoder,
+    decode_foreign,
+    place_text,
+)
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
@@ -36,6 +43,9 @@ MERGE_NODE: Final = "merge"
 
 After that one, the order between the files is unknown, but each node's own lines are complete.
 """
+
+MAX_HEADER_LINE: Final = 1_000
+"""The header may follow other output of a program, up to this line."""
 
 TRUNCATED: Final = "it ends in the middle"
 
@@ -63,7 +73,7 @@ class FormatError:
         seq: of the first line that shows it.
         text: what is wrong, and what the line should be.
         place: that line in words, such as "line 7"; empty if only `seq` is known.
-        spares_votes: whether the votes are still counted rightly, so that two values are two.
+        spares_votes: whether votes are still counted correctly, so that agreement can be checked.
         taints_earlier: whether it may also have caused violations before this line.
     """
 
@@ -88,17 +98,26 @@ class EntryReader:
     or for the events before a recording that began late; None if nothing is missing. `slip` is the
     first line that was left out although it is a known event or message under another name.
 
+    In another program's log, a message of an unknown kind is a `sent_own` event. `own_events`
+    counts the events that its header lists, and `other_lines` its other output. Both are left out.
+
     Args:
         lines: the lines of the file that follow `last`, each with its line end.
         line: the line of `last`; the first of a file is 1.
         last: the entry before those that are read.
+        decoder: that of an earlier reader of the same file.
     """
 
-    def __init__(self, lines: Iterator[bytes], line: int, last: Entry) -> None:
+    def __init__(
+        self, lines: Iterator[bytes], line: int, last: Entry, decoder: LineDecoder | None = None
+    ) -> None:
+        self.decoder = decoder or LineDecoder()
         self.line = line  # of the entry that was returned last
         self.damage: Damage | None = None
         self.left_out = 0
-        self.first_unknown = ""  # the place of the first line that was left out
+        self.own_events = 0
+        self.other_lines = 0
+        self.first_unknown = ""  # the place of the first line that was left out, for any reason
         self.hole = ""
         self.skip: Entry | None = None
         self.slip: FormatError | None = None
@@ -172,10 +191,11 @@ class EntryReader:
             yield self.skip
 
     def _read(self) -> Iterator[Entry]:
+        is_foreign = isinstance(self.decoder, ForeignDecoder)
         try:
             for line in self._lines:
                 self.line += 1
-                entry = decode_usual(line)
+                entry = None if is_foreign else decode_usual(line)
                 if entry and entry.seq == self._seq + 1 and type(entry.event) is not Skipped:
                     # The usual case: the line holds the next entry.
                     self._may_jump = False
@@ -196,28 +216,26 @@ class EntryReader:
             self.damage = Damage(self.line, TRUNCATED if truncated else str(error))
 
     def _parse_line(self, line: bytes) -> Entry | None:
-        """Decode a line and check its `seq`; return None for a blank line or unknown event."""
+        """Decode a line and check its `seq`; return None if it is left out."""
         if line.isspace():
             return None
-        entry: Entry | None = None
-        try:
-            entry = from_line(line)
-            seq = entry.seq
-        except UnknownMessage as error:
-            seq = error.seq
-            self._unknown_messages += 1
-            self._unknown_kind = self._unknown_kind or error.kind
-            self._note_format_error(error)
-            entry = Entry(seq, self._last.t, "trace", Skipped(1))
-        except UnknownEvent as error:
-            seq = error.seq
-            self.left_out += 1
+        seq, entry, unknown = self.decoder.decode(line, self.line)
+        if unknown:
+            entry = self._note_unknown(unknown, entry)
+        elif seq is None:
+            self.other_lines += 1
+        elif entry is None:
+            self.own_events += 1
+        if entry is None:
             self.first_unknown = self.first_unknown or self.place
-            self._note_format_error(error)
+        elif type(entry.event) is Header and isinstance(self.decoder, ForeignDecoder):
+            entry = None  # the process has restarted
+        if seq is None:
+            return None
         is_skip = False
         if seq <= self._seq:
-            advice = ", so a process that counts by itself needs its own file"
-            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}{advice}")
+            advice = "A process needs its own file, and after a restart it repeats the header"
+            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}. {advice}")
         if entry is not None and type(entry.event) is Skipped:
             is_skip = True
             self._skipped += entry.event.count
@@ -228,12 +246,22 @@ class EntryReader:
         self._last = entry or self._last
         return entry
 
-    def _note_format_error(self, error: UnknownEvent) -> None:
+    def _note_unknown(self, error: UnknownEvent, entry: Entry | None) -> Entry | None:
+        """Record an unknown event or kind of message; return the entry that stands for it."""
+        decoder = self.decoder
+        is_message = isinstance(error, UnknownMessage)
         if error.correction and self.slip is None:
-            is_message = isinstance(error, UnknownMessage)
-            self.slip = FormatError(
-                error.seq, error.correction, self.place, spares_votes=is_message
-            )
+            text = f"{error.correction}. {own_advice([*decoder.own, error.name])}"
+            self.slip = FormatError(error.seq, text, self.place, spares_votes=is_message)
+        if is_message and entry is None:
+            self._unknown_messages += 1
+            self._unknown_kind = self._unknown_kind or f"{error.name!r:.60}"
+            return Entry(error.seq, self._last.t, "trace", Skipped(1))
+        if not is_message:
+            self.left_out += 1
+        problem = f"{place_text(decoder.file, self.line)}: {error}"
+        decoder.caveats.add_unknown(error.name, problem, decoder.own)
+        return entry
 
     def _count_missing(self, count: int) -> None:
         """Count the entries missing before the current line.
@@ -271,9 +299,13 @@ class Recording(EntryReader):
 
     def __init__(self, lines: Iterable[bytes], name: str = "trace") -> None:
         all_lines = iter(lines)
-        first = _read_header(all_lines, name)
-        super().__init__(all_lines, 1, first)
-        self._header = _validate_header(first.event)
+        number, line, self._header = _read_header(all_lines, name)
+        is_foreign = self._header.is_foreign
+        decoder = ForeignDecoder(self._header) if is_foreign else LineDecoder(self._header.own)
+        first = (decoder.decode(line, number) if is_foreign else decode_foreign(line)).entry
+        assert first is not None
+        super().__init__(all_lines, number, first, decoder)
+        self.other_lines = number - 1
         self._entries = chain([first], self._entries)
 
     @property
@@ -282,26 +314,23 @@ class Recording(EntryReader):
         return self._header
 
 
-def place_text(file: str, line: int) -> str:
-    """Return a line in words; `file` is empty if there is only one."""
-    return f"{file}, line {line:,}" if file else f"line {line:,}"
-
-
-def _read_header(lines: Iterator[bytes], name: str) -> Entry:
-    """Return the first entry of a trace, which is its header."""
+def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:
+    """Find the header of a trace, and return the number of its line, that line, and the header."""
     where = name
     try:
-        line = next(lines, b"")
-        if not line:
+        first = next(lines, b"")
+        if not first:
             raise TraceFormatError("an empty file is not a recording")
+        for number, line in enumerate(islice(chain([first], lines), MAX_HEADER_LINE), 1):
+            where = f"{name}, line {number}"
+            seq, entry, _ = decode_foreign(line)
+            if seq is not None:
+                return number, line, _validate_header(entry.event if entry else None)
         where = f"{name}, line 1"
-        entry = from_line(line)
-        _validate_header(entry.event)
-    except UnknownEvent:
-        raise TraceFormatError(f"{name}, line 1: {NO_HEADER}") from None
+        from_line(first)  # its error says best what kind of file this is
+        raise TraceFormatError(NO_HEADER)
     except (TraceFormatError, DamagedFile) as error:
         raise TraceFormatError(f"{where}: {error}") from error
-    return entry
 
 
 def read_trace(path: Path | str) -> Recording:
@@ -315,7 +344,7 @@ def read_trace(path: Path | str) -> Recording:
     return Recording(file_lines(Path(path)), str(path))
 
 
-def _validate_header(event: Event) -> Header:
+def _validate_header(event: Event | None) -> Header:
     if not isinstance(event, Header):
         raise TraceFormatError(NO_HEADER)
     if event.format != FORMAT:

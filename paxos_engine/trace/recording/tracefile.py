@@ -18,7 +18,7 @@ from typing import Final, NamedTuple
 
 from paxos_engine.roles.events import Entry, Header
 from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
-from paxos_engine.trace.recording.json_codec import TraceFormatError, UnknownEvent, from_line
+from paxos_engine.trace.recording.json_codec import TraceFormatError
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import EntryReader, Recording
 
@@ -27,7 +27,7 @@ GROWING_SECONDS: Final = 3.0
 
 
 class Place(NamedTuple):
-    """A position in a trace: just after `line` (the header is line 1), which holds `entry`."""
+    """A position in a trace: just after `line` (the first is 1), which holds `entry`."""
 
     line: int
     entry: Entry
@@ -48,7 +48,8 @@ class TraceFile:
         self.path = Path(path)
         self._file = PinnedFile(self.path)
         recording = Recording(file_lines(self._file), str(path))
-        self.start = Place(1, next(recording))
+        self.start = Place(recording.line, next(recording))
+        self.decoder = recording.decoder
         self.lines = 1
         self._header = recording.header
         self._seek_lines = [0]  # number of lines before each seek point
@@ -84,14 +85,14 @@ class TraceFile:
 
     def read(self, place: Place) -> EntryReader:
         """Return the entries that follow `place`."""
-        return EntryReader(self._lines_after(place), *place)
+        return EntryReader(self._lines_after(place), *place, self.decoder)
 
     def _lines_after(self, position: Place) -> Iterator[bytes]:
         """Yield the lines after `position`, first checking that its own line is unchanged."""
         index = bisect_right(self._seek_lines, position.line - 1) - 1
         lines = file_lines(self._file, self._seek_offsets[index])
         line = next(islice(lines, position.line - 1 - self._seek_lines[index], None), b"")
-        if not _line_matches(line, position.entry):
+        if not self._holds(line, position):
             raise DamagedFile("another program has overwritten the file")
         yield from lines
 
@@ -121,11 +122,12 @@ class TraceFile:
         self._seek_lines.append(count)
         self._seek_offsets.append(chunk.start + offset)
 
-
-def _line_matches(line: bytes, entry: Entry) -> bool:
-    try:
-        return from_line(line) == entry
-    except UnknownEvent as error:  # `entry` is then a `Skipped` placeholder
-        return error.seq == entry.seq
-    except TraceFormatError:
-        return False
+    def _holds(self, line: bytes, position: Place) -> bool:
+        """Return whether `line` still holds the entry that was read at `position`."""
+        try:
+            seq, entry, _ = self.decoder.decode(line, position.line)
+        except TraceFormatError:
+            return False
+        if entry is None:  # a `Skipped` stands for an unknown message
+            return seq == position.entry.seq
+        return entry == position.entry

@@ -69,6 +69,8 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
         yield from _labelled("format", judgement.slip)
     for warning in judgement.leads:
         yield from _labelled("warning", f'it departs from "{warning.rule}": {warning.text}')
+    if judgement.leads and not header.variant_file:
+        yield from _labelled("", "A correct Paxos may do this: see `paxos-tui help invariants`.")
     yield from _verdict(judgement)
 
 
@@ -108,9 +110,14 @@ def _chosen(judgement: Judgement) -> str:
 
 
 def _left_out(judgement: Judgement) -> str:
-    if not judgement.left_out:
-        return ""
-    return f", without {judgement.left_out:,} of unknown kinds"
+    parts = []
+    if judgement.left_out:
+        parts.append(f"{judgement.left_out:,} of unknown kinds")
+    if judgement.own_events:
+        parts.append(f"{judgement.own_events:,} of the program's own")
+    if judgement.other_lines:
+        parts.append(f"{counted(judgement.other_lines, 'line')} of other output")
+    return f", without {' and '.join(parts)}" if parts else ""
 
 
 def _verdict(judgement: Judgement) -> Iterator[str]:
@@ -160,6 +167,8 @@ def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
         "verdict": judgement.verdict,
         "events": judgement.entries,
         "left_out": judgement.left_out,
+        "own_events": judgement.own_events,
+        "other_lines": judgement.other_lines,
         "instances": judgement.agreed,
         "level": judgement.header.level,
         "checks": [rule.name for rule in judgement.rules],

@@ -76,7 +76,9 @@ def merged_file(paths: Sequence[Path]) -> TraceFile:
             while block := list(islice(recording, CHUNK)):
                 writer.write(block)
         os.utime(path, (0, 0))  # or it would count as still growing
-        return TraceFile(path)
+        merged = TraceFile(path)
+        merged.decoder.caveats = recording.decoder.caveats
+        return merged
 
 
 def _open(files: Mapping[str, Iterable[bytes]]) -> Recording:

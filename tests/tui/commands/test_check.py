@@ -28,7 +28,9 @@ from tests.checks.histories import History, cmd, n
 from tests.runtime.driving import new_cluster
 from tests.tui.command import call
 
-HEADER = Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {}, "another-paxos --fast")
+HEADER = Header(
+    ("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {}, "another-paxos --fast", ports={}
+)
 X = cmd("x", 1)
 Y = cmd("y", 2)
 
@@ -232,7 +234,8 @@ def test_events_that_are_unknown_here_are_counted(tmp_path: Path) -> None:
     with path.open("a") as file:
         file.write('{"seq": 5, "t": 1, "node": "A1", "event": "teleported"}\n')
     done = call("check", str(path))
-    assert done.returncode == 0
+    assert done.returncode == 3
+    assert '"own": ["teleported"]' in " ".join(done.stdout.split())
     assert "events     5, without 1 of unknown kinds" in done.stdout
 
 

@@ -20,6 +20,7 @@ from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_tui.commands.replay import open_timeline
 from tests.checks.malformed_logs import AT_ANY_LEVEL, WITH_MESSAGES, everywhere, setting, without
+from tests.checks.other_designs import DESIGNS, Run
 from tests.layers import ROOT
 from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
@@ -123,6 +124,28 @@ def test_the_console_gives_the_verdict_of_check(tmp_path):
     ):
         label = final_label(saved(tmp_path, {"one.jsonl": error(run(level="protocol"))}))
         assert label.startswith("NOT CHECKED"), label
+
+
+def test_the_console_is_not_safe_after_an_unknown_event(tmp_path):
+    lines = [*run(commands=1), {"t": 1, "node": "A1", "event": "gc"}]
+    for files in ({"one.jsonl": lines}, by_process(lines)):
+        assert final_label(saved(tmp_path, files)).startswith("NOT CHECKED")
+
+
+@pytest.mark.slow
+def test_no_command_blames_another_design(tmp_path):
+    lines = [line | {"t": line["t"] + 1.7e9} for line in Run(1, set(DESIGNS), steps=120).lines]
+    (log,) = saved(tmp_path, {"one.jsonl": lines})
+    Path(log).write_bytes(b"starting\n" + Path(log).read_bytes())
+    report = words(call("check", log))
+    assert "without 1 line of other output" in report
+    assert "warning it departs from" in report
+    assert report.endswith("verdict safe")
+    assert final_label([log]) == "SAFE"
+    for command, *options in (["replay", "--ladder"], ["explain", "--instance", "1"]):
+        done = call(command, log, *options)
+        assert done.returncode == 0
+        assert not re.search("WRONG|None|17000", done.stdout)
 
 
 def test_the_report_gives_a_format_error_beside_a_violation(tmp_path):

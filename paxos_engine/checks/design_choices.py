@@ -1,0 +1,293 @@
+"""Tells what Paxos requires from what only our implementation does, for other programs' logs.
+
+The checks enforce both. `DesignChoices` takes each violation that they find, and turns it into a
+warning if a correct Paxos of another design could have written the same lines.
+
+Memory: an `IntSet` of learned instances per node, and the unanswered reads and unapplied answers.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable
+from typing import ClassVar, Final, TypeVar
+
+from paxos_engine.checks import new_disks
+from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
+from paxos_engine.checks.agreement import AgreementChecker
+from paxos_engine.checks.base import IntSet, InvariantCheck, violated
+from paxos_engine.checks.compaction import COVERED
+from paxos_engine.checks.durability import DURABLE_FIRST
+from paxos_engine.checks.history import (
+    ANSWER_IS_TRUE,
+    APPLIED_ONCE,
+    LEARNED_IS_CHOSEN,
+    ONE_ANSWER,
+    VOTERS_ARE_QUORUM,
+)
+from paxos_engine.checks.numbers import ONE_OWNER, ONE_USE
+from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
+from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED, ProposalValueCheck
+from paxos_engine.checks.proposed_values import ONE_PROPOSAL, UniqueProposalCheck
+from paxos_engine.checks.reports import TRUE_REPORT
+from paxos_engine.checks.restarts import NOT_INVENTED, SURVIVES, RestartCheck
+from paxos_engine.checks.results import RIGHT_RESULT
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Accepted, Decision, Promise
+from paxos_engine.roles.values import ZERO, ProposalNumber
+
+C = TypeVar("C", bound=InvariantCheck)
+
+OUR_RULES: Final = {
+    ONE_OWNER: "Leaders may share numbers if acceptors promise each only once.",
+    ONE_USE: "A leader may repeat its phase 1.",
+    NEVER_LESS: "An acceptor may answer a lower prepare, as long as it keeps the higher promise.",
+    NOT_INVENTED: "A node may raise its promise, or apply more of its log, as it restarts.",
+    VOTERS_ARE_QUORUM: "A leader need not name all voters, as long as the value is chosen.",
+    APPLIED_ONCE: "Paxos itself does not filter retries.",
+    ONE_ANSWER: "Every replica may answer.",
+    COVERED: "A node may drop any decided instance.",
+    new_disks.SILENT: "",
+    new_disks.FRESH: "",
+    new_disks.WITH_HISTORY: "",
+    new_disks.NOT_REPLACED: "",
+}
+"""The invariants that Paxos does not require, each with what another design may do."""
+
+EXCEPTIONS: Final = {
+    ONE_PROPOSAL: "a leader proposes the same value again",
+    NOT_BELOW: "the higher number was only accepted, and never promised",
+    TRUE_REPORT: "the promise calls decided instances compacted, without a `compacted` line",
+    QUORUM_PROMISED: (
+        "the lowest number of an instance, in round 0 or 1, skips phase 1, or the leader has"
+        " learned the value"
+    ),
+    DEMANDED: "other promises that the leader has received allow the value, or it has learned it",
+    DURABLE_FIRST: "the message is neither a promise nor a vote",
+    SURVIVES: "only decided instances, a leader's records, or the promise in a vote are lost",
+    LEARNED_IS_CHOSEN: "a decided instance is announced under a number without a proposal there",
+    ANSWER_IS_TRUE: "a `get` is answered without an instance of its own",
+    RIGHT_RESULT: "a chosen command is answered before it is applied",
+}
+"""For invariants that Paxos requires: when our check asks for more, and so only warns."""
+
+WEAKER_SERVICES: Final = (APPLIED_ONCE, ANSWER_IS_TRUE, RIGHT_RESULT)
+"""After a warning about one of these, even a correct Paxos may fail linearizability."""
+
+MAX_FIRST_ROUND: Final = 1
+"""Programs count their rounds from 0 or from 1."""
+
+
+class DesignChoices:
+    """Judges the violations in another program's log. It must `observe` each entry first.
+
+    Args:
+        header: the first line of the log.
+        checks: all checks that run on the log.
+
+    Attributes:
+        warnings: the first harmless departure from each invariant, by its name.
+        is_ordered: whether the order between the lines of different nodes is known.
+    """
+
+    def __init__(self, header: ev.Header, checks: tuple[InvariantCheck, ...]) -> None:
+        self.warnings: dict[str, ev.Violation] = {}
+        self.is_ordered = True
+        self._header = header
+        self._agreement = _find(AgreementChecker, checks)
+        self._acceptors = _find(AcceptorTracker, checks)
+        self._proposals = _find(UniqueProposalCheck, checks)
+        _find(RestartCheck, checks).is_excused = self.excuse
+        for check in checks:
+            if isinstance(check, ProposalValueCheck):  # absent from a log without messages
+                check.tries_all_quorums = True
+        self._explicit_promises = PromiseCheck(votes_bind=False)
+        self._broken_promise: ev.Violation | None = None  # what that check says of this entry
+        self._learned: dict[str, IntSet] = defaultdict(IntSet)
+        self._has_applied = False
+        self._decided_up_to = 0
+        self._first_numbers: set[ProposalNumber] = set()  # of the proposals in a first round
+        self._prepared: set[ProposalNumber] = set()  # likewise, those with a phase 1
+        self._reads: set[tuple[str, int]] = set()  # by client and sequence
+        self._is_read = False  # whether the last answer was to one
+        self._excused_answer: ev.Entry | None = None
+        self._early_answers: dict[tuple[int, str, int], ev.Entry] = {}
+
+    @property
+    def unverified_answer(self) -> ev.Entry | None:
+        """The first answer, if the log has no `applied` line to compare any result with."""
+        return None if self._has_applied else next(iter(self._early_answers.values()), None)
+
+    def observe(self, entry: ev.Entry) -> None:
+        """Record what later judgements need, before the checks see `entry`."""
+        event = entry.event
+        if type(event) in PromiseCheck.watches:
+            self._broken_promise = self._explicit_promises.observe(entry)
+        if type(event) is ev.Learned or type(event) is ev.Applied:
+            self._learned[entry.node].add(event.instance)
+            self._has_applied |= type(event) is ev.Applied
+        elif type(event) is ev.Prepared or type(event) is ev.Promised:
+            if event.number.round <= MAX_FIRST_ROUND:
+                self._prepared.add(event.number)
+        elif type(event) is ev.Proposed and event.number.round <= MAX_FIRST_ROUND:
+            self._first_numbers.add(event.number)
+        elif type(event) is ev.Submitted and event.command.value[:4] == "get ":
+            self._reads.add((event.client, event.sequence))
+        elif type(event) is ev.Answered:
+            self._is_read = (event.client, event.sequence) in self._reads
+            self._reads.discard((event.client, event.sequence))
+        elif type(event) is ev.Dropped:  # afterwards, all dropped instances may count as decided
+            self._decided_up_to = self._agreement.decided_up_to(self._decided_up_to)
+
+    def excuse_repetition(self, entry: ev.Entry) -> bool:
+        """Warn and return True if `entry` repeats a proposal. The checks must then not see it."""
+        if type(entry.event) is not ev.Proposed or not self._proposals.repeats(entry.event):
+            return False
+        self.warnings.setdefault(ONE_PROPOSAL, violated(entry, ONE_PROPOSAL, "proposed twice"))
+        return True
+
+    def check_claim(self, entry: ev.Entry) -> ev.Violation | None:
+        """Check what the other checks leave out: a `chosen`, and the result of an early answer."""
+        event = entry.event
+        if type(event) is ev.ValueChosen and not self._acceptors.has_inherited:
+            return self._proposals.check_chosen(entry, event.number, event.instance)
+        if type(event) is ev.Applied and event.command and event.result is not None:
+            key = (event.instance, event.command.client, event.command.sequence)
+            match early := self._early_answers.pop(key, None):
+                case ev.Entry(event=ev.Answered(result=answer)) if answer != event.result:
+                    fields = {"answer": repr(answer), "value": repr(event.result)}
+                    return violated(early, RIGHT_RESULT, "wrong result", entry.seq, **fields)
+        return None
+
+    def underlying(self, violation: ev.Violation, entry: ev.Entry) -> ev.Violation:
+        """Return the violation of Paxos that a lesser `violation` hides, or else that one."""
+        event = entry.event
+        if violation.kind == "accepted below vote":
+            return self._broken_promise or violation
+        if violation.rule == VOTERS_ARE_QUORUM and type(event) is ev.Learned:
+            is_chosen = self._agreement.is_chosen(event.instance, event.value)
+            if not is_chosen:
+                kind = "learned early" if is_chosen is None else "learned another"
+                evidence = self._agreement.evidence(event.instance)
+                return violated(entry, LEARNED_IS_CHOSEN, kind, *evidence)
+        return violation
+
+    def why_unchecked(self, violation: ev.Violation, entry: ev.Entry) -> str:
+        """Return why the checks cannot judge the design that `violation` shows; "" if they can."""
+        match violation.kind, entry.event:
+            case "foreign number", _:
+                return "only leaders with numbers of their own can be checked"
+            case "records gained", _:
+                return "lines may be missing, so flush each line before you act on it"
+            case "dropped too much", ev.Dropped(up_to=up_to) if up_to > self._decided_up_to:
+                if entry.node in self._header.acceptors:
+                    return f"no votes show that #{self._decided_up_to + 1} is decided"
+            case "answer unchosen", ev.Answered(instance=0) if not self._is_read:
+                return "of the answers without an instance, only those to `get KEY` can be checked"
+        return ""
+
+    def excuse(self, violation: ev.Violation, entry: ev.Entry) -> bool:
+        """Warn and return True if a correct Paxos may cause `violation`."""
+        if entry is self._excused_answer and violation.kind in _MISPLACED_ANSWERS:
+            return True
+        if self.why_unchecked(violation, entry):
+            return False
+        is_harmless = self._TESTS.get(violation.kind)
+        is_ours = violation.rule in OUR_RULES or violation.kind in _HARMLESS_KINDS
+        if not (is_ours or (is_harmless and is_harmless(self, entry, dict(violation.fields)))):
+            return False
+        self.warnings.setdefault(violation.rule, violation)
+        if type(answer := entry.event) is ev.Answered:
+            self._excused_answer = entry
+            if violation.kind == "answer unapplied":
+                self._early_answers[answer.instance, answer.client, answer.sequence] = entry
+        return True
+
+    # --- whether a violation is harmless, given its entry and its fields -----------------
+
+    def _proposes_learned_value(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        proposed = entry.event
+        assert isinstance(proposed, ev.Proposed)
+        is_chosen = self._agreement.is_chosen(proposed.instance, proposed.value)
+        return bool(is_chosen) and proposed.instance in self._learned[entry.node]
+
+    def _needs_no_promises(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        proposed = entry.event
+        assert isinstance(proposed, ev.Proposed)
+        if self._proposes_learned_value(entry, fields):
+            return True
+        number = proposed.number
+        if number.round > MAX_FIRST_ROUND or number in self._prepared:
+            return False
+        return not any(
+            other < number or other not in self._prepared
+            for other in self._first_numbers - {number}
+            if self._proposals.has_proposal(other, proposed.instance)
+        )
+
+    def _is_no_promise_or_vote(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        assert isinstance(entry.event, ev.Sent)
+        return not isinstance(entry.event.body, Promise | Accepted)
+
+    def _is_no_acceptor(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        return entry.node not in self._header.acceptors
+
+    def _keeps_undecided_votes(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        restart = entry.event
+        assert isinstance(restart, ev.Restarted)
+        voted = self._state_of(entry.node).voted_up_to(restart.mark)
+        return restart.accepted >= sum(not self._may_be_decided(instance) for instance in voted)
+
+    def _keeps_undecided_promises(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        restart = entry.event
+        assert isinstance(restart, ev.Restarted)
+        return all(
+            last is not None and self._may_be_decided(first) and self._may_be_decided(last)
+            for number, first, last in self._state_of(entry.node).promises_up_to(restart.mark)
+            if number > (restart.promised or ZERO)
+        )
+
+    def _compacts_decided(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        return self._may_be_decided(int(fields["claimed"]))
+
+    def _names_no_proposal(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        claim = entry.event.body if isinstance(entry.event, ev.Sent) else entry.event
+        assert isinstance(claim, Decision | ev.ValueChosen)
+        instance = int(fields["instance"])
+        is_proposed = self._proposals.has_proposal(claim.number, instance)
+        return self._agreement.is_decided(instance) and not is_proposed
+
+    def _answers_a_read(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        return self._is_read
+
+    def _may_be_decided(self, instance: int) -> bool:
+        return not self.is_ordered or self._agreement.is_decided(instance)
+
+    def _state_of(self, node: str) -> TrackedAcceptor:
+        return self._acceptors.state_of(node) or TrackedAcceptor()
+
+    _TESTS: ClassVar[dict[str, Callable[[DesignChoices, ev.Entry, dict[str, str]], bool]]] = {
+        "report ignored": _proposes_learned_value,
+        "too few promises": _needs_no_promises,
+        "sent before sync": _is_no_promise_or_vote,
+        "records lost": _is_no_acceptor,
+        "votes lost": _keeps_undecided_votes,
+        "promise lost": _keeps_undecided_promises,
+        "promise lowered": _keeps_undecided_promises,
+        "restarts below vote": _keeps_undecided_promises,
+        "compaction invented": _compacts_decided,
+        "decision unchosen": _names_no_proposal,
+        "answer unchosen": _answers_a_read,
+    }
+
+
+_HARMLESS_KINDS: Final = (
+    "accepted below vote", "needless report ignored", "history lost", "answer unapplied",
+)  # fmt: skip
+
+_MISPLACED_ANSWERS: Final = ("answer unapplied", "answer of another", "answer of the no-op")
+"""What a repeated answer, or a read without an instance, also looks like."""
+
+
+def _find(kind: type[C], checks: Iterable[InvariantCheck]) -> C:
+    return next(check for check in checks if isinstance(check, kind))

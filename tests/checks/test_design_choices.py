@@ -1,0 +1,333 @@
+"""Each design choice gets a warning, and the bug that looks most like it stays a violation."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+
+from paxos_engine import SafetyChecker
+from paxos_engine.checks.design_choices import EXCEPTIONS, OUR_RULES
+from tests.checks.foreign_logs import judged, judged_files
+from tests.trace.other_program import HEADER, LEADERS, by_process, encoded
+
+X = {"client": "C1", "sequence": 1, "value": "set k x"}
+Y = {"client": "C1", "sequence": 2, "value": "set k y"}
+GET = {"client": "C1", "sequence": 3, "value": "get k"}
+NONE = [0, "L0"]
+LOW = [1, "L1"]
+MID = [1, "L2"]
+HIGH = [2, "L1"]
+
+
+def vote(number, value=X, instance=1):
+    return {"instance": instance, "number": number, "value": value}
+
+
+class Log:
+    """Writes a log step by step. X and Y are submitted from the start."""
+
+    def __init__(self, level="protocol"):
+        self.lines = [HEADER | {"level": level}]
+        self.marks = Counter()
+        self.submit(X).submit(Y)
+
+    def add(self, node, event, **fields):
+        self.lines.append({"t": len(self.lines), "node": node, "event": event, **fields})
+        return self
+
+    def submit(self, command):
+        return self.add(
+            "C1", "submitted", client="C1", sequence=command["sequence"], command=command
+        )
+
+    def sync(self, node):
+        return self.add(node, "synced", mark=self.marks[node], records=1, bytes=0)
+
+    def record(self, node, event, **fields):
+        self.marks[node] += 1
+        return self.add(node, event, mark=self.marks[node], **fields).sync(node)
+
+    def without_last(self):
+        self.lines.pop()
+        return self
+
+    def prepare(self, number, node=None):
+        span = {"from_instance": 1, "to_instance": 1}
+        return self.record(node or number[1], "prepared", number=number, **span, reason="")
+
+    def promise(self, node, number, *reported, first=1, last=1, compacted=0):
+        report = {"number": number, "reported": reported, "compacted": compacted}
+        self.record(node, "promised", from_instance=first, to_instance=last, **report)
+        if self.lines[0]["level"] == "everything":
+            page = {"first": first, "last": last, "cursor": first, "covers_to": None, "final": True}
+            self.send(node, number[1], "promise", self.marks[node], **report, **page)
+        return self
+
+    def send(self, node, to, kind, after=0, **fields):
+        message = f"{node} {fields['number']}"
+        self.add(node, "sent", message=message, to=to, after=after, kind=kind, **fields)
+        return self.add(to, "delivered", **{"message": message} | {"from": node})
+
+    def propose(self, number, value=X, instance=1, cites="", voters=""):
+        promises = [f"{node} {number}" for node in cites.split()]
+        self.add(number[1], "proposed", **vote(number, value, instance), promises=promises)
+        for node in voters.split():
+            self.record(node, "accepted", **vote(number, value, instance))
+        return self
+
+    def choose(self, number=LOW, value=X, instance=1):
+        return self.propose(number, value, instance, voters="A1 A2")
+
+    def learn(self, value=X, nodes=("L1",), voters=("A1", "A2")):
+        for node in nodes:
+            self.add(node, "learned", **vote(LOW, value), source="votes", voters=voters)
+        return self
+
+    def apply(self, command=X, instance=1):
+        return self.add("L1", "applied", instance=instance, command=command, result="ok", state="")
+
+    def answer(self, command=X, instance=1, result="ok"):
+        fields = {"instance": instance, "result": result, "outcome": "chosen", "seconds": 0}
+        return self.add("C1", "answered", client="C1", sequence=command["sequence"], **fields)
+
+    def restart(self, node, promised=None, accepted=0, applied=0, mark=None):
+        if mark is not None:
+            self.marks[node] = mark
+        held = {"promised": promised, "accepted": accepted, "applied": applied}
+        return self.add(node, "restarted", **held, mark=self.marks[node])
+
+
+def chosen():
+    return Log().choose()
+
+
+def answered():
+    return chosen().apply().answer()
+
+
+def voted():
+    """Only A1 has voted."""
+    return Log().propose(LOW, voters="A1")
+
+
+def promised():
+    """With messages: LOW has the promises of a quorum."""
+    return Log("everything").promise("A1", LOW).promise("A2", LOW)
+
+
+def reported():
+    """With messages: of two promises for MID, one reports X."""
+    return promised().propose(LOW, voters="A1").promise("A1", MID, vote(LOW)).promise("A2", MID)
+
+
+def overtaken():
+    """After `reported`, Y is chosen under a higher number."""
+    return reported().promise("A2", HIGH).promise("A3", HIGH).propose(HIGH, Y, voters="A2 A3")
+
+
+def chatty():
+    """With messages, but without a promise for the first instances."""
+    return Log("everything").promise("A3", [7, "L1"], first=9, last=9)
+
+
+def twice_voted():
+    return voted().propose(MID, Y, voters="A1")
+
+
+CLEAN = {
+    "all votes, newest first": twice_voted().promise("A1", HIGH, vote(MID, Y), vote(LOW)),
+    "all votes, oldest first": twice_voted().promise("A1", HIGH, vote(LOW), vote(MID, Y)),
+    "a later quorum, uncited": reported().promise("A3", MID).propose(MID, Y),
+    "decided": chosen().add("L1", "decided", instance=1, value=X),
+    "chosen": chosen().add("L1", "chosen", instance=1, number=LOW, voters=[]),
+    "killed, and the vote was on disk": chosen().without_last().restart("A2", LOW, 1).learn(),
+    "killed, and the promise was not": (
+        Log().promise("A1", HIGH).without_last().restart("A1", NONE, mark=0)
+        .promise("A1", LOW).restart("A1", LOW).choose()
+    ),
+}  # fmt: skip
+
+WARNINGS = [
+    ("instance prepared twice", Log().prepare(LOW).prepare(LOW)),
+    ("proposed twice", promised().propose(LOW).choose()),
+    ("promised lower", Log().promise("A1", MID).promise("A1", LOW)),
+    ("accepted below vote", Log().propose(MID, voters="A1").propose(LOW, voters="A1")),
+    ("compaction invented", chosen().promise("A1", MID, last=None, compacted=1)),
+    ("too few promises", chatty().choose()),
+    ("too few promises", chatty().propose(LOW).propose(MID, instance=2)),
+    ("too few promises", chatty().promise("A1", MID).promise("A2", MID).propose(MID).propose(LOW)),
+    ("too few promises", promised().choose().learn().propose(HIGH)),
+    ("report ignored", overtaken().learn(Y, ["L2"]).propose(MID, Y)),
+    ("needless report ignored", reported().promise("A3", MID).propose(MID, Y, cites="A1 A2 A3")),
+    (
+        "sent before sync",
+        chatty().send("L1", "A1", "prepare", 1, number=LOW, first=1, last=1, cursor=1),
+    ),
+    ("votes lost", Log().promise("A1", LOW).choose().restart("A1", NONE)),
+    ("restarts below vote", voted().restart("A1", NONE, 1)),
+    (
+        "restarts below vote",
+        Log().promise("A1", LOW).propose(MID, voters="A1").restart("A1", LOW, 1),
+    ),
+    ("records lost", Log().prepare(LOW).restart("L1", mark=0)),
+    ("history lost", chosen().apply().sync("L1").restart("L1")),
+    ("promise gained", voted().restart("A1", HIGH, 1)),
+    ("votes gained", twice_voted().restart("A1", MID, 2)),
+    ("dropped too much", chosen().add("A1", "compacted", up_to=1).restart("A1", LOW)),
+    ("dropped too much", Log().add("L1", "compacted", up_to=1)),
+    ("too few voters", chosen().learn(voters=["A2"])),
+    (
+        "decision unchosen",
+        promised().choose().send("L2", "L3", "decision", number=MID, intervals=[[1, 1]]),
+    ),
+    ("applied twice", chosen().apply().choose(instance=2).apply(instance=2)),
+    ("answered twice", answered().answer()),
+    ("answer unapplied", chosen().answer().apply()),
+    ("answer unchosen", answered().submit(GET).answer(GET, 0, "x")),
+    ("answer unchosen", chosen().apply().submit(GET).answer(GET, 1, "x")),
+]
+
+VIOLATIONS = [
+    ("older vote reported", twice_voted().promise("A1", HIGH, vote(LOW))),
+    ("vote altered", twice_voted().promise("A1", HIGH, vote(LOW, Y), vote(MID, Y))),
+    ("vote hidden", chosen().learn().restart("A1", LOW).promise("A1", MID)),
+    ("vote hidden", chosen().promise("A1", MID).learn(nodes=LEADERS)),
+    ("vote hidden", chosen().choose(instance=2).promise("A1", MID, last=None, compacted=1)),
+    ("proposed twice", Log().propose(LOW).propose(LOW, Y)),
+    ("accepted another", voted().propose(LOW).record("A2", "accepted", **vote(LOW, Y, 1))),
+    ("accepted lower", Log().promise("A1", MID).promise("A1", LOW).choose()),
+    ("accepted lower", Log().promise("A1", MID).propose(HIGH, voters="A1").choose()),
+    (
+        "accepted lower",
+        Log()
+        .promise("A1", MID, first=2, last=None)
+        .promise("A1", LOW, last=None)
+        .choose(instance=2),
+    ),
+    ("too few promises", chatty().propose(HIGH)),
+    ("too few promises", chatty().prepare(LOW).propose(LOW)),
+    ("too few promises", chatty().promise("A1", LOW).propose(LOW)),
+    ("too few promises", chatty().propose(MID).propose(LOW, Y)),
+    ("too few promises", promised().propose(LOW).promise("A3", [2, "L2"]).propose(MID, Y)),
+    ("too few promises", promised().choose().propose(HIGH)),
+    ("too few promises", promised().choose().learn().propose(HIGH, Y)),
+    ("report ignored", reported().propose(MID, Y)),
+    ("report ignored", reported().promise("A3", MID).without_last().propose(MID, Y)),
+    ("report ignored", reported().promise("A3", MID, first=2, last=2).propose(MID, Y)),
+    ("report ignored", overtaken().propose(MID, Y)),
+    (
+        "sent before sync",
+        promised()
+        .choose()
+        .without_last()
+        .send("A2", "L1", "accepted", 2, number=MID, intervals=[[1, 1]])
+        .sync("A2"),
+    ),
+    ("votes lost", voted().restart("A1", LOW)),
+    ("records lost", chosen().restart("A1", NONE, mark=0)),
+    ("promise lost", Log().promise("A1", LOW).restart("A1", NONE)),
+    ("promise lost", Log().promise("A1", LOW, last=None).choose().restart("A1", NONE)),
+    ("promise lost", Log().promise("A1", LOW, last=2).choose().restart("A1", NONE)),
+    ("learned early", voted().learn(voters=["A1"])),
+    ("learned another", chosen().learn(Y, voters=["A1"])),
+    ("learned another", chosen().add("L2", "decided", instance=1, value=Y)),
+    ("learned another", chosen().add("L2", "chosen", **vote(LOW, Y), voters=["A1", "A2"])),
+    ("learned two", Log().add("L1", "decided", **vote(LOW)).add("L2", "decided", **vote(MID, Y))),
+    ("decision unchosen", voted().add("L1", "chosen", instance=1, number=LOW, voters=[])),
+    ("decision unchosen", voted().add("L1", "chosen", instance=1, number=MID, voters=[])),
+    (
+        "decision unchosen",
+        voted().choose(MID, Y).add("L1", "chosen", instance=1, number=LOW, voters=[]),
+    ),
+    ("wrong result", chosen().answer(result="no").apply()),
+    ("answer unchosen", chosen().apply().answer(Y)),
+    ("out of order", answered().choose(LOW, Y, 2).choose(LOW, Y, 3).apply(Y, 3)),
+    ("out of order", answered().choose(instance=2).apply()),
+]
+
+UNCHECKED = [
+    (
+        'no message has "kind": "promise"',
+        Log("everything")
+        .send("A3", "L1", "nack", number=LOW, instance=1, promised=MID)
+        .propose(HIGH),
+    ),
+    ("numbers of their own", Log().prepare(LOW, "L2")),
+    ("flush each line", voted().restart("A1", LOW, 1, mark=2)),
+    ("no votes show that #2", chosen().choose(instance=3).add("A1", "compacted", up_to=3)),
+    ("answers without an instance", Log().answer(X, 0)),
+    ("not linearizable", answered().submit(GET).answer(GET, 0, "(none)")),
+    ('"compacted": 1', chosen().learn(nodes=LEADERS).promise("A1", MID)),
+    (
+        '"compacted": 1',
+        chosen().learn(nodes=LEADERS).add("A1", "compacted", up_to=1).promise("A1", MID),
+    ),
+    ('"duplicate_of": 1', answered().choose(instance=2).choose(LOW, Y, 3).apply(Y, 3)),
+    ('"command": null', answered().choose(LOW, None, 2).choose(LOW, Y, 3).apply(Y, 3)),
+    ('"mark": 1', voted().restart("A1", LOW, 1, mark=0)),
+    ('"own": ["also_voted"]', voted().sync("A2").add("A2", "also_voted").learn()),
+    (
+        '"kind": "promise"',
+        chatty().promise("A1", LOW).send("A2", "L1", "p1b", number=LOW).propose(LOW, cites="A1 A2"),
+    ),
+]
+
+
+def cases(table):
+    return pytest.mark.parametrize(("expected", "log"), table, ids=[name for name, _ in table])
+
+
+@pytest.mark.parametrize("name", CLEAN)
+def test_what_breaks_no_rule_gets_no_warning(name):
+    judgement = judged(CLEAN[name].lines)
+    assert (judgement.verdict, judgement.leads) == ("safe", []), judgement.why_unchecked
+
+
+@cases(WARNINGS)
+def test_a_design_choice_is_a_warning_that_the_manual_lists(expected, log):
+    judgement = judged(log.lines)
+    assert judgement.verdict == "safe", (judgement.why_unchecked, judgement.violations)
+    (warning,) = judgement.leads
+    assert warning.kind == expected
+    assert warning.rule in OUR_RULES | EXCEPTIONS
+
+
+@cases(WARNINGS)
+def test_our_own_recordings_have_no_choice(expected, log):
+    header, *rest = log.lines
+    judgement = judged([header | {"ports": {}}, *rest])
+    assert judgement.verdict != "safe"
+    assert not judgement.leads
+
+
+@cases(VIOLATIONS)
+def test_what_paxos_forbids_is_a_violation(expected, log):
+    judgement = judged(log.lines)
+    assert [found.kind for found in judgement.violations[:1]] == [expected], judgement.why_unchecked
+
+
+@cases(UNCHECKED)
+def test_what_may_be_right_or_wrong_is_not_checked(expected, log):
+    judgement = judged(log.lines)
+    assert judgement.verdict == "not checked", judgement.violations
+    assert expected in judgement.why_unchecked
+
+
+@cases(UNCHECKED)
+def test_two_chosen_values_count_even_then(expected, log):
+    more = Log()
+    more.marks.update(A1=50, A2=50)
+    more.choose([8, "L1"], X, 9).choose([9, "L1"], Y, 9)
+    assert judged([*log.lines, *more.lines[3:]]).violations[0].kind == "two values"
+
+
+def test_a_dropped_vote_is_no_violation_if_clocks_put_its_decision_later():
+    files = by_process(chosen().restart("A1", LOW).lines, (0, 0, 99, 0))
+    judgement = judged_files({name: encoded(lines) for name, lines in files.items()})
+    assert (judgement.verdict, judgement.leads[0].kind) == ("not checked", "votes lost")
+
+
+def test_each_invariant_is_marked_at_most_once():
+    names = {rule.name for rule in SafetyChecker.INVARIANTS}
+    assert OUR_RULES.keys() ^ EXCEPTIONS.keys() == names & (OUR_RULES | EXCEPTIONS).keys()
