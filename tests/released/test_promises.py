@@ -27,12 +27,14 @@ from paxos_engine import (
 )
 from paxos_engine.checks.offline import Proof, judge_trace
 from paxos_engine.distributed.init.create import free_ports
+from paxos_engine.lessons.catalog import read_course
 from paxos_engine.roles.events import Admitted, Sent
 from paxos_engine.roles.messages import Accept, Accepts, Request, Requests, SnapshotChunk
 from paxos_engine.scenarios import WRONG_RULES, perform, read_scenario
 from paxos_engine.storage.saved_memory import saved_files
 from paxos_tui.console.keymap import named_actions
 from paxos_tui.console.settings import Settings
+from paxos_tui.course.progress import CourseProgress
 from paxos_tui.site.addresses import linked_lab
 from tests.bundled_scenarios import played
 from tests.distributed.harness import LocalCluster
@@ -191,7 +193,7 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 
 # These have the format of 4062804.
 @each_release_with(
-    "nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8"), soak=("b7d54aa",)
+    "nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528"), soak=("b7d54aa",)
 )
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
@@ -274,13 +276,15 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 
 
 # These are the file of 4062804.
-@each_release_with("unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8"))
+@each_release_with(
+    "unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528")
+)
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8"))
+@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528"))
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],
@@ -290,6 +294,34 @@ def test_a_log_for_grade_keeps_its_verdict(
 ) -> None:
     file = shutil.copyfile(release / f"{name}-log.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == verdict
+
+
+@pytest.mark.slow
+@each_release_with("safe-variant.py.txt")
+@pytest.mark.parametrize(
+    ("name", "flags", "code"), [("safe", ["--rounds=1"], 0), ("unsafe", [], 1)]
+)
+def test_a_variant_keeps_its_verdict(release, tmp_path, monkeypatch, name, flags, code) -> None:
+    monkeypatch.chdir(tmp_path)
+    shutil.copyfile(release / f"{name}-variant.py.txt", "variant.py")
+    result = call("explore", "--exhaustive", "--rule", "variant.py", *flags)
+    assert result.returncode == code, result.stderr
+
+
+@each_release_with("process-logs.tar.xz")
+@pytest.mark.parametrize("verdict", ["safe", "violated"])
+def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, verdict: str) -> None:
+    extract(release / "process-logs.tar.xz", tmp_path)
+    files = sorted(map(str, (tmp_path / verdict).glob("*.jsonl")))
+    assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
+
+
+@each_release_with("bookmarks.json")
+def test_the_course_resumes_at_the_bookmark(release: Path, tmp_path: Path) -> None:
+    (tmp_path / "paxos-tui").mkdir()
+    shutil.copy(release / "bookmarks.json", tmp_path / "paxos-tui")
+    with patch.dict(os.environ, XDG_STATE_HOME=str(tmp_path)):
+        assert CourseProgress(read_course()).lesson_to_resume().scenario.id == "adopt"
 
 
 @each_release_with("settings.toml")

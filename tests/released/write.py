@@ -41,6 +41,7 @@ from tests.released.write_site import write_site
 from tests.tui.command import PROGRAM
 from tests.web.client import server, student
 
+EXAMPLES = Path("examples")
 KEYS = 20
 ROUNDS = 10
 SHAPE = {"leaders": 2, "acceptors": 3}
@@ -118,6 +119,8 @@ def main(folder: Path) -> None:
     _write_branches(folder)
     _write_settings(folder)
     _write_logs(folder)
+    _write_variants(folder)
+    _write_process_logs(folder)
     unsafe = variant(USUAL_BUGS["it proposes its own value"])
     (folder / "unsafe.py.txt").write_text(unsafe, encoding="utf-8")
 
@@ -258,6 +261,8 @@ def _write_course(folder: Path, state: Path) -> None:
         progress.record(course.lessons[0], "solved")
         progress.record(course.lessons[1], "watched")
     shutil.copyfile(progress.path, folder / "progress.json")
+    progress.bookmark(course.lessons[3])
+    shutil.copyfile(progress.path.with_name("bookmarks.json"), folder / "bookmarks.json")
 
 
 def _write_finished_course(folder: Path, state: Path) -> None:
@@ -299,6 +304,25 @@ def _write_logs(folder: Path) -> None:
     """Write a correct log for `grade`, and one that is unsafe."""
     for name, edits in (("right", {}), ("unsafe", UNSAFE["a retry is applied twice"])):
         (folder / f"{name}-log.py.txt").write_text(log_variant(edits), encoding="utf-8")
+
+
+def _write_variants(folder: Path) -> None:
+    """Copy a safe variant for `--rule`, and one that is unsafe."""
+    for name, example in (("safe", "free_choice.py"), ("unsafe", "one_number.py")):
+        shutil.copyfile(EXAMPLES / "variants" / example, folder / f"{name}-variant.py.txt")
+
+
+def _write_process_logs(folder: Path) -> None:
+    """Archive the files of another program's processes, from a safe run and from a faulty one."""
+    with (
+        tempfile.TemporaryDirectory() as scratch,
+        tarfile.open(folder / "process-logs.tar.xz", "w:xz") as archive,
+    ):
+        for name, flags in (("safe", []), ("violated", ["--bug"])):
+            logs = Path(scratch) / name
+            command = [sys.executable, EXAMPLES / "three_processes.py", logs, *flags]
+            subprocess.run(command, check=True)
+            archive.add(logs, name, filter=_without_owner)
 
 
 def _without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
