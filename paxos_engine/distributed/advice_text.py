@@ -168,6 +168,9 @@ def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Ste
     # A node that an `up` has then goes on by itself.
     absent = [node for node in advice.nodes if node not in hanging or node.status == "unreachable"]
     absent += advice.clients
+    if misdirected := [node for node in absent if node.wrong_node]:
+        yield Step(f"make the address of {_names(misdirected)} lead to the right machine")
+        absent = [node for node in absent if not node.wrong_node]
     for status in dict.fromkeys(node.status for node in absent):
         nodes = [node for node in absent if node.status == status]
         text, verb = _BRING_BACK[status]

@@ -229,7 +229,7 @@ def _lack_of_contact(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> It
     text = ", ".join(links[:_MAX_PAIRS_SHOWN])
     if others := list(unheard)[_MAX_PAIRS_SHOWN:]:
         text += f", and likewise {' '.join(others)}"
-    text += ": check their links and addresses before you stop anything"
+    text += ": check their links, addresses and disks before you stop anything"
     yield Risk("no_contact", text, tuple(unheard), may_pass=True)
 
 

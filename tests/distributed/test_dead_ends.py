@@ -106,6 +106,18 @@ def test_a_takeover_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+def test_status_warns_of_an_acceptor_that_is_connected_but_silent(tmp_path: Path) -> None:
+    with LocalCluster(tmp_path / "c", on_thread=True, leaders=1, clients=1) as cluster:
+        stall_disk(cluster, "A2")
+        assert run("submit", cluster.directory, "incr n").exit_code == 0
+
+        def warnings() -> list[tuple[str, ...]]:
+            return [(risk["kind"], *risk["nodes"]) for risk in status(cluster)["warnings"]]
+
+        wait_for(lambda: warnings() == [("no_contact", "L1")])
+
+
+@pytest.mark.slow
 def test_an_admission_that_lacks_disks_fails_the_commands(tmp_path: Path) -> None:
     sizes = {"leaders": 1, "acceptors": 5, "clients": 1, "phase1": 4, "phase2": 2}
     cluster = LocalCluster(tmp_path / "c", options=Options(**FAST), on_thread=True, **sizes)

@@ -10,6 +10,8 @@ import pytest
 from msgspec.structs import replace as changed
 
 from paxos_engine.distributed import status
+from paxos_engine.distributed.advice import Advice
+from paxos_engine.distributed.advice_text import advice_steps
 from paxos_engine.distributed.control import NodeStatus, ProtocolPosition
 from paxos_engine.distributed.extent import Extent
 from paxos_engine.distributed.init.create import plan_cluster, write_cluster
@@ -189,6 +191,12 @@ def test_only_strict_fails_on_a_warning_that_lasts(show) -> None:
     assert (warning["kind"], warning["nodes"]) == ("log_filling", ["L1"])
     assert not result.stderr
     assert show(stalled).stderr == f"paxos-tui: warning: {warning['text']}\n"
+
+
+def test_the_advice_for_swapped_addresses_is_not_about_the_cluster_file() -> None:
+    swapped = NodeStatus("A1", "refused", wrong_node=True)
+    steps = advice_steps(plan(), Advice("start", nodes=[swapped]))
+    assert [step.text for step in steps] == ["make the address of A1 lead to the right machine"]
 
 
 def proposed(instance: int) -> dict:
