@@ -18,6 +18,7 @@ from rich.console import Console
 
 from paxos_engine.grader.alone.doubts import Doubt
 from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.counterexample import MAX_TIMEOUTS, play_alone, replay
 from paxos_engine.grader.lessons import lesson_for
 from paxos_engine.grader.log.causes import LOG_RULES
 from paxos_engine.grader.log.first_slot import FirstSlot
@@ -35,7 +36,6 @@ from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.source import Place, Sources
 from paxos_engine.grader.stages import Grade, Searched, Stage, grade, stages_of
-from paxos_engine.grader.story import MAX_TIMEOUTS, play_alone, replay
 from paxos_engine.trace.wording import counted, listed
 from paxos_tui.text import visible
 from paxos_tui.wrapping import output_width, wrap
@@ -89,7 +89,7 @@ def grade_with_progress(
 
     with contextlib.nullcontext(on_progress) if on_progress else _progress_bar() as show:
         result = grade(program, report, effort=effort)
-    narration = narrate(program, result.story) if result.story else None
+    narration = narrate(program, result.counterexample) if result.counterexample else None
     return GradeReport(program, result, narration, effort)
 
 
@@ -114,7 +114,7 @@ def _progress_bar() -> Iterator[OnProgress | None]:
 
 @dataclass(frozen=True, slots=True)
 class GradeReport:
-    """The result for one file, with the words of its story if it has one."""
+    """The result for one file, with the words of its counterexample if it has one."""
 
     program: Program
     grade: Grade
@@ -133,22 +133,22 @@ class GradeReport:
             if doubts := self.grade.doubts:
                 return f"no fault was found, but the code breaks {counted(len(doubts), 'rule')}"
             return "no fault was found"
-        story = self.narration.story
+        counterexample = self.narration.counterexample
         focus = self.narration.focus
-        if story.fault is Fault.ERROR:
+        if counterexample.fault is Fault.ERROR:
             # The line of the cause may be another one, which raises nothing.
-            step = replay(self.program, story).played[-1].step
+            step = replay(self.program, counterexample).played[-1].step
             return (step._replace(error=focus.detail) if focus.kind == "error" else step).error_text
-        if story.fault is Fault.STUCK:
-            leader = story.alone[0]
+        if counterexample.fault is Fault.STUCK:
+            leader = counterexample.alone[0]
             lacks = "learns nothing"
             if self.program.is_log:
-                lacks = f"does not apply {replay(self.program, story).waiting(leader)[0]}"
+                lacks = f"does not apply {replay(self.program, counterexample).waiting(leader)[0]}"
             return (
                 f"{leader} {lacks} in {MAX_TIMEOUTS} timeouts,"
-                f" alone with {listed(story.alone[1:])} on a perfect network"
+                f" alone with {listed(counterexample.alone[1:])} on a perfect network"
             )
-        return f"{story.fault}, after {counted(len(story.moves), 'step')}"
+        return f"{counterexample.fault}, after {counted(len(counterexample.moves), 'step')}"
 
     @property
     def place(self) -> Place | None:
@@ -160,12 +160,12 @@ class GradeReport:
     @property
     def doubts(self) -> dict[str, Doubt]:
         """The rules that a node breaks, unless a fault is the better news about them."""
-        doubts = {} if self.grade.story or self.grade.error else self.grade.doubts
+        doubts = {} if self.grade.counterexample or self.grade.error else self.grade.doubts
         return {self._rule_text(rule): doubt for rule, doubt in doubts.items()}
 
     @property
     def opens_in_lab(self) -> bool:
-        """Whether there is a story that the lab can show. It plays only the first exercise."""
+        """Whether the lab can show a counterexample. It plays only the first exercise."""
         return self.narration is not None and not self.program.is_log
 
     def _rule_text(self, rule: Rule) -> str:
@@ -213,14 +213,14 @@ class GradeReport:
                 }
                 for rule, doubt in self.doubts.items()
             ],
-            "story": narration and _story_data(narration, self.program.sources),
+            "story": narration and _counterexample_data(narration, self.program.sources),
         }
 
     def lines(self, *, with_command: bool = True) -> Iterator[str]:
         """Yield the text report. Whatever comes from the user's code is escaped."""
         yield from labelled("verdict  ", f"{HEADLINES[self.grade.verdict]}: {self.summary}")
         if self.narration is not None:
-            yield from _story_lines(self.narration, self.program)
+            yield from _counterexample_lines(self.narration, self.program)
             yield from self._focus_lines(self.narration)
             yield from _lesson_lines(self.narration, with_command=with_command)
             if with_command and self.opens_in_lab:
@@ -363,19 +363,21 @@ def _lesson_lines(narration: Narration, *, with_command: bool) -> Iterator[str]:
             yield from labelled("", f"{text}.")
 
 
-def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
-    story = narration.story
+def _counterexample_lines(narration: Narration, program: Program) -> Iterator[str]:
+    counterexample = narration.counterexample
     steps = narration.steps
     is_log = program.is_log
     role, votes = ("leader", "votes") if is_log else ("proposer", "vote")
     on_its_own = "are left out" if is_log else "learn nothing either"
-    yield from labelled("cluster  ", f"{story.proposers} {role}s, {story.acceptors} acceptors")
+    yield from labelled(
+        "cluster  ", f"{counterexample.proposers} {role}s, {counterexample.acceptors} acceptors"
+    )
     legend = ["#1 is slot 1."] if narration.slots else []
     if narration.has_report:
         legend.append(f"A promise has the {votes} that it reports in brackets.")
-    if story.may_be_shorter:
+    if counterexample.may_be_shorter:
         legend.append(
-            "The budget for shortening this story ran out, so it may have needless steps."
+            "The budget for shortening this counterexample ran out, so it may have needless steps."
         )
     if legend:
         yield from labelled(" " * 9, " ".join(legend))
@@ -385,16 +387,15 @@ def _story_lines(narration: Narration, program: Program) -> Iterator[str]:
     notes = {}
     for previous, step in pairwise([0, *(told.step for told in shown)]):
         if step > previous + 1:
-            outcome = on_its_own if step > len(story.moves) + 1 else "are timeouts too"
+            outcome = on_its_own if step > len(counterexample.moves) + 1 else "are timeouts too"
             notes[step] = f"(steps {previous + 1} to {step - 1} {outcome})"
     for repeat in narration.repeats:
         notes[repeat.steps.stop] = _repeat_note(repeat)
-    if story.alone:
+    if counterexample.alone:
         start = "Messages that have not arrived by now are lost. From here on, only"
-        text = (
-            f"{start if story.moves else 'Only'} {listed(story.alone)} run, on a perfect network."
-        )
-        notes[len(story.moves) + 1] = text
+        nodes = listed(counterexample.alone)
+        text = f"{start if counterexample.moves else 'Only'} {nodes} run, on a perfect network."
+        notes[len(counterexample.moves) + 1] = text
     yield from _table(shown, marks, program.sources, notes)
     if shown[-1].step < len(steps):
         yield f"     ({counted(len(steps) - shown[-1].step, 'more step')})"
@@ -409,7 +410,7 @@ def _repeat_note(repeat: Repeat) -> str:
 
 
 def _log_lines(narration: Narration) -> Iterator[str]:
-    """Yield the log as it is at the end of a story."""
+    """Yield the log as it is at the end of a counterexample."""
     slots = [f"#{n} {' and '.join(chosen) or 'nothing'}" for n, chosen in narration.slots.items()]
     yield from labelled("chosen   ", ", ".join(slots) or "nothing")
     leaders = (
@@ -444,7 +445,7 @@ def _shown_steps(narration: Narration, is_log: bool) -> Sequence[StepText]:
     The last one of a log would be long, and tell no more than its chosen slots do.
     """
     steps = narration.steps
-    begin = len(narration.story.moves)
+    begin = len(narration.counterexample.moves)
     marked = narration.focus.step - 1
     timeouts = [
         n for n, move in enumerate(narration.moves) if n >= begin and move.message == TIMEOUT
@@ -599,16 +600,16 @@ def _search_data(searched: Searched) -> dict[str, Any]:
     return {"stage": stage.number, "title": stage.title, **bounds, "complete": is_complete}
 
 
-def _story_data(narration: Narration, sources: Sources) -> dict[str, Any]:
-    story = narration.story
+def _counterexample_data(narration: Narration, sources: Sources) -> dict[str, Any]:
+    counterexample = narration.counterexample
     focus = narration.focus
     lesson = lesson_for(narration)
     return {
-        "proposers": story.proposers,
-        "acceptors": story.acceptors,
+        "proposers": counterexample.proposers,
+        "acceptors": counterexample.acceptors,
         "steps": [_step_data(step, sources) for step in narration.steps],
-        "may_be_shorter": story.may_be_shorter,
-        "perfect_network_from": len(story.moves) + 1 if story.alone else None,
+        "may_be_shorter": counterexample.may_be_shorter,
+        "perfect_network_from": len(counterexample.moves) + 1 if counterexample.alone else None,
         "slots": [{"slot": slot, "chosen": chosen} for slot, chosen in narration.slots.items()],
         "applied": narration.applied,
         "step": focus.step,

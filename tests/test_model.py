@@ -180,15 +180,15 @@ def test_a_path_is_told_with_the_names_of_numbers_and_values() -> None:
         "   - A2 accepts $4 under #2\n"
         "spin: trail ends after 57 steps\n"
     )
-    story = model.read_story(model.Case("right", numbers=3), text)
-    assert story == (
+    counterexample = model.read_counterexample(model.Case("right", numbers=3), text)
+    assert counterexample == (
         "- L1 begins 2.L1",
         "- A2 promises 2.L1, reports 1.L2",
         "= L1 proposes y under 2.L1",
         "- A1 promises 1.L1, reports nothing",
         "- A2 accepts no-op under 1.L2",
     )
-    assert model.Verdict("broken", 1, 1.0, story).steps == 4
+    assert model.Verdict("broken", 1, 1.0, counterexample).steps == 4
 
 
 def test_an_unexpected_verdict_fails_the_run(
@@ -235,8 +235,8 @@ def test_a_wrong_rule_is_caught_by_a_shortest_path(case: Any) -> None:
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == case.expected
     if verdict.found == "broken":
-        assert verdict.story[-1].startswith("= ")
-        assert "is decided after" in verdict.story[-1]
+        assert verdict.counterexample[-1].startswith("= ")
+        assert "is decided after" in verdict.counterexample[-1]
         assert verdict.steps == SHORTEST_PATH[case.rule]
 
 
@@ -271,9 +271,9 @@ def test_new_disks_never_decide_two_values_under_the_right_rules(case: Any) -> N
 def test_a_wrong_rule_for_new_disks_is_caught_after_an_admission(case: Any) -> None:
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == case.expected
-    assert any("is admitted" in line for line in verdict.story)
+    assert any("is admitted" in line for line in verdict.counterexample)
     if verdict.found == "broken":
-        assert "is decided after" in verdict.story[-1]
+        assert "is decided after" in verdict.counterexample[-1]
 
 
 @needs_spin

@@ -112,7 +112,7 @@ byte i, j, best, count;         /* scratch within a step, 0 between steps */
 #include "wrong_rules.h"        /* puts one wrong rule in the place of a right one */
 #endif
 
-/* ---- The steps; what they print tells the story of a path: #number, $value ------------------- */
+/* ---- The steps; what they print makes up a counterexample: #number, $value ------------------- */
 
 proctype leader(byte p) {
     d_step {

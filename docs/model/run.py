@@ -165,20 +165,20 @@ class Verdict:
         found: "safe", "broken", "refuted", "unfinished", or "mistake": the model itself is wrong.
         states: the number of distinct states visited.
         seconds: the duration of the search, without compiling.
-        story: the counterexample, one line for each step and each consequence.
+        counterexample: one line for each step and each consequence.
         remark: SPIN's message if the search was inconclusive, otherwise empty.
     """
 
     found: str
     states: int
     seconds: float
-    story: tuple[str, ...] = ()
+    counterexample: tuple[str, ...] = ()
     remark: str = ""
 
     @property
     def steps(self) -> int:
         """The number of steps in the counterexample: prepares, deliveries, crashes."""
-        return sum(line.startswith("- ") for line in self.story)
+        return sum(line.startswith("- ") for line in self.counterexample)
 
 
 class ToolError(Exception):
@@ -235,7 +235,7 @@ def search(case: Case, tools: Tools, memory_mb: int) -> Verdict:
         if not (folder / trail).exists():
             return verdict
         told = call([*spin, "-B", "-k", trail, case.model], folder, may_fail=True)
-        return replace(verdict, story=read_story(case, told))
+        return replace(verdict, counterexample=read_counterexample(case, told))
 
 
 def read_verdict(case: Case, printed: str, seconds: float) -> Verdict:
@@ -259,7 +259,7 @@ def read_verdict(case: Case, printed: str, seconds: float) -> Verdict:
     return Verdict("safe" if complete else "unfinished", states, seconds, remark=remark)
 
 
-def read_story(case: Case, told: str) -> tuple[str, ...]:
+def read_counterexample(case: Case, told: str) -> tuple[str, ...]:
     """Parse SPIN's replay of a trail into steps, with readable proposal numbers and values."""
 
     def name(match: re.Match[str]) -> str:
@@ -276,7 +276,7 @@ def read_story(case: Case, told: str) -> tuple[str, ...]:
 HEAD: Final = f"{'rules':<22}{'acceptors':>9}{'numbers':>9}{'quorums':>9}  {'expected':<9}"
 
 
-def run(cases: list[Case], tools: Tools, memory_mb: int, story: bool) -> list[Case]:
+def run(cases: list[Case], tools: Tools, memory_mb: int, counterexample: bool) -> list[Case]:
     """Search all cases, print a line for each, and return those with an unexpected verdict."""
     print(f"{HEAD}{'found':<9}{'states':>11}{'seconds':>9}{'steps':>7}")
     unexpected = []
@@ -289,7 +289,7 @@ def run(cases: list[Case], tools: Tools, memory_mb: int, story: bool) -> list[Ca
             f"{steps}",
             flush=True,
         )
-        for line in (verdict.remark, *(verdict.story if story else ())):
+        for line in (verdict.remark, *(verdict.counterexample if counterexample else ())):
             if line:
                 print(f"    {line}")
         if verdict.found != case.expected:

@@ -18,11 +18,18 @@ from itertools import chain, combinations
 from typing import Final, NamedTuple, TypeAlias
 
 from paxos_engine.grader.budget import LOOKUP_COST, TURN_COST, Budget
+from paxos_engine.grader.counterexample import (
+    Counterexample,
+    Found,
+    Move,
+    confirm,
+    run_alone,
+    wanted_by,
+)
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Input, Message, answer_input
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, Step, acceptor_names
-from paxos_engine.grader.story import Found, Move, Story, confirm, run_alone, wanted_by
 
 PROPOSERS: Final = ("L1", "L2")
 
@@ -398,8 +405,10 @@ class ExhaustiveSearch:
     def _confirm(self, visit: _Visit, node: int, path: Path, alone: tuple[str, ...] = ()) -> None:
         """Play the moves to a state and one more turn, and raise `Found` if they end in a fault."""
         moves = [*self._moves_to(visit), *(Move(self._names[node], *mail) for mail in path)]
-        story = Story(Fault.STUCK, self._bounds.acceptors, len(PROPOSERS), moves, alone)
-        if found := confirm(self._program, story):
+        counterexample = Counterexample(
+            Fault.STUCK, self._bounds.acceptors, len(PROPOSERS), moves, alone
+        )
+        if found := confirm(self._program, counterexample):
             raise Found(found)
         assert alone, "only a proposer that has learned before can clear a suspected fault"
 
@@ -424,5 +433,5 @@ class ExhaustiveSearch:
 
 
 def _answer_order(answer: Message) -> tuple[str, bool, str]:
-    """Return the sort key of a proposer's mail, which decides the story that is found first."""
+    """Return the sort key of a proposer's mail, which decides the first counterexample found."""
     return repr(answer._replace(value="")), not answer.value, answer.value

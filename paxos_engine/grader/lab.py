@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from paxos_engine.grader.counterexample import Counterexample, Move
 from paxos_engine.grader.messages import CRASH
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.roles import UserAcceptor, UserProposer, user_message
-from paxos_engine.grader.story import Move, Story
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.roles import events as ev
@@ -25,9 +25,13 @@ def rules_of(program: Program) -> RuleSet:
     return RuleSet(USER_CODE, f"your code in {program.path.name}", classes)
 
 
-def play_story(program: Program, story: Story, moves: Iterable[Move]) -> Lab:
-    """Return a lab in the story's cluster, with one move for each of `moves`."""
-    lab = Lab.single(rules_of(program), acceptors=story.acceptors, leaders=story.proposers)
+def play_counterexample(
+    program: Program, counterexample: Counterexample, moves: Iterable[Move]
+) -> Lab:
+    """Return a lab in the counterexample's cluster, with one move for each of `moves`."""
+    lab = Lab.single(
+        rules_of(program), acceptors=counterexample.acceptors, leaders=counterexample.proposers
+    )
     for move in moves:
         lab.do(*_actions(lab, move))
     return lab

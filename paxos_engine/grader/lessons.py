@@ -9,11 +9,11 @@ from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
+from paxos_engine.grader.counterexample import rank_of
 from paxos_engine.grader.messages import NO_OP, TIMEOUT
 from paxos_engine.grader.narration import Focus, Narration
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.steps import ACCEPTOR
-from paxos_engine.grader.story import rank_of
 
 
 class CitedLesson(NamedTuple):
@@ -118,9 +118,9 @@ _LOST_IN_CRASH: Final = ("forgotten", "not saved", "saved late", "saved early", 
 
 
 def lesson_for(narration: Narration) -> CitedLesson | None:
-    """Return the lesson about a story's cause. An error that breaks no rule of Paxos has none."""
+    """Return the lesson about a fault's cause. An error that breaks no rule of Paxos has none."""
     focus = narration.focus
-    is_stuck = narration.story.fault is Fault.STUCK
+    is_stuck = narration.counterexample.fault is Fault.STUCK
     if is_stuck and (name := _lesson_about_stall(narration)):
         return _BY_ID[name]
     breached = narration.breach.rule if narration.breach else None
@@ -136,7 +136,7 @@ def lesson_for(narration: Narration) -> CitedLesson | None:
 def _lesson_about_stall(narration: Narration) -> str:
     """Return the id of the lesson about what has come before a stall, or "".
 
-    A story has no needless steps, so an earlier attempt in it has a part in the stall.
+    A counterexample has no needless steps, so an earlier attempt in it has a part in the stall.
     """
     focus = narration.focus
     *earlier, last = (

@@ -11,13 +11,13 @@ from dataclasses import replace
 from enum import IntEnum
 from typing import Final
 
+from paxos_engine.grader.counterexample import ALL_FAULTS, FaultModel, replay
 from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.progress import perfect_network_fault
 from paxos_engine.grader.shrinking import shorten
 from paxos_engine.grader.stages import STAGES, Grade, Stage, first_error, grade, stages_of
-from paxos_engine.grader.story import ALL_FAULTS, FaultModel, replay
 
 
 class Level(IntEnum):
@@ -55,8 +55,8 @@ def grade_level(
     """Search for a fault that keeps a file from `DECIDES`, or from a level of safety."""
     if level is Level.DECIDES:
         result = Grade(error=first_error(program))
-        if result.error is None and (story := perfect_network_fault(program)):
-            result.story = shorten(program, story)
+        if result.error is None and (counterexample := perfect_network_fault(program)):
+            result.counterexample = shorten(program, counterexample)
         return result
     model = FAULT_MODELS[level]
     stages = stages_of(program, effort) if stages is None else stages
@@ -69,9 +69,11 @@ def grade_level(
 
 def missed_level(program: Program, result: Grade) -> Level:
     """Return the lowest level above `DECIDES` that the fault in `result` is known to break."""
-    if (story := result.story) is not None and story.fault is not Fault.STUCK:
+    if (
+        counterexample := result.counterexample
+    ) is not None and counterexample.fault is not Fault.STUCK:
         for level, model in FAULT_MODELS.items():
-            if replay(program, replace(story, model=model)).fault:
+            if replay(program, replace(counterexample, model=model)).fault:
                 return level
     return Level.PROGRESS
 

@@ -1,4 +1,4 @@
-"""Puts the story of a fault into words: each step, and the one step to look at."""
+"""Puts a counterexample into words: each step, and the one step to look at."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, message_name
 from paxos_engine.grader.blame.invented import invention_breach
 from paxos_engine.grader.cited_rules import CitedRule
+from paxos_engine.grader.counterexample import Counterexample, Move, Played, Run, replay
 from paxos_engine.grader.log.causes import LOG_RULES, log_breach, log_cause
 from paxos_engine.grader.log.repeats import Repeat, find_repeats
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message, Number, method_name, number_text
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import Step
-from paxos_engine.grader.story import Move, Played, Run, Story, replay
 
 
 @dataclass(frozen=True, slots=True)
 class StepText:
-    """One step of a story.
+    """One step of a counterexample.
 
     Args:
         step: its number, from 1.
@@ -50,7 +50,7 @@ class Focus:
         node: the node that runs.
         method: the method that was called.
         line: the line to look at, or 0. It may have run earlier, as one that sets a quorum has.
-        rule: what a correct Paxos does instead, if the story is unsafe.
+        rule: what a correct Paxos does instead, if the counterexample is unsafe.
         detail: the cause in one sentence.
         before: the node before the step, unless the child has ended.
         after: the node after the step.
@@ -73,12 +73,12 @@ class Focus:
 
     @property
     def where(self) -> str:
-        """The call in words. In a story, `__init__` runs only after a crash."""
+        """The call in words. In a counterexample, `__init__` runs only after a crash."""
         return "in __init__, after a restart" if self.method == "__init__" else f"in {self.method}"
 
 
 class BrokenRule(NamedTuple):
-    """A step of a story, from 1, and the rule that it breaks; in a log, with the slot if known."""
+    """A step, counted from 1, and the rule that it breaks; in a log, with the slot if known."""
 
     step: int
     rule: CitedRule
@@ -87,13 +87,13 @@ class BrokenRule(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Narration:
-    """A story with its moves, their words, its focus, and the step that first breaks a rule.
+    """A counterexample with its moves, their words, its focus, and the first breach of a rule.
 
     For a log, it ends with what is chosen in each of its `slots`, and what is `applied`.
     The report folds its `repeats`.
     """
 
-    story: Story
+    counterexample: Counterexample
     moves: Sequence[Move]
     steps: Sequence[StepText]
     focus: Focus
@@ -104,33 +104,33 @@ class Narration:
     repeats: Sequence[Repeat] = ()
 
 
-def narrate(program: Program, story: Story) -> Narration:
-    """Play a story and describe it."""
-    run = replay(program, story)
+def narrate(program: Program, counterexample: Counterexample) -> Narration:
+    """Play a counterexample and describe it."""
+    run = replay(program, counterexample)
     steps = list(step_texts(program, run.played))
     has_report = any(_reports_text(move.message) for move in run.network)
     if program.is_log:
         first = log_breach(program, run)
         breach = first and BrokenRule(first.step, LOG_RULES[first.rule], first.slot)
-        focus = _focus(program, run, log_cause(program, story, run, first))
+        focus = _focus(program, run, log_cause(program, counterexample, run, first))
         marked = {focus.step, first.step} if first else {focus.step}
-        repeats = find_repeats(run.played[: len(story.moves)], marked)
+        repeats = find_repeats(run.played[: len(counterexample.moves)], marked)
         slots = {slot: run.log.chosen.get(slot, []) for slot in run.slots}
         applied = {name: run.log.applied[name] for name in run.proposers}
         return Narration(
-            story, run.moves, steps, focus, breach, has_report, slots, applied, repeats
+            counterexample, run.moves, steps, focus, breach, has_report, slots, applied, repeats
         )
-    evidence = Evidence(program, run.played, story.acceptors)
+    evidence = Evidence(program, run.played, counterexample.acceptors)
     found = None
-    if story.fault.breaks_validity:
+    if counterexample.fault.breaks_validity:
         found = invention_breach(evidence)
-    elif story.fault.is_unsafe:
+    elif counterexample.fault.is_unsafe:
         found = evidence.rules.first_breach(run.played)
-    cause = find_cause(evidence, story)
+    cause = find_cause(evidence, counterexample)
     cause = cause._replace(lines=cause.lines or run.played[cause.step - 1].step.lines[-1:])
     focus = _focus(program, run, cause)
     breach = found and BrokenRule(found.step, found.rule)
-    return Narration(story, run.moves, steps, focus, breach, has_report)
+    return Narration(counterexample, run.moves, steps, focus, breach, has_report)
 
 
 def step_texts(program: Program, played: Sequence[Played]) -> Iterator[StepText]:

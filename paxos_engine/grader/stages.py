@@ -15,6 +15,13 @@ from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.alone.search import NodeSearch
 from paxos_engine.grader.budget import Budget, BudgetSpent
+from paxos_engine.grader.counterexample import (
+    ALL_FAULTS,
+    Counterexample,
+    FaultModel,
+    Found,
+    confirm,
+)
 from paxos_engine.grader.exhaustive import Bounds, EndlessStates, ExhaustiveSearch
 from paxos_engine.grader.log.first_slot import FirstSlot, first_command_slot, in_every_slot
 from paxos_engine.grader.log.live_runs import live_run
@@ -24,7 +31,6 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.progress import lone_leader_run, progress_run
 from paxos_engine.grader.shrinking import shortest
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
-from paxos_engine.grader.story import ALL_FAULTS, FaultModel, Found, Story, confirm
 from paxos_engine.trace.wording import counted, listed
 
 Verdict: TypeAlias = Literal["passed", "unsafe", "stuck", "broken", "incomplete"]
@@ -40,10 +46,10 @@ That takes 8 times as much, and would be cut short.
 """
 
 EXTRA_RUNS: Final = 60
-"""The random runs after the first fault, which look for a shorter story."""
+"""The random runs after the first fault, which look for a shorter counterexample."""
 
-MAX_LOG_STORIES: Final = 4
-"""The stories of one kind that the runs of a log collect. Each is slow to replay and shorten."""
+MAX_LOG_COUNTEREXAMPLES: Final = 4
+"""How many of one kind the runs of a log collect. Each is slow to replay and shorten."""
 
 
 class Stage(NamedTuple):
@@ -127,7 +133,7 @@ _SHORT_IN_SLOT_1: Final = [
     for stage in _IN_SLOT_1
     if stage.bounds in (NodeBounds("A1", 4), NodeBounds("L2", 1, rivals=1))
 ]
-"""These come before the first live runs, since a story in slot 1 can name a line."""
+"""These come before the first live runs, since a counterexample in slot 1 can name a line."""
 
 LOG_STAGES: Final = (
     Stage(1, LogBounds(3, 0), runs=20, budget=300_000, progress=True),
@@ -161,15 +167,15 @@ class Grade:
 
     Args:
         searched: the stages up to the first fault, in the order in which they last ran.
-        story: the shortened story of the fault, if there is one.
-        error: a failure of the code without a story, such as one in the first `__init__`.
+        counterexample: the shortened counterexample of the fault, if there is one.
+        error: a failure of the code without a counterexample, such as one in the first `__init__`.
         doubts: the rules that a node breaks on its own.
         growing: the part of a node that makes its states endless, or empty.
         is_large: whether the search with 1 number took more than `LARGE_FIRST_SEARCH`.
     """
 
     searched: list[Searched] = field(default_factory=list)
-    story: Story | None = None
+    counterexample: Counterexample | None = None
     error: Step | None = None
     doubts: dict[Rule, Doubt] = field(default_factory=dict)
     growing: str = ""
@@ -178,7 +184,7 @@ class Grade:
     @property
     def cut(self) -> list[Stage]:
         """The stages that were cut short or left out, apart from one that has found a fault."""
-        searched = self.searched[:-1] if self.story or self.error else self.searched
+        searched = self.searched[:-1] if self.counterexample or self.error else self.searched
         return [search.stage for search in searched if not search.is_complete]
 
     @property
@@ -197,10 +203,10 @@ class Grade:
     @property
     def verdict(self) -> Verdict:
         """The result in one word."""
-        if self.error or (self.story and self.story.fault is Fault.ERROR):
+        if self.error or (self.counterexample and self.counterexample.fault is Fault.ERROR):
             return "broken"
-        if self.story:
-            return "stuck" if self.story.fault is Fault.STUCK else "unsafe"
+        if self.counterexample:
+            return "stuck" if self.counterexample.fault is Fault.STUCK else "unsafe"
         return "incomplete" if self.limit else "passed"
 
 
@@ -227,7 +233,7 @@ def grade(
     searches = cache(lambda slot: NodeSearch(FirstSlot(program, slot) if slot else program, model))
     result = Grade(error=first_error(program))
     for stage in stages_of(program, effort) if stages is None else stages:
-        if result.error or result.story:
+        if result.error or result.counterexample:
             break
         nodes = searches(stage.slot)
         if stage.needs_doubt and not nodes.doubts.shortest:
@@ -239,7 +245,7 @@ def grade(
         else:
             _search(program, stage, nodes, report, result)
         result.doubts |= nodes.doubts.shortest
-        result.error = None if result.story else program.fatal
+        result.error = None if result.counterexample else program.fatal
     return result
 
 
@@ -282,8 +288,8 @@ def _search(
             run(partial(report, stage))
             is_complete = True
     except Found as found:
-        if stories := _real_stories(program, stage, found):
-            result.story = shortest(program, stories)
+        if counterexamples := _real_counterexamples(program, stage, found):
+            result.counterexample = shortest(program, counterexamples)
     except EndlessStates as endless:
         result.growing = str(endless)
     result.searched.append(Searched(stage, search.states, is_complete))
@@ -300,7 +306,7 @@ def _run_randomly(
     first_seed = earlier.size if earlier else 0
     runs = 0
     end = stage.runs
-    stories: list[Story] = []
+    counterexamples: list[Counterexample] = []
     with contextlib.suppress(BudgetSpent):
         while runs < end and not program.fatal:
             used = budget.spent / stage.budget
@@ -309,66 +315,82 @@ def _run_randomly(
             if runs % 10 == 0:  # mostly the budget ends the stage, and tells how far it has come
                 report(stage, runs, min(end, max(MIN_RUNS, runs / used)) if used else end)
             try:
-                stories += _one_run(
-                    program, _goal(stage, stories), nodes, first_seed + runs, budget
+                counterexamples += _one_run(
+                    program, _goal(stage, counterexamples), nodes, first_seed + runs, budget
                 )
             except Found as found:
-                stories += _real_stories(program, stage, found)
-            if stories:
-                end = min(end, runs + 1 + _extra_runs(stage, stories))
+                counterexamples += _real_counterexamples(program, stage, found)
+            if counterexamples:
+                end = min(end, runs + 1 + _extra_runs(stage, counterexamples))
             runs += 1
     total = first_seed + runs
-    is_complete = not stories and total >= min(MIN_RUNS, stage.runs)
+    is_complete = not counterexamples and total >= min(MIN_RUNS, stage.runs)
     result.searched.append(Searched(original, total, is_complete))
     if earlier:
         result.searched.remove(earlier)
-    if stories:
+    if counterexamples:
         # The runs of a log test both, and a bug in it often breaks both.
-        unsafe = [story for story in stories if program.is_log and story.fault.is_unsafe]
-        result.story = shortest(program, unsafe or stories)
+        unsafe = [
+            counterexample
+            for counterexample in counterexamples
+            if program.is_log and counterexample.fault.is_unsafe
+        ]
+        result.counterexample = shortest(program, unsafe or counterexamples)
 
 
-def _goal(stage: Stage, stories: list[Story]) -> Stage:
+def _goal(stage: Stage, counterexamples: list[Counterexample]) -> Stage:
     """Return the stage for the next run. A log that is stuck may be unsafe too, which is worse."""
-    has_enough = isinstance(stage.bounds, LogBounds) and len(stories) >= MAX_LOG_STORIES
+    has_enough = (
+        isinstance(stage.bounds, LogBounds) and len(counterexamples) >= MAX_LOG_COUNTEREXAMPLES
+    )
     return stage._replace(progress=False) if has_enough else stage
 
 
-def _extra_runs(stage: Stage, stories: list[Story]) -> int:
-    """Return how many more runs may look for a shorter story than these."""
+def _extra_runs(stage: Stage, counterexamples: list[Counterexample]) -> int:
+    """Return how many more runs may look for a shorter counterexample than these."""
     if not isinstance(stage.bounds, LogBounds):
         return EXTRA_RUNS
-    if not stage.bounds.takeovers:  # with a leader on its own, no story gets plainer
+    if not stage.bounds.takeovers:  # with a leader on its own, no counterexample gets plainer
         return 0
-    count = sum(story.fault is not Fault.STUCK for story in stories)
-    return EXTRA_RUNS if count < MAX_LOG_STORIES else 0
+    count = sum(counterexample.fault is not Fault.STUCK for counterexample in counterexamples)
+    return EXTRA_RUNS if count < MAX_LOG_COUNTEREXAMPLES else 0
 
 
 def _one_run(
     program: Program, stage: Stage, nodes: NodeSearch, seed: int, budget: Budget
-) -> list[Story]:
+) -> list[Counterexample]:
     """Make a random run. A fault of a log is returned, and any other raises `Found`."""
     bounds = stage.bounds
-    story = None
+    counterexample = None
     if isinstance(bounds, NodeBounds):
         nodes.walk(bounds, random.Random(seed), budget)
     elif isinstance(bounds, LogBounds) and bounds.takeovers:
-        story = live_run(program, bounds, nodes.model, seed, budget, progress=stage.progress)
+        counterexample = live_run(
+            program, bounds, nodes.model, seed, budget, progress=stage.progress
+        )
     elif isinstance(bounds, LogBounds):
-        story = lone_leader_run(program, nodes.model, seed, progress=stage.progress)
+        counterexample = lone_leader_run(program, nodes.model, seed, progress=stage.progress)
     elif stage.progress:
         progress_run(nodes, program, seed, budget)
     else:
         run = nodes.doubts.stage_again(budget)
         for settles in (True, False) if stage.slot else ():
-            story = story or in_every_slot(program, run, nodes.model, settles=settles).story()
-    return [story] if story else []
+            counterexample = (
+                counterexample
+                or in_every_slot(program, run, nodes.model, settles=settles).counterexample()
+            )
+    return [counterexample] if counterexample else []
 
 
-def _real_stories(program: Program, stage: Stage, found: Found) -> list[Story]:
-    """Return the stories of a fault. One from the first slot has to hold in the whole log too."""
+def _real_counterexamples(program: Program, stage: Stage, found: Found) -> list[Counterexample]:
+    """Return a fault's counterexamples. One from the first slot must hold in the whole log."""
     if not stage.slot:
-        return list(found.stories)
+        return list(found.counterexamples)
     log_move = FirstSlot(program, stage.slot).log_move
-    stories = (replace(story, moves=list(map(log_move, story.moves))) for story in found.stories)
-    return [real for story in stories if (real := confirm(program, story))]
+    counterexamples = (
+        replace(counterexample, moves=list(map(log_move, counterexample.moves)))
+        for counterexample in found.counterexamples
+    )
+    return [
+        real for counterexample in counterexamples if (real := confirm(program, counterexample))
+    ]

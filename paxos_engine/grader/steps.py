@@ -157,7 +157,7 @@ def line_limit(state_bytes: int) -> int:
     """Return how many lines a call may run: `MAX_LINES` for each kilobyte of the node's state.
 
     Correct code may scan its whole history once for each slot. A high limit for every call would
-    allow that too, but the story of an endless loop would take much longer to shorten.
+    allow that too, but the counterexample of an endless loop would take much longer to shorten.
     """
     return MAX_LINES * math.ceil(state_bytes / 1000)
 

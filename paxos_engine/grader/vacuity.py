@@ -12,11 +12,11 @@ from collections.abc import Iterable
 from itertools import product
 from typing import Final
 
+from paxos_engine.grader.counterexample import Counterexample, Move, confirm, play_alone, replay
 from paxos_engine.grader.messages import TIMEOUT, Message
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import acceptor_names
-from paxos_engine.grader.story import Move, Story, confirm, play_alone, replay
 
 ACCEPTORS: Final = acceptor_names(3)
 
@@ -36,8 +36,8 @@ def vacuous_safety(program: Program) -> str:
     return ""
 
 
-def _on_perfect_network(proposer: str, after: Iterable[Move] = ()) -> Story:
-    return Story(Fault.STUCK, len(ACCEPTORS), 2, list(after), (proposer, *ACCEPTORS))
+def _on_perfect_network(proposer: str, after: Iterable[Move] = ()) -> Counterexample:
+    return Counterexample(Fault.STUCK, len(ACCEPTORS), 2, list(after), (proposer, *ACCEPTORS))
 
 
 def _failed_takeover(program: Program, first: str, second: str) -> str:
@@ -57,8 +57,8 @@ def _failed_takeover(program: Program, first: str, second: str) -> str:
 
 def _is_stuck_after(program: Program, moves: Iterable[Move], proposer: str) -> bool:
     """Return whether `proposer` is stuck on its own after `moves`. Searches find other faults."""
-    story = confirm(program, _on_perfect_network(proposer, moves))
-    return story is not None and story.fault is Fault.STUCK
+    counterexample = confirm(program, _on_perfect_network(proposer, moves))
+    return counterexample is not None and counterexample.fault is Fault.STUCK
 
 
 def _keeps_first_vote(program: Program) -> bool:

@@ -71,7 +71,9 @@ class _ClassOptions:
     help="Give the last random searches N times the runs, to find rarer bugs.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-@click.option("--lab", "in_lab", is_flag=True, help="Open the story in the lab; not for a log.")
+@click.option(
+    "--lab", "in_lab", is_flag=True, help="Open the counterexample in the lab; not for a log."
+)
 @click.option(
     "--csv",
     "table",
@@ -175,16 +177,18 @@ def _grade_file(
             refuse_log(program, "--lab")
         report = grade_with_progress(program, effort=effort)
         if in_lab and report.narration is not None:
-            from paxos_tui.timeline.graded import story_timeline
+            from paxos_tui.timeline.graded import counterexample_timeline
 
-            timeline = story_timeline(program, report.narration, report.summary)
+            timeline = counterexample_timeline(program, report.narration, report.summary)
             if code := open_console(prepare_console(**console), timeline=timeline):
                 sys.exit(code)
         for line in [json.dumps(report.as_data())] if as_json else report.lines():
             click.echo(line)
         if in_lab and report.narration is None and not report.grade.error:
             name = visible(shlex.quote(str(file)), full=True)
-            click.echo(f"There is no story. To play by hand: paxos-tui lab --single --code {name}")
+            click.echo(
+                f"There is no counterexample. To play by hand: paxos-tui lab --single --code {name}"
+            )
     sys.exit(EXIT_CODES[report.grade.verdict])
 
 

@@ -103,9 +103,9 @@ def _lowered(mark: Mark, found: Mark, missed: int) -> Mark:
 
 def _mark_of(program: Program, result: Grade) -> Mark:
     """Return what one search has found."""
-    narration = narrate(program, result.story) if result.story else None
+    narration = narrate(program, result.counterexample) if result.counterexample else None
     report = GradeReport(program, result, narration)
-    has_fault = result.story or result.error
+    has_fault = result.counterexample or result.error
     mark = Mark(
         result.verdict,
         _sentence(_cause(program, report)),

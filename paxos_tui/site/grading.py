@@ -95,7 +95,7 @@ def grade(source: str, send: Send, *, with_level: bool = False) -> GradeReport |
             "text": layouts[0]["text"],
             "layouts": layouts,
             "line": line,
-            "hasStory": report.opens_in_lab,
+            "hasCounterexample": report.opens_in_lab,
         }
         send("verdict", verdict)
         return report

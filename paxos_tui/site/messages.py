@@ -17,7 +17,7 @@ class Opening(msgspec.Struct):
     """The request for a view, whose address is `#view=argument`.
 
     Args:
-        view: its name; "story" is the lab for the last verdict.
+        view: its name; "counterexample" is the lab for the last verdict.
         argument: the id of a lesson or a scenario, a packed branch, or "".
         file: the name of the file that the visitor has chosen, or "".
         statuses: the visitor's results, by lesson id.

@@ -125,10 +125,10 @@ class Tab:
         paint_without_delay()
         report = self._report
         try:
-            if opening.view == "story" and report and report.narration:
-                from paxos_tui.timeline.graded import story_timeline
+            if opening.view == "counterexample" and report and report.narration:
+                from paxos_tui.timeline.graded import counterexample_timeline
 
-                timeline = story_timeline(report.program, report.narration, report.summary)
+                timeline = counterexample_timeline(report.program, report.narration, report.summary)
             return SiteApp(opening, read_course(self._course), self.send, timeline)
         except (ValueError, OSError) as error:
             self.send("refused", visible(sentence(error), 400))

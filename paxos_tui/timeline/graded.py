@@ -1,10 +1,10 @@
-"""Opens the story of a fault in the user's own Paxos as a lab."""
+"""Opens a counterexample to the user's own Paxos as a lab."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from paxos_engine.grader.lab import play_story
+from paxos_engine.grader.lab import play_counterexample
 from paxos_engine.grader.narration import Narration
 from paxos_engine.grader.program import Program
 from paxos_tui.timeline.lab import LabTimeline
@@ -13,23 +13,25 @@ MAX_MOVES: Final = 300
 """A proposer that is stuck may exchange thousands of messages."""
 
 
-def story_timeline(program: Program, narration: Narration, summary: str) -> LabTimeline:
+def counterexample_timeline(program: Program, narration: Narration, summary: str) -> LabTimeline:
     """Return a lab at the step to look at; redo makes the rest."""
-    story = narration.story
+    counterexample = narration.counterexample
     focus = narration.focus
-    lab = play_story(program, story, narration.moves[:MAX_MOVES])
+    lab = play_counterexample(program, counterexample, narration.moves[:MAX_MOVES])
     moves = lab.moves
-    lab.rewind(min(len(story.moves) if story.alone else focus.step, len(lab.moves)))
+    lab.rewind(
+        min(len(counterexample.moves) if counterexample.alone else focus.step, len(lab.moves))
+    )
     timeline = LabTimeline(lab)
     if focus.step <= len(moves):
         timeline.blamed_lines[moves[: focus.step]] = focus.line
-    if story.alone:
+    if counterexample.alone:
         timeline.remark = (
             f"From here, {summary}. In step {focus.step}, {focus.detail}. Z makes the next step."
         )
-    elif focus.rule or focus.step < len(story.moves):
+    elif focus.rule or focus.step < len(counterexample.moves):
         timeline.remark = (
-            f"Step {focus.step} of {len(story.moves)} is the cause: {focus.detail}."
+            f"Step {focus.step} of {len(counterexample.moves)} is the cause: {focus.detail}."
             " Z makes the next step, and Backspace goes back."
         )
     else:

@@ -6,7 +6,7 @@ import ast
 import copy
 from collections.abc import Iterator
 
-_SLIPS = {
+_WRONG_OPERATORS = {
     ast.Eq: (ast.GtE, ast.LtE),
     ast.NotEq: (ast.Lt, ast.Gt),
     ast.Gt: (ast.GtE, ast.NotEq),
@@ -37,7 +37,8 @@ def _replacements(node: ast.AST) -> Iterator[ast.AST]:
             yield from values
         case ast.Compare(left, [operator], rights):
             yield from (
-                ast.Compare(left, [new()], rights) for new in _SLIPS.get(type(operator), ())
+                ast.Compare(left, [new()], rights)
+                for new in _WRONG_OPERATORS.get(type(operator), ())
             )
         case ast.Name(name) if name in _OPPOSITES:
             yield ast.Name(_OPPOSITES[name])

@@ -14,16 +14,16 @@ from collections.abc import Iterable, Sequence
 from typing import Final, TypeVar
 
 from paxos_engine.grader.budget import MOVE_COST, Budget
-from paxos_engine.grader.messages import CRASH, TIMEOUT, Message
-from paxos_engine.grader.program import Program
-from paxos_engine.grader.steps import VALUES
-from paxos_engine.grader.story import (
+from paxos_engine.grader.counterexample import (
     ALL_FAULTS,
     FaultModel,
     Found,
     Move,
     Run,
 )
+from paxos_engine.grader.messages import CRASH, TIMEOUT, Message
+from paxos_engine.grader.program import Program
+from paxos_engine.grader.steps import VALUES
 
 T = TypeVar("T")
 
@@ -359,8 +359,8 @@ class _Adversary:
         run = self.run
         made = len(self.run.played)
         sent = run.play(list(moves)[: max(0, MAX_MOVES - made)])
-        if story := run.story():
-            raise Found(story)
+        if counterexample := run.counterexample():
+            raise Found(counterexample)
         self._budget.charge(MOVE_COST * (len(run.played) - made))
         return sent
 

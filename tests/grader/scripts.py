@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from paxos_engine.grader.counterexample import Counterexample, Move, Run, confirm
 from paxos_engine.grader.messages import CRASH, TIMEOUT
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.story import Move, Run, Story, confirm
 
 
 def asks(leader: str, *acceptors: str) -> str:
@@ -25,12 +25,14 @@ ALONE = "alone"
 """Ends a script: L1 goes on with A1 and A2 on a perfect network."""
 
 
-def play(program: Program, script: str) -> Story | None:
+def play(program: Program, script: str) -> Counterexample | None:
     """Play "L1" as a timeout, "crash A1", and "accept L1 A1" as the latest such message."""
     run = Run(program, 3, 2)
     for words in map(str.split, script.split(",")):
         if words == [ALONE]:
-            return confirm(program, Story(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2")))
+            return confirm(
+                program, Counterexample(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2"))
+            )
         if len(words) < 3:
             run.play([Move(words[-1], "", CRASH if words[1:] else TIMEOUT)])
         else:
@@ -41,4 +43,4 @@ def play(program: Program, script: str) -> Story | None:
                     if [move.message.kind, move.sender, move.node] == words
                 ][-1:]
             )
-    return run.story()
+    return run.counterexample()

@@ -11,10 +11,10 @@ import pytest
 
 from benchmarks.grading.paxos_variants import Edits
 from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.counterexample import replay
 from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
-from paxos_engine.grader.story import replay
 from tests.grader.files import SHARES_NUMBERS, line_with, loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -37,10 +37,12 @@ def _raising(line: str, condition: str, indent: int = 8) -> Edits:
 
 def _is_reached(program: Program, *stages: Stage) -> bool:
     """Return whether these stages find the line that raises."""
-    story = grade(program, stages=stages).story
-    if story is None:
+    counterexample = grade(program, stages=stages).counterexample
+    if counterexample is None:
         return False
-    return replay(program, story).played[-1].step.error_line == line_with(program.path, "# here")
+    return replay(program, counterexample).played[-1].step.error_line == line_with(
+        program.path, "# here"
+    )
 
 
 IN_EVERY_STAGE = {
@@ -97,7 +99,7 @@ PROGRESS_RUNS = next(stage for stage in STAGES if stage.progress)
 
 
 @pytest.fixture(autouse=True)
-def _first_story_only(monkeypatch: pytest.MonkeyPatch) -> None:
+def _first_counterexample_only(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
 
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.grader import blame
+from paxos_engine.grader.counterexample import Counterexample, confirm, replay
 from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shorten
 from paxos_engine.grader.stages import STAGES, grade
-from paxos_engine.grader.story import Story, confirm, replay
-from paxos_tui.timeline.graded import story_timeline
+from paxos_tui.timeline.graded import counterexample_timeline
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
 from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play, votes
@@ -53,14 +53,16 @@ SCRIPTS = [
 
 
 def _focus(program: Program) -> Focus:
-    """Return the focus of the first script that shows a fault, or else of the search's story."""
-    stuck = Story(Fault.STUCK, 3, 2, (), ("L1", "A1", "A2"))
-    story = confirm(program, stuck) or next(
+    """Return the focus of the first script that shows a fault, or else of the search's result."""
+    stuck = Counterexample(Fault.STUCK, 3, 2, (), ("L1", "A1", "A2"))
+    counterexample = confirm(program, stuck) or next(
         filter(None, (play(program, script) for script in SCRIPTS)), None
     )
-    story = shorten(program, story) if story else grade(program).story
-    assert story is not None
-    return narrate(program, story).focus
+    counterexample = (
+        shorten(program, counterexample) if counterexample else grade(program).counterexample
+    )
+    assert counterexample is not None
+    return narrate(program, counterexample).focus
 
 
 def _one_of_each_kind() -> list[object]:
@@ -98,19 +100,19 @@ def test_a_harmless_departure_from_our_rules_is_not_marked(tmp_path: Path, edits
     with loaded(
         tmp_path, {**edits, "value or self.node.value": "self.node.value  # here"}
     ) as program:
-        story = play(program, f"{X_CHOSEN}, L2, {L2_ASKS}, {L2_WINS}")
-        assert story is not None
-        focus = narrate(program, story).focus
+        counterexample = play(program, f"{X_CHOSEN}, L2, {L2_ASKS}, {L2_WINS}")
+        assert counterexample is not None
+        focus = narrate(program, counterexample).focus
     assert (focus.kind, focus.line) == ("report ignored", line_with(program.path, "# here"))
 
 
 def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_path: Path) -> None:
     with loaded(tmp_path, {"self.node.save(self.round)": "pass"}) as program:
-        story = play(program, f"{X_CHOSEN}, crash L1, L1, accepted A1 L1, accepted A2 L1")
-        assert story is not None
-        focus = narrate(program, story).focus
-        error = replay(program, story).played[-1].step.error
-        remark = story_timeline(program, narrate(program, story), "").remark
+        counterexample = play(program, f"{X_CHOSEN}, crash L1, L1, accepted A1 L1, accepted A2 L1")
+        assert counterexample is not None
+        focus = narrate(program, counterexample).focus
+        error = replay(program, counterexample).played[-1].step.error
+        remark = counterexample_timeline(program, narrate(program, counterexample), "").remark
     assert remark.startswith("Step 1 of 11 is the cause")
     assert error.startswith("None is not a value")
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))
@@ -123,12 +125,12 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
 def test_a_bug_in_finding_the_cause_warns_and_keeps_the_verdict(tmp_path: Path, monkeypatch):
     monkeypatch.setattr("paxos_engine.grader.blame.cause.unsafe_cause", lambda *_: 1 + "")
     with loaded(tmp_path, {"value or self.node.value": "self.node.value"}) as program:
-        story = play(program, f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}")
+        counterexample = play(program, f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}")
         with pytest.raises(RuntimeWarning, match="TypeError"):  # as in every test
-            narrate(program, story)
+            narrate(program, counterexample)
         with pytest.warns(RuntimeWarning):
-            focus = narrate(program, story).focus
-    assert (focus.kind, focus.step) == ("unknown", len(story.moves))
+            focus = narrate(program, counterexample).focus
+    assert (focus.kind, focus.step) == ("unknown", len(counterexample.moves))
     assert focus.detail.startswith("A bug in the grader (TypeError")
 
 

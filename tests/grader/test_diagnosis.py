@@ -1,4 +1,4 @@
-"""What a stuck story says is missing."""
+"""What a stuck counterexample says is missing."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from benchmarks.grading.paxos_variants import ACCEPT_CHECK, Edits
+from paxos_engine.grader.counterexample import Counterexample
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.outcomes import Fault
-from paxos_engine.grader.story import Story
 from tests.grader.files import loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -38,9 +38,9 @@ pytestmark = pytest.mark.usefixtures("forked_children")
         ),
     ],
 )
-def test_a_stuck_story_marks_the_first_lasting_stall(
+def test_a_stuck_counterexample_marks_the_first_lasting_stall(
     tmp_path: Path, edits: Edits, step: int, detail: str
 ) -> None:
     with loaded(tmp_path, edits) as program:
-        focus = narrate(program, Story(Fault.STUCK, 3, 2, (), ("L1", "A1", "A2"))).focus
+        focus = narrate(program, Counterexample(Fault.STUCK, 3, 2, (), ("L1", "A1", "A2"))).focus
     assert (focus.step, focus.detail) == (step, detail)

@@ -48,7 +48,7 @@ def test_more_effort_makes_the_runs_of_one_long_search(path):
         continued = grade(program, effort=40)
         at_once = grade(program, stages=[LONG._replace(runs=40)])
     assert continued.verdict == "broken"
-    assert continued.story == at_once.story
+    assert continued.counterexample == at_once.counterexample
     runs = at_once.searched[0].size
     assert continued.searched == [(SHORT, runs - 1, True), (LONG, runs, False)]
 

@@ -1,4 +1,4 @@
-"""A node that forgets in a crash: the report says only what the story shows."""
+"""A node that forgets in a crash: the report says only what the counterexample shows."""
 
 from __future__ import annotations
 
@@ -79,8 +79,12 @@ def test_both_the_restart_and_the_save_are_named(tmp_path, edits, script):
 
 def test_the_report_shows_the_disk_and_the_node_after_the_restart(tmp_path):
     with loaded(tmp_path, {RESTORE: EMPTY}) as program:
-        story = play(program, VOTE)
-        lines = list(GradeReport(program, Grade(story=story), narrate(program, story)).lines())
+        counterexample = play(program, VOTE)
+        lines = list(
+            GradeReport(
+                program, Grade(counterexample=counterexample), narrate(program, counterexample)
+            ).lines()
+        )
     assert "Step 8 shows the cause: compare what is saved with what is restored." in lines
     assert "A2 forgets its vote under (1, 1) in its crash in step 8" in "".join(lines)
     assert "  saved       ((1, 1), (1, 1), 'X')" in lines

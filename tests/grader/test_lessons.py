@@ -100,8 +100,10 @@ TAKEOVER = f"{L1_ASKS}, {L1_WINS}, {L2_ASKS}, {L2_WINS}"
 )
 def test_the_report_names_the_lesson(tmp_path: Path, edits, script: str, name: str | None) -> None:
     with loaded(tmp_path, edits) as program:
-        story = play(program, script)
-        report = GradeReport(program, Grade(story=story), narrate(program, story))
+        counterexample = play(program, script)
+        report = GradeReport(
+            program, Grade(counterexample=counterexample), narrate(program, counterexample)
+        )
         assert report.as_data()["story"]["lesson"] == name
         assert (f"paxos-tui learn {name}" in " ".join(report.lines())) == bool(name)
         assert ("See lesson" in " ".join(report.lines(with_command=False))) == bool(name)

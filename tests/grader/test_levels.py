@@ -95,7 +95,9 @@ def test_stale_answers_arrive_without_any_duplicate(
 ) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     with loaded(tmp_path, edits) as program:
-        moves = [move for move in grade_level(program, Level.LOSS).story.moves if move.sender]
+        moves = [
+            move for move in grade_level(program, Level.LOSS).counterexample.moves if move.sender
+        ]
     assert len(moves) == len(set(moves))
 
 

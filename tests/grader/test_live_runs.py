@@ -14,11 +14,11 @@ from benchmarks.grading.log_variants import UNSAFE, log_variant
 from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from paxos_engine.grader import shrinking
 from paxos_engine.grader.budget import CALL_COST, Budget
+from paxos_engine.grader.counterexample import ALL_FAULTS, FaultModel, confirm, replay
 from paxos_engine.grader.log.live_runs import live_run
 from paxos_engine.grader.log.runs import LogBounds
 from paxos_engine.grader.messages import CRASH
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.story import ALL_FAULTS, FaultModel, confirm, replay
 from paxos_tui.grade_report import grade_with_progress
 from tests.grader.log_bugs import BUGS_IN_STYLES
 
@@ -43,11 +43,11 @@ def load(tmp_path):
         program.close()
 
 
-def first_story(program, runs=100, model=ALL_FAULTS, budget=None):
+def first_counterexample(program, runs=100, model=ALL_FAULTS, budget=None):
     budget = budget or Budget(program, float("inf"))
     for seed in range(runs):
-        if story := live_run(program, BOUNDS, model, seed, budget, progress=True):
-            return story
+        if counterexample := live_run(program, BOUNDS, model, seed, budget, progress=True):
+            return counterexample
     return None
 
 
@@ -57,28 +57,28 @@ def in_slot_8(statement):
 
 def test_the_runs_of_a_correct_log_are_not_replayed_once_its_lines_are_known(load):
     program = load({})
-    assert first_story(program, runs=10) is None
+    assert first_counterexample(program, runs=10) is None
     replayed = program.step_count
-    assert first_story(program, runs=15) is None
+    assert first_counterexample(program, runs=15) is None
     assert program.step_count == replayed
 
 
-def test_a_fault_in_a_late_slot_is_a_story_that_the_program_confirms(load):
+def test_a_fault_in_a_late_slot_is_a_counterexample_that_the_program_confirms(load):
     program = load({"command = self.log[self.applied]": "command = self.log[min(self.applied, 7)]"})
-    story = first_story(program)
-    assert 8 in replay(program, story).slots
-    assert confirm(program, story) == story
+    counterexample = first_counterexample(program)
+    assert 8 in replay(program, counterexample).slots
+    assert confirm(program, counterexample) == counterexample
 
 
-def test_shortening_ends_with_its_budget_and_leaves_a_true_story(load, monkeypatch):
+def test_shortening_ends_with_its_budget_and_leaves_a_true_counterexample(load, monkeypatch):
     program = load(in_slot_8("raise KeyError"))
-    story = first_story(program)
+    counterexample = first_counterexample(program)
     calls_before = program.step_count
     monkeypatch.setattr(shrinking, "MAX_WORK", 20 * CALL_COST)
-    shortened = shrinking.shortest(program, [story])
-    assert program.step_count - calls_before < 2 * len(story.moves)
-    assert len(shortened.moves) < len(story.moves)
-    assert confirm(program, shortened).fault is story.fault
+    shortened = shrinking.shortest(program, [counterexample])
+    assert program.step_count - calls_before < 2 * len(counterexample.moves)
+    assert len(shortened.moves) < len(counterexample.moves)
+    assert confirm(program, shortened).fault is counterexample.fault
 
 
 @pytest.mark.quick_one_in(2)
@@ -95,7 +95,7 @@ def test_shortening_ends_with_its_budget_and_leaves_a_true_story(load, monkeypat
 )
 def test_the_limits_and_checks_of_a_call_hold_in_a_late_slot(load, statement, words):
     program = load(in_slot_8(statement))
-    step = replay(program, first_story(program)).played[-1].step
+    step = replay(program, first_counterexample(program)).played[-1].step
     assert words in step.error
     assert statement in program.sources.place(step.error_line).code
 
@@ -125,7 +125,7 @@ def test_a_large_state_allows_more_lines_both_live_and_in_a_replay(load, place):
     spent = []
     for program in (load(RESCANNING[place]), load({})):
         budget = Budget(program, float("inf"))
-        assert first_story(program, runs=3, budget=budget) is None
+        assert first_counterexample(program, runs=3, budget=budget) is None
         spent.append(budget.spent)
     rescanning, plain = spent
     assert rescanning == plain, "no live run may end early"
@@ -133,7 +133,7 @@ def test_a_large_state_allows_more_lines_both_live_and_in_a_replay(load, place):
 
 def test_an_endless_loop_cannot_raise_its_own_limit_for_ever(load):
     program = load(in_slot_8("while slot: self.log[len(self.log) + 99] = 0"))
-    step = replay(program, first_story(program)).played[-1].step
+    step = replay(program, first_counterexample(program)).played[-1].step
     assert step.error == "still running after 10,000 lines"
 
 
@@ -143,13 +143,13 @@ def test_shared_state_is_watched_on_lines_that_have_been_checked(load):
         PROPOSE: f"{PROPOSE}; Leader.late |= slot > 13",
     }
     program = load(edits)
-    story = first_story(program, runs=1_000)
-    assert "changed Leader.late" in replay(program, story).played[-1].step.error
+    counterexample = first_counterexample(program, runs=1_000)
+    assert "changed Leader.late" in replay(program, counterexample).played[-1].step.error
 
 
 def test_the_watchdog_ends_a_call_that_hangs_in_a_live_run(load):
     program = load(in_slot_8("__import__('time').sleep(60)"), max_seconds=0.3)
-    assert first_story(program) is None
+    assert first_counterexample(program) is None
     assert program.fatal.error == "no return after 0.3 seconds"
     assert "sleep" in program.sources.place(program.fatal.error_line).code
 
@@ -157,7 +157,7 @@ def test_the_watchdog_ends_a_call_that_hangs_in_a_live_run(load):
 def test_a_fault_that_only_the_live_run_has_fails_no_file_and_is_charged(load):
     program = load({PROPOSE: f"{PROPOSE}; assert repr(self.node) == 'node'"})
     budget = Budget(program, float("inf"))
-    assert first_story(program, runs=5, budget=budget) is None
+    assert first_counterexample(program, runs=5, budget=budget) is None
     assert budget.spent > 5 * 6 * CALL_COST
 
 
@@ -167,13 +167,13 @@ def test_a_leader_that_skips_phase_1_is_not_timed_out_of_its_first_term(tmp_path
     path = tmp_path / "mine.py"
     path.write_text(log_variant(edits, style))
     with Program(path) as program:
-        assert first_story(program, runs=300).fault.is_unsafe
+        assert first_counterexample(program, runs=300).fault.is_unsafe
 
 
 def test_the_runs_use_only_the_faults_of_their_model(load):
     program = load(UNSAFE["a vote is not saved"])
-    assert CRASH in [move.message for move in first_story(program).moves]
-    assert first_story(program, runs=30, model=FaultModel(crashes=False)) is None
+    assert CRASH in [move.message for move in first_counterexample(program).moves]
+    assert first_counterexample(program, runs=30, model=FaultModel(crashes=False)) is None
 
 
 WORK = """
@@ -183,7 +183,7 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import grade
 
 with Program(Path(sys.argv[1])) as program:
-    print(grade(program).story, program.step_count)
+    print(grade(program).counterexample, program.step_count)
 """
 
 
@@ -193,7 +193,7 @@ with Program(Path(sys.argv[1])) as program:
     [log_variant(UNSAFE["a reported no-op is ignored"]), variant(USUAL_BUGS["stale votes count"])],
     ids=["a log", "one value"],
 )
-def test_the_story_and_the_work_do_not_depend_on_the_hash_seed(tmp_path, source):
+def test_the_counterexample_and_the_work_do_not_depend_on_the_hash_seed(tmp_path, source):
     path = tmp_path / "mine.py"
     path.write_text(source)
     command = [sys.executable, "-c", WORK, path]
@@ -215,7 +215,7 @@ print(json.dumps(messages["verdict"]["text"]), file=output, flush=True)
 
 
 @pytest.mark.slow
-def test_the_site_tells_the_same_story_without_a_child(tmp_path, monkeypatch):
+def test_the_site_tells_the_same_counterexample_without_a_child(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     path = Path("mine.py")
     path.write_text(log_variant(UNSAFE["a reported no-op is ignored"]))
@@ -243,10 +243,10 @@ def test_ordinary_python_needs_no_replays_and_its_slower_saves_are_charged(load)
     }
     spent = []
     for program in (load(edits), load({})):
-        assert first_story(program, runs=15) is None
+        assert first_counterexample(program, runs=15) is None
         replayed = program.step_count
         budget = Budget(program, float("inf"))
-        assert first_story(program, runs=20, budget=budget) is None
+        assert first_counterexample(program, runs=20, budget=budget) is None
         assert program.step_count == replayed
         spent.append(budget.spent)
     with_objects, plain = spent

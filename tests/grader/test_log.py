@@ -1,4 +1,4 @@
-"""The second exercise: the verdicts, stories and levels of a log."""
+"""The second exercise: the verdicts, counterexamples and levels of a log."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from benchmarks.grading.log_variants import (
 )
 from benchmarks.grading.paxos_variants import variant
 from paxos_engine.grader.alone.peers import NodeBounds
+from paxos_engine.grader.counterexample import Counterexample, Move, Run, confirm
 from paxos_engine.grader.levels import Level, grade_level
 from paxos_engine.grader.log.runs import LogBounds
 from paxos_engine.grader.messages import CRASH, NO_OP, TIMEOUT, Message
@@ -29,7 +30,6 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import skeleton
 from paxos_engine.grader.stages import LOG_STAGES, Stage, grade
 from paxos_engine.grader.steps import CodeError
-from paxos_engine.grader.story import Move, Run, Story, confirm
 from paxos_tui.grade_report import GradeReport
 from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
@@ -50,7 +50,7 @@ QUICK = (ALONE, ACCEPTOR, LEADER, TAKEOVERS)
 
 @pytest.fixture
 def report_on(tmp_path, monkeypatch):
-    """Grade a source; in some `stages`, without the runs that look for a shorter story."""
+    """Grade a source; in some `stages`, without the runs that look for a shorter counterexample."""
     programs = []
     monkeypatch.chdir(tmp_path)
 
@@ -60,7 +60,9 @@ def report_on(tmp_path, monkeypatch):
         (path := Path("mine.py")).write_text(source)
         programs.append(program := Program(path))
         result = grade(program, stages=stages)
-        return GradeReport(program, result, result.story and narrate(program, result.story))
+        return GradeReport(
+            program, result, result.counterexample and narrate(program, result.counterexample)
+        )
 
     yield report
     for program in programs:
@@ -96,7 +98,7 @@ def test_a_round_that_jumps_after_a_nack_has_to_be_saved(report_on):
     stages = [stage for stage in LOG_STAGES if "after a nack" in stage.title]
     report = report_on(log_variant(UNSAFE["the jump after a nack is not saved"]), stages)
     assert report.grade.verdict == "unsafe"
-    assert {"nack", "crash"} <= {move.message.kind for move in report.grade.story.moves}
+    assert {"nack", "crash"} <= {move.message.kind for move in report.grade.counterexample.moves}
     assert false_claims(report.as_data()["story"]) == []
     assert report_on(log_variant({}), stages).grade.verdict == "passed"
 
@@ -126,7 +128,9 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
     assert report.narration.focus.method == method
     assert "learn" not in text_of(report).replace("paxos-tui learn ", "")
     assert false_claims(report.as_data()["story"]) == []
-    assert report.narration.story == confirm(report.program, report.narration.story)
+    assert report.narration.counterexample == confirm(
+        report.program, report.narration.counterexample
+    )
 
 
 @pytest.mark.quick_one_in(5)
@@ -145,16 +149,16 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
 def test_a_fault_between_slots_gets_its_step_and_rule_but_no_line(report_on, bug, method, words):
     report = report_on(log_variant((UNSAFE | STUCK)[bug]), [TAKEOVERS])
     text = text_of(report)
-    story = report.as_data()["story"]
+    counterexample = report.as_data()["story"]
     assert report.grade.verdict == ("unsafe" if bug in UNSAFE else "stuck")
-    assert f"Step {story['step']} is the cause, in {method}." in text
+    assert f"Step {counterexample['step']} is the cause, in {method}." in text
     assert (words in text, "the rule" in text, "lines run" in text) == (True, True, True)
     assert (report.place, "mine.py" in text, "--lab" in text) == (None, False, False)
-    assert len(report.narration.story.moves) <= 20
-    assert false_claims(story) == []
-    for slot in story["slots"]:
+    assert len(report.narration.counterexample.moves) <= 20
+    assert false_claims(counterexample) == []
+    for slot in counterexample["slots"]:
         assert f"#{slot['slot']} {' and '.join(slot['chosen']) or 'nothing'}" in text
-    for leader, commands in story["applied"].items():
+    for leader, commands in counterexample["applied"].items():
         assert f"{leader}: {', '.join(commands) or 'nothing'}" in text
 
 
@@ -193,7 +197,7 @@ def test_a_failure_after_a_number_was_used_again_names_the_missing_save(report_o
     accepts = run.play([Move("L1", "", Message("request", value="X"))])
     run.play([Move("L1", "", CRASH), timeout])
     run.play(run.play(accepts))
-    assert narrate(program, run.story()).focus.kind == "not saved"
+    assert narrate(program, run.counterexample()).focus.kind == "not saved"
 
 
 def test_a_leader_that_needs_a_timeout_for_each_command_is_not_stuck(report_on):
@@ -203,7 +207,7 @@ def test_a_leader_that_needs_a_timeout_for_each_command_is_not_stuck(report_on):
     }
     program = report_on(log_variant(slow), [ACCEPTOR._replace(budget=0)]).program
     asked = [Move("L2", "", Message("request", value="N"))]  # the last of 13 commands
-    assert confirm(program, Story(Fault.STUCK, 3, 2, asked, ("L1", "A1", "A2"))) is None
+    assert confirm(program, Counterexample(Fault.STUCK, 3, 2, asked, ("L1", "A1", "A2"))) is None
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The report of a faulty log: its guess, its first broken rule, and how short its story is."""
+"""The report of a faulty log: its guess, its first broken rule, and a short counterexample."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from contextlib import ExitStack
 import pytest
 
 from benchmarks.grading.log_variants import UNSAFE, log_variant
+from paxos_engine.grader.counterexample import Move, Run
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shortest
 from paxos_engine.grader.stages import Grade
-from paxos_engine.grader.story import Move, Run
 from paxos_tui.grade_report import GradeReport
 from tests.grader.log_claims import false_claims
 
@@ -36,8 +36,16 @@ class Cluster:
             self.give(leader, Message("request", value=command), *acceptors)
 
     def report(self, *, shortened=False):
-        story = shortest(self.program, [self.run.story()]) if shortened else self.run.story()
-        report = GradeReport(self.program, Grade(story=story), narrate(self.program, story))
+        counterexample = (
+            shortest(self.program, [self.run.counterexample()])
+            if shortened
+            else self.run.counterexample()
+        )
+        report = GradeReport(
+            self.program,
+            Grade(counterexample=counterexample),
+            narrate(self.program, counterexample),
+        )
         return report.as_data(), " ".join(" ".join(report.lines()).split())
 
 
@@ -91,7 +99,7 @@ def test_a_breach_before_a_failure_is_named_with_its_slot_and_lines(cluster_with
     assert "the slot #2 lines run 10, 13, 16-18 See lesson" in text
 
 
-def test_whole_slots_and_takeovers_go_from_a_story(cluster_with):
+def test_whole_slots_and_takeovers_go_from_a_counterexample(cluster_with):
     cluster = cluster_with(UNSAFE["only the last command is checked for a repeat"])
     cluster.give("L2", TIMEOUT, "A2", "A3")
     cluster.give("L1", TIMEOUT, "A1", "A2")
@@ -142,4 +150,4 @@ def test_the_report_says_when_shortening_has_run_out_of_budget(cluster_with, mon
         monkeypatch.setattr("paxos_engine.grader.shrinking.MAX_WORK", budget)
         data, text = cluster.report(shortened=True)
         assert data["story"]["may_be_shorter"] == runs_out
-        assert ("The budget for shortening this story ran out" in text) == runs_out
+        assert ("The budget for shortening this counterexample ran out" in text) == runs_out

@@ -50,8 +50,8 @@ STATEMENTS = {
 def _failure(program: Program) -> tuple[int, str]:
     result = grade(program, stages=STAGES[:1])
     assert result.verdict == "broken"
-    assert result.story is not None
-    focus = narrate(program, result.story).focus
+    assert result.counterexample is not None
+    focus = narrate(program, result.counterexample).focus
     return focus.line, focus.detail
 
 
@@ -117,7 +117,7 @@ def test_a_loop_that_catches_the_stop_ends_the_child(tmp_path: Path) -> None:
         assert _failure(program)[1] == "no return after 1 seconds"
 
 
-def test_the_first_init_fails_without_a_story(tmp_path: Path) -> None:
+def test_the_first_init_fails_without_a_counterexample(tmp_path: Path) -> None:
     with loaded(tmp_path, {"self.begin(None)": "node.prepare((1, 1))"}) as program:
         error = grade(program).error
     assert error is not None

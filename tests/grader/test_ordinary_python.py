@@ -135,7 +135,7 @@ def test_a_bug_in_a_package_has_its_file_and_line(tmp_path: Path) -> None:
     line = 1 + roles[: roles.index("self.majority =")].count("\n")
     with Program(mine) as program:
         result = grade(program, stages=STAGES[:1])
-        found = GradeReport(program, result, narrate(program, result.story))
+        found = GradeReport(program, result, narrate(program, result.counterexample))
     data = found.as_data()
     report = " ".join(" ".join(found.lines()).split())
     assert (data["line_file"], data["line"]) == (str(package / "roles.py"), line)

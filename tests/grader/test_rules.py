@@ -10,12 +10,12 @@ from benchmarks.grading.paxos_style_bugs import UNSAFE
 from benchmarks.grading.paxos_variants import ACCEPT_CHECK, RARE_BUGS, USUAL_BUGS, variant
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
+from paxos_engine.grader.counterexample import Move
 from paxos_engine.grader.messages import TIMEOUT
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shorten
 from paxos_engine.grader.stages import STAGES, Stage, grade
-from paxos_engine.grader.story import Move
 from tests.grader.files import (
     HARMLESS_BREACH,
     INTEGERS,
@@ -62,7 +62,7 @@ def test_a_broken_rule_is_staged_and_its_step_is_marked(tmp_path: Path, rule: Ru
     with loaded(tmp_path, edits) as program:
         result = grade(program, stages=[stage])
         assert (result.verdict, list(result.doubts), result.rules_kept) == ("unsafe", [rule], [])
-        assert narrate(program, result.story).breach.rule is rule
+        assert narrate(program, result.counterexample).breach.rule is rule
 
 
 @pytest.mark.parametrize(
@@ -152,7 +152,7 @@ ROUND_IS_NOT = {"number != self.number": "not self.number or number[0] is not se
 def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits) -> None:
     with loaded(tmp_path, edits) as program:
         result = grade(program, stages=[Stage(3, runs=1, progress=True)])
-        focus = narrate(program, result.story).focus
+        focus = narrate(program, result.counterexample).focus
     assert (result.verdict, focus.line) == ("stuck", line_with(program.path, " is not "))
     assert "Use ==: `is`" in focus.detail
 
@@ -178,7 +178,9 @@ def test_a_correct_is_works_with_large_numbers(tmp_path: Path, test, is_used):
 def test_a_guard_with_is_lets_a_second_value_through(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
     # Shortening all the timeouts that make the numbers large takes most of the time.
-    monkeypatch.setattr("paxos_engine.grader.stages.shortest", lambda _, stories: stories[0])
+    monkeypatch.setattr(
+        "paxos_engine.grader.stages.shortest", lambda _, counterexamples: counterexamples[0]
+    )
     edits = INTEGERS | {
         "self.proposal = None": "self.proposal = self.used = None",
         "or self.proposal:": "or number is self.used:",
@@ -189,11 +191,13 @@ def test_a_guard_with_is_lets_a_second_value_through(tmp_path: Path, monkeypatch
     assert result.verdict == "unsafe"
 
 
-def test_a_story_keeps_no_timeout_that_only_raises_a_number(tmp_path: Path) -> None:
+def test_a_counterexample_keeps_no_timeout_that_only_raises_a_number(tmp_path: Path) -> None:
     with loaded(tmp_path, USUAL_BUGS["a vote is not saved"]) as program:
         idle = "L1, L2, " * 9
-        story = play(program, f"{idle}{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}")
-        moves = shorten(program, story).moves
+        counterexample = play(
+            program, f"{idle}{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}"
+        )
+        moves = shorten(program, counterexample).moves
     assert [move for move in moves if move.message == TIMEOUT] == [
         Move(name, "", TIMEOUT) for name in ("L1", "L2")
     ]
@@ -211,7 +215,7 @@ def test_a_failing_init_names_the_sizes_for_which_it_fails(tmp_path: Path, condi
 
 
 @pytest.mark.slow
-def test_a_story_tells_one_attempt_after_the_other(tmp_path: Path) -> None:
+def test_a_counterexample_tells_one_attempt_after_the_other(tmp_path: Path) -> None:
     with loaded(tmp_path, USUAL_BUGS["it proposes its own value"]) as program:
-        moves = grade(program, stages=[PROPOSER]).story.moves
+        moves = grade(program, stages=[PROPOSER]).counterexample.moves
     assert [move.message.number for move in moves if move.sender] == [(1, 1)] * 6 + [(1, 2)] * 6

@@ -10,11 +10,11 @@ import pytest
 
 from benchmarks.grading.paxos_variants import STYLES, USUAL_BUGS, variant
 from paxos_engine.grader.budget import Budget
+from paxos_engine.grader.counterexample import Counterexample, Found
 from paxos_engine.grader.exhaustive import Bounds
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
-from paxos_engine.grader.story import Found, Story
 from tests.grader.bugs import style
 from tests.grader.files import SHARES_NUMBERS, loaded
 from tests.grader.one_line_changes import changes
@@ -33,14 +33,14 @@ CHANGES_PER_STYLE = 24
 SAFETY_STAGES = [stage for stage in STAGES if stage.number != 3]
 
 
-def cluster_fault(program: Program) -> Story | None:
+def cluster_fault(program: Program) -> Counterexample | None:
     """Search whole clusters, without any use of the rules."""
     try:
         for seed in range(300):
             safety_run(program, seed, Budget(program, math.inf))
     except Found as found:
-        return found.stories[0]
-    return grade(program, stages=[Stage(4, Bounds(3, 2), budget=1_500_000)]).story
+        return found.counterexamples[0]
+    return grade(program, stages=[Stage(4, Bounds(3, 2), budget=1_500_000)]).counterexample
 
 
 def test_the_second_opinion_finds_a_bug(tmp_path: Path) -> None:
@@ -68,7 +68,7 @@ def test_no_changed_file_passes_and_is_unsafe(tmp_path: Path, name: str, index: 
     with Program(path) as program:
         result = grade(program, stages=SAFETY_STAGES)
         print(name, line, result.verdict, [rule.name for rule in result.doubts])
-        if result.story:
-            assert narrate(program, result.story).focus.line
+        if result.counterexample:
+            assert narrate(program, result.counterexample).focus.line
         elif result.verdict == "passed":
             assert cluster_fault(program) is None

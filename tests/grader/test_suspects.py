@@ -482,9 +482,9 @@ CASES = {
 def _focus(path: Path, style: str, edits: Edits, script: str) -> Focus:
     path.write_text(variant(edits, style))
     with Program(path) as program:
-        story = play(program, script)
-        assert story is not None
-        return narrate(program, story).focus
+        counterexample = play(program, script)
+        assert counterexample is not None
+        return narrate(program, counterexample).focus
 
 
 @pytest.mark.quick_one_in(5)

@@ -112,7 +112,7 @@ def test_the_cause_is_true_and_has_its_line(tmp_path: Path, edits, script, detai
         source = source.replace(old, new)
     (path := tmp_path / "mine.py").write_text(source)
     with Program(path) as program:
-        story = play(program, script)
-        assert story is not None
-        focus = narrate(program, story).focus
+        counterexample = play(program, script)
+        assert counterexample is not None
+        focus = narrate(program, counterexample).focus
     assert (focus.detail, focus.line) == (detail, line_with(path, "# here"))

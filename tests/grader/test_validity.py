@@ -11,7 +11,7 @@ from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from paxos_engine.checks.explain import explain
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
-from paxos_engine.grader.lab import play_story, rules_of
+from paxos_engine.grader.lab import play_counterexample, rules_of
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.lab import Lab
@@ -55,9 +55,11 @@ def test_an_invented_value_is_unsafe_and_its_line_is_named(tmp_path, name):
         assert data["story"]["breach"]["step"] == data["story"]["step"]
         assert data["story"]["lesson"] == ("adopt" if "acceptors" in name else "replace")
         if report.opens_in_lab:
-            story = report.grade.story
-            lab = play_story(program, story, story.moves)
-            assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(story.moves)]
+            counterexample = report.grade.counterexample
+            lab = play_counterexample(program, counterexample, counterexample.moves)
+            assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [
+                len(counterexample.moves)
+            ]
             assert lab.violations[0].text.endswith("is chosen, but nobody has asked for it")
             assert "client" not in " ".join(explain(lab.violations[0], [], has_clients=False))
 
@@ -72,7 +74,7 @@ def test_an_invented_value_misses_the_first_level_in_which_it_shows(tmp_path, na
 
 def test_a_value_is_asked_for_once_its_proposer_has_begun(tmp_path):
     with Program(write(tmp_path, variant({OWN: '"X"'}))) as program:
-        assert grade(program, stages=STAGES[:1]).story.fault.breaks_validity
+        assert grade(program, stages=STAGES[:1]).counterexample.fault.breaks_validity
         assert play(program, f"L1, {L2_ASKS}, {L2_WINS}") is None
         lab = Lab.single(rules_of(program))
         lab.do("claim L1", "lose prepare L1->*", "claim L2", "run-on")

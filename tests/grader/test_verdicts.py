@@ -1,4 +1,4 @@
-"""The verdicts of the search, and its stories."""
+"""The verdicts of the search, and its counterexamples."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from benchmarks.grading.paxos_variants import (
 )
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.budget import Budget
+from paxos_engine.grader.counterexample import Counterexample, Move, Run, confirm
 from paxos_engine.grader.exhaustive import Bounds, ExhaustiveSearch
-from paxos_engine.grader.lab import play_story
+from paxos_engine.grader.lab import play_counterexample
 from paxos_engine.grader.messages import TIMEOUT
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Grade, Stage, grade
-from paxos_engine.grader.story import Move, Run, Story, confirm
 from tests.grader.files import OTHER_STYLES, TIMEOUT_BODY, line_with, loaded
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -36,24 +36,24 @@ QUICK_STAGES = (STAGES[0], Stage(3, runs=2, progress=True))
 BUGS = USUAL_BUGS | RARE_BUGS
 
 
-def _find(program: Program) -> Story | None:
+def _find(program: Program) -> Counterexample | None:
     """Run the searches of every state of a node, which are quicker than its walks."""
     return grade(
         program, stages=[stage for stage in STAGES if stage.number == 2 and not stage.runs]
-    ).story
+    ).counterexample
 
 
-def _check_story(program: Program, story: Story | None) -> None:
-    """Assert that a story is unsafe and minimal, and that the lab and the narration agree."""
-    assert story is not None
-    assert Grade(story=story).verdict == "unsafe"
-    for index in range(len(story.moves)):
-        moves = [*story.moves[:index], *story.moves[index + 1 :]]
-        shorter = confirm(program, replace(story, moves=moves))
-        assert shorter is None or shorter.fault != story.fault
-    lab = play_story(program, story, story.moves)
-    assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(story.moves)]
-    focus = narrate(program, story).focus
+def _check_counterexample(program: Program, counterexample: Counterexample | None) -> None:
+    """Assert that a counterexample is unsafe and minimal, and that lab and narration agree."""
+    assert counterexample is not None
+    assert Grade(counterexample=counterexample).verdict == "unsafe"
+    for index in range(len(counterexample.moves)):
+        moves = [*counterexample.moves[:index], *counterexample.moves[index + 1 :]]
+        shorter = confirm(program, replace(counterexample, moves=moves))
+        assert shorter is None or shorter.fault != counterexample.fault
+    lab = play_counterexample(program, counterexample, counterexample.moves)
+    assert [lab.moves_before(seq) for seq in lab.checker.found_at] == [len(counterexample.moves)]
+    focus = narrate(program, counterexample).focus
     assert focus.rule
     assert focus.line
     assert not any(word in focus.detail for word in ("C1", "#", "instance", "complete"))
@@ -61,16 +61,18 @@ def _check_story(program: Program, story: Story | None) -> None:
 
 @pytest.mark.quick_one_in(10)
 @pytest.mark.parametrize("name", BUGS)
-def test_a_bug_gets_a_minimal_story_that_fails_in_the_lab_too(tmp_path: Path, name: str) -> None:
+def test_a_bug_gets_a_minimal_counterexample_that_fails_in_the_lab_too(
+    tmp_path: Path, name: str
+) -> None:
     with loaded(tmp_path, BUGS[name]) as program:
-        _check_story(program, _find(program))
+        _check_counterexample(program, _find(program))
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("name", BUGS)
 def test_the_whole_search_finds_a_bug(tmp_path: Path, name: str) -> None:
     with loaded(tmp_path, BUGS[name]) as program:
-        _check_story(program, grade(program).story)
+        _check_counterexample(program, grade(program).counterexample)
 
 
 @pytest.mark.quick_one_in(10)
@@ -127,10 +129,13 @@ def test_progress_is_tested(
 ) -> None:
     with loaded(tmp_path, edits) as program:
         result = grade(program, stages=QUICK_STAGES)
-    assert result.story is not None
+    assert result.counterexample is not None
     assert result.verdict == ("stuck" if acceptors else "broken")
     if acceptors:
-        assert (result.story.acceptors, len(result.story.moves)) == (acceptors, steps_before)
+        assert (result.counterexample.acceptors, len(result.counterexample.moves)) == (
+            acceptors,
+            steps_before,
+        )
 
 
 def test_an_exception_on_the_perfect_network_is_not_called_stuck(tmp_path: Path) -> None:
@@ -140,16 +145,16 @@ def test_an_exception_on_the_perfect_network_is_not_called_stuck(tmp_path: Path)
     }
     with loaded(tmp_path, edits) as program:
         result = grade(program)
-        assert result.story is not None
+        assert result.counterexample is not None
         assert result.verdict == "broken"
-        assert narrate(program, result.story).focus.line == line_with(program.path, "< 7")
+        assert narrate(program, result.counterexample).focus.line == line_with(program.path, "< 7")
 
 
-def test_a_late_save_is_lost_and_the_story_shows_the_crash(tmp_path: Path) -> None:
+def test_a_late_save_is_lost_and_the_counterexample_shows_the_crash(tmp_path: Path) -> None:
     with loaded(tmp_path, RARE_BUGS["it saves after it promises"]) as program:
-        story = _find(program)
-        assert story is not None
-        (_, node), *_ = narrate(program, story).focus.crashes
+        counterexample = _find(program)
+        assert counterexample is not None
+        (_, node), *_ = narrate(program, counterexample).focus.crashes
     assert node is not None
     assert node.disk != node.durable
 
@@ -225,5 +230,7 @@ def test_a_proposer_that_is_still_outbidding_many_numbers_is_not_stuck(
     with loaded(tmp_path, {"round, self.node.rank": order}) as program:
         run = Run(program, 3, 2)
         run.play(run.play([Move("L2", "", TIMEOUT)] * 12))
-        story = confirm(program, Story(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2")))
-    assert (story is not None) == is_stuck
+        counterexample = confirm(
+            program, Counterexample(Fault.STUCK, 3, 2, run.moves, ("L1", "A1", "A2"))
+        )
+    assert (counterexample is not None) == is_stuck

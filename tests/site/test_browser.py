@@ -327,7 +327,7 @@ async def test_a_wrong_file_a_recording_and_code_are_opened(site, tmp_path):
 
 
 @pytest.mark.soak
-async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
+async def test_a_file_is_graded_and_kept_and_its_counterexample_opens(site, tmp_path):
     async with visit(tmp_path, f"{site}#grade") as page:
         await opened(page, "#grade")
         await grade(page, variant({}))
@@ -337,15 +337,15 @@ async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
         await grade(page, variant(REPEATED_PROMISE))
         await see(page, "NOT SAFE")
         assert "self.reports[len(" in await marked_line(page)
-        await click(page, "#story")
+        await click(page, "#counterexample")
         await see(page, "is the cause: ")
         await page.evaluate("history.back()")
-        assert "--lab" not in (await see(page, r"(?s)Open the story.*"))[0]
-        await click(page, "#story")
+        assert "--lab" not in (await see(page, r"(?s)Open the counterexample.*"))[0]
+        await click(page, "#counterexample")
         await see_hint(page, "Press q")
         await opened(page, "#grade")
         await press(page, "q")
-        await see(page, "Open the story")
+        await see(page, "Open the counterexample")
         await reload(page)
         await opened(page, "#grade")
         assert await page.evaluate("ace.edit('editor').getValue()") == variant(REPEATED_PROMISE)
@@ -353,7 +353,7 @@ async def test_a_file_is_graded_and_kept_and_its_story_opens(site, tmp_path):
         await see(page, r"My Paxos, for a .*log")
         await click(page, "#grade")
         await see(page, "verdict  STUCK")
-        assert await page.evaluate("document.querySelector('#story').hidden")
+        assert await page.evaluate("document.querySelector('#counterexample').hidden")
 
 
 @pytest.mark.soak
@@ -445,7 +445,9 @@ async def test_zooming_in_never_makes_letters_smaller_or_cuts_off_the_console(ro
 
 
 async def test_a_long_verdict_begins_on_the_screen_at_every_size(root, tmp_path):
-    message = json.dumps(["verdict", {"text": "NOT SAFE" + "\nstep" * 200, "hasStory": True}])
+    message = json.dumps(
+        ["verdict", {"text": "NOT SAFE" + "\nstep" * 200, "hasCounterexample": True}]
+    )
     worker = Answer(200, SCRIPT, f"postMessage({json.dumps(message)})".encode())
     report = "document.querySelector('#report')"
     sizes = (UPRIGHT, SIDEWAYS, (320, 480), (820, 1180), (1366, 657), (340, 170))

@@ -247,7 +247,7 @@ def test_a_search_can_be_cancelled_and_quitting_tells_the_page(page):
         ({"view": "scenario", "argument": "../x"}, "There is no scenario ../x."),
         ({"view": "wrong", "argument": "S01"}, "S01 has no wrong rule."),
         ({"view": "lab", "argument": "abc"}, "The link is damaged"),
-        ({"view": "story"}, "This site has no view called story."),
+        ({"view": "counterexample"}, "This site has no view called counterexample."),
     ],
 )
 def test_what_cannot_be_opened_gets_a_sentence(page, opening, reason):
@@ -255,7 +255,7 @@ def test_what_cannot_be_opened_gets_a_sentence(page, opening, reason):
     assert reason in page.take("refused")
 
 
-def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page):
+def test_a_file_is_graded_and_its_counterexample_opens_in_the_lab_without_an_address(page):
     """It comes last, because the grader changes the worker's standard library."""
     source = variant(REPEATED_PROMISE)
     page.send("grade", source)
@@ -265,21 +265,21 @@ def test_a_file_is_graded_and_its_story_opens_in_the_lab_without_an_address(page
     assert list(widths) == [80, 70, 60, 50, 40]
     assert all(max(map(len, lines)) <= width for width, lines in widths.items())
     assert "self.reports[len(" in source.splitlines()[verdict["line"] - 1]
-    assert (verdict["hasStory"], "--lab" in verdict["text"]) == (True, False)
+    assert (verdict["hasCounterexample"], "--lab" in verdict["text"]) == (True, False)
     assert 0 <= page.take("progress")[0] < 1
     watched = [kind for kind, _ in page.messages if kind in ("running", "returned")]
     assert (watched[0], watched[-1]) == ("running", "returned")
-    assert page.open("story") == ""
+    assert page.open("counterexample") == ""
     page.see("is the cause")
 
 
 @pytest.mark.slow
-def test_a_log_is_graded_but_its_story_is_not_offered(tmp_path):
+def test_a_log_is_graded_but_its_counterexample_is_not_offered(tmp_path):
     with worker(tmp_path) as page:
         page.send("grade", skeleton(is_log=True))
         verdict = page.take("verdict")
     assert verdict["text"].startswith("verdict  STUCK")
-    assert not verdict["hasStory"]
+    assert not verdict["hasCounterexample"]
 
 
 @pytest.mark.slow

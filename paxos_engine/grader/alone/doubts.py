@@ -15,8 +15,8 @@ from paxos_engine.grader.alone.peers import Peers
 from paxos_engine.grader.alone.rules import History, Rule
 from paxos_engine.grader.alone.staging import Staging
 from paxos_engine.grader.budget import MOVE_COST, Budget
+from paxos_engine.grader.counterexample import Found, Move, Run
 from paxos_engine.grader.messages import Number
-from paxos_engine.grader.story import Found, Move, Run
 
 MAX_BREACHES: Final = 100
 """How many breaches of one rule a search shortens."""
@@ -68,8 +68,8 @@ class Doubts:
         """Stage one more run of any doubt, and return it if it does no harm."""
         groups = [doubts for doubts in self._seen.values() if doubts]
         run = self._stage(self._rng.choice(self._rng.choice(groups)))
-        if story := run.story():
-            raise Found(story)
+        if counterexample := run.counterexample():
+            raise Found(counterexample)
         budget.charge(MOVE_COST * 2 * len(run.played))
         return run
 
@@ -83,9 +83,9 @@ class Doubts:
         seen.append(doubt)
         if not needs_staging:
             return
-        outcomes = [self._stage(doubt).story() for _ in range(STAGINGS)]
-        if stories := [story for story in outcomes if story]:
-            raise Found(*stories)
+        outcomes = [self._stage(doubt).counterexample() for _ in range(STAGINGS)]
+        if counterexamples := [counterexample for counterexample in outcomes if counterexample]:
+            raise Found(*counterexamples)
 
     def _stage(self, doubt: Doubt) -> Run:
         return Staging(doubt.peers, doubt.moves, self._rng).play()

@@ -7,10 +7,10 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.alone.rules import History, RuleChecker
+from paxos_engine.grader.counterexample import FaultModel, Move, rank_of, wanted_by
 from paxos_engine.grader.messages import CRASH, TIMEOUT, Message, Number, vote_in
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, acceptor_names
-from paxos_engine.grader.story import FaultModel, Move, rank_of, wanted_by
 
 SPARE_TIMEOUTS: Final = 5
 """The timeouts after the lost ones from which the numbers of rivals are taken."""

@@ -11,11 +11,11 @@ from enum import StrEnum
 from functools import cache, cmp_to_key
 from typing import Final, NamedTuple
 
+from paxos_engine.grader.counterexample import Move, Played, rank_of, wanted_by
 from paxos_engine.grader.identity import MAX_SHARED_INTEGER
 from paxos_engine.grader.messages import NO_OP, TIMEOUT, Kind, Message, Number, Vote, vote_in
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import ACCEPTOR, RANKS, Step
-from paxos_engine.grader.story import Move, Played, rank_of, wanted_by
 
 LARGE_NUMBER: Final = 256
 """Some runs begin above this. Each timeout on the way costs work, and may add to a node's state."""

@@ -13,10 +13,10 @@ from paxos_engine.grader.alone.doubts import Doubts
 from paxos_engine.grader.alone.peers import NodeBounds, Peers
 from paxos_engine.grader.alone.rules import History, RuleChecker
 from paxos_engine.grader.budget import MOVE_COST, TURN_COST, Budget
+from paxos_engine.grader.counterexample import FaultModel, Move
 from paxos_engine.grader.messages import CRASH, INTEGER, REQUESTS, TIMEOUT, Kind
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import RANKS
-from paxos_engine.grader.story import FaultModel, Move
 
 WALK_LENGTH: Final = 24
 WALK_WEIGHTS: Final[dict[Kind, int]] = {

@@ -14,9 +14,9 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from paxos_engine.grader.alone.peers import SPARE_TIMEOUTS, Attempt, Peers, Request
+from paxos_engine.grader.counterexample import Move, Run, play_alone, rank_of
 from paxos_engine.grader.messages import CRASH, REQUESTS, TIMEOUT, Kind, Message, Number
 from paxos_engine.grader.steps import RANKS
-from paxos_engine.grader.story import Move, Run, play_alone, rank_of
 
 
 class _Expected(NamedTuple):

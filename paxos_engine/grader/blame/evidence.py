@@ -1,4 +1,4 @@
-"""A story as evidence: who sent and got what, and what a node would have done otherwise."""
+"""Queries a counterexample: who sent and got what, and what a node would have done otherwise."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from typing import NamedTuple
 from paxos_engine.grader.alone.rules import RuleChecker
 from paxos_engine.grader.blame.execution_trace import ExecutionTrace, Point
 from paxos_engine.grader.cited_rules import CitedRule
+from paxos_engine.grader.counterexample import Move, Played
 from paxos_engine.grader.messages import Kind, Message, number_text
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.story import Move, Played
 
 
 class Cause(NamedTuple):
-    """Why a story ends badly.
+    """The cause of a counterexample.
 
     Args:
         step: the step to look at, from 1.
         kind: a fixed name for the mistake.
         text: the mistake in one sentence.
         lines: the line to look at, followed by others that have a part in it.
-        rule: what a correct Paxos does instead, if the story is unsafe.
+        rule: what a correct Paxos does instead, if the counterexample is unsafe.
     """
 
     step: int
@@ -42,7 +42,7 @@ class Sent(NamedTuple):
 
 
 class Evidence:
-    """The steps of a story, which count from 1."""
+    """The steps of a counterexample, which count from 1."""
 
     learn = "learn"
     learns = "learns"

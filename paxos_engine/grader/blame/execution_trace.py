@@ -1,4 +1,4 @@
-"""The lines that one node ran in a story, and which of them made a given decision.
+"""The lines that one node ran in a counterexample, and which of them made a given decision.
 
 This rests on names and on the text of values, so it is a good guess. It never changes a verdict.
 """
@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos_engine.grader.blame.statements import Statement, Statements, is_attribute
+from paxos_engine.grader.counterexample import Played, rank_of
 from paxos_engine.grader.messages import CRASH, Message, Number, number_text
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.steps import Moment
-from paxos_engine.grader.story import Played, rank_of
 
 _MAX_HELPER_SIZE: Final = 4
 """The statements in a function that counts as a small helper."""
@@ -35,7 +35,7 @@ class Point:
 
     Args:
         index: its position in the trace.
-        step: the step of the story; 0 for the node's first `__init__`.
+        step: the step of the counterexample; 0 for the node's first `__init__`.
         statement: what runs.
         before: the values before it.
         after: the values when the next statement runs.
@@ -76,7 +76,7 @@ class Point:
 
 
 class ExecutionTrace:
-    """The statements that one node ran in a story, in order."""
+    """The statements that one node ran in a counterexample, in order."""
 
     def __init__(
         self, program: Program, played: Sequence[Played], node: str, acceptors: int

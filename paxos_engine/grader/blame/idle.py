@@ -5,7 +5,7 @@ from __future__ import annotations
 from paxos_engine.grader.blame.evidence import Cause, Evidence, lines_of
 from paxos_engine.grader.blame.execution_trace import ExecutionTrace, Point
 from paxos_engine.grader.blame.statements import Idle, Statements, is_attribute
-from paxos_engine.grader.story import MAX_DELIVERIES
+from paxos_engine.grader.counterexample import MAX_DELIVERIES
 
 
 def with_idle_statement(evidence: Evidence, cause: Cause) -> Cause:
@@ -13,7 +13,9 @@ def with_idle_statement(evidence: Evidence, cause: Cause) -> Cause:
     program = evidence.program
     if not Statements(program.sources).has_idle:
         return cause
-    played = evidence.played[: cause.step + MAX_DELIVERIES]  # a stuck story may have thousands
+    played = evidence.played[
+        : cause.step + MAX_DELIVERIES
+    ]  # a stuck counterexample may have thousands
     trace = ExecutionTrace(program, played, evidence.move(cause.step).node, evidence.acceptors)
     uses = [
         point

@@ -7,11 +7,11 @@ import re
 from paxos_engine.grader.alone.rules import FirstBreach, Rule
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.statements import Statements
-from paxos_engine.grader.story import wanted_by
+from paxos_engine.grader.counterexample import wanted_by
 
 
 def invention_breach(evidence: Evidence) -> FirstBreach:
-    """Return the breach that brings up the value which the story's last step chooses."""
+    """Return the breach that brings up the value which the counterexample's last step chooses."""
     step, _, message, _ = _first_mention(evidence)
     rule = Rule.REQUESTED_VALUE if message.kind == "accept" else Rule.TRUE_REPORT
     return FirstBreach(step, message.slot, rule, message)

@@ -1,4 +1,4 @@
-"""Says what is missing in a stuck story, and which line is to blame."""
+"""Says what is missing in a stuck counterexample, and which line is to blame."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from paxos_engine.grader.blame.execution_trace import (
 from paxos_engine.grader.blame.leftovers import leftovers, missing_reset
 from paxos_engine.grader.blame.statements import is_attribute
 from paxos_engine.grader.cited_rules import CodeRule
+from paxos_engine.grader.counterexample import MAX_DELIVERIES, Counterexample, rank_of
 from paxos_engine.grader.messages import (
     TIMEOUT,
     Kind,
@@ -28,21 +29,22 @@ from paxos_engine.grader.messages import (
     number_text,
 )
 from paxos_engine.grader.steps import Step, acceptor_names
-from paxos_engine.grader.story import MAX_DELIVERIES, Story, rank_of
 from paxos_engine.trace.wording import listed
 
 _MESSAGE: Final = re.compile(r"prepare|promise|accept|learn|nack|[(\[{]|^'[XYZ]'$", re.IGNORECASE)
 """What a returned value looks like if it was meant as a message."""
 
 
-def stuck_cause(evidence: Evidence, story: Story) -> Cause:
+def stuck_cause(evidence: Evidence, counterexample: Counterexample) -> Cause:
     """Return where the attempts begin to stall in the way that the last one does.
 
     Earlier attempts may stall for a good reason, such as a number that is still too low.
     """
     end = len(evidence.played) + 1
     begins = [
-        step for step in range(len(story.moves) + 1, end) if evidence.move(step).message == TIMEOUT
+        step
+        for step in range(len(counterexample.moves) + 1, end)
+        if evidence.move(step).message == TIMEOUT
     ]
     attempts = [range(begin, stop) for begin, stop in pairwise([*begins, end])]
     attempt = attempts.pop()

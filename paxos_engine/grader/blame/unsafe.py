@@ -1,4 +1,4 @@
-"""Finds the cause of an unsafe story, beginning at the step that first breaks a rule."""
+"""Finds the cause of an unsafe counterexample, beginning at the step that first breaks a rule."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _PLAIN: Final = re.compile(r" (not )?[\w.()]+ [<>]=? [\w.()]+")
 
 
 def unsafe_cause(evidence: Evidence) -> Cause:
-    """Return the cause of a story that ends with two chosen values, or one wrongly learned."""
+    """Return why a counterexample ends with two chosen values, or with one wrongly learned."""
     found = evidence.rules.first_breach(evidence.played)
     assert found is not None, "a run in which every node keeps the rules is safe"
     step, _, rule, message = found

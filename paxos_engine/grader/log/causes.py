@@ -14,12 +14,12 @@ from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.invented import invention_breach
 from paxos_engine.grader.cited_rules import CitedRule, CodeRule, LogRule
+from paxos_engine.grader.counterexample import Counterexample, Move, Run
 from paxos_engine.grader.log.first_slot import FirstSlot, played_in_slot
 from paxos_engine.grader.log.guesses import first_slot_guess
 from paxos_engine.grader.messages import NO_OP, Vote, number_text, vote_in
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.story import Move, Run, Story
 from paxos_engine.trace.wording import counted, listed
 
 LOG_RULES: Final[dict[Rule, CitedRule]] = {
@@ -71,19 +71,21 @@ def _first_unfounded_apply(run: Run) -> FirstBreach | None:
     return None
 
 
-def log_cause(program: Program, story: Story, run: Run, breach: FirstBreach | None) -> Cause:
-    """Return the cause of a story that has been played in `run`, and has this first `breach`."""
-    fault = story.fault
+def log_cause(
+    program: Program, counterexample: Counterexample, run: Run, breach: FirstBreach | None
+) -> Cause:
+    """Return the cause of a counterexample, given its replay `run` and its first `breach`."""
+    fault = counterexample.fault
     if breach and fault.breaks_validity:
-        cause = find_cause(Evidence(program, run.played, story.acceptors), story)
+        cause = find_cause(Evidence(program, run.played, counterexample.acceptors), counterexample)
         return cause._replace(rule=LOG_RULES[breach.rule])
-    if guess := first_slot_guess(program, story, run, breach):
+    if guess := first_slot_guess(program, counterexample, run, breach):
         return guess._replace(rule=LOG_RULES[breach.rule]) if breach and fault.is_unsafe else guess
     if fault is Fault.ERROR:
         step = run.played[-1].step
         return Cause(len(run.played), "error", step.error, lines_of(step.error_line))
     if fault is Fault.STUCK:
-        return _stuck(Evidence(program, run.played, story.acceptors), story, run)
+        return _stuck(Evidence(program, run.played, counterexample.acceptors), counterexample, run)
     # No broken rule of the proof makes a leader apply a no-op or a repeat.
     if breach is None or fault in (Fault.APPLIED_NO_OP, Fault.APPLIED_TWICE):
         return _wrongly_applied(fault, run)
@@ -92,7 +94,7 @@ def log_cause(program: Program, story: Story, run: Run, breach: FirstBreach | No
     return _broken_rule(run, breach)
 
 
-# --- unsafe stories ----------------------------------------------------------------------
+# --- unsafe counterexamples ----------------------------------------------------------------------
 
 
 def _broken_rule(run: Run, breach: FirstBreach) -> Cause:
@@ -177,17 +179,17 @@ def _wrongly_applied(fault: Fault, run: Run) -> Cause:
     return Cause(len(run.played), _kind_of(fault), f"{node} {text}", (), rule)
 
 
-# --- stuck stories -----------------------------------------------------------------------
+# --- stuck counterexamples -----------------------------------------------------------------------
 
 
-def _stuck(evidence: Evidence, story: Story, run: Run) -> Cause:
+def _stuck(evidence: Evidence, counterexample: Counterexample, run: Run) -> Cause:
     """Return where the leader's attempts begin to stall in the way that the last one does.
 
     Earlier attempts may stall for a good reason, such as a number that is still too low.
     """
-    leader = story.lone_proposer
+    leader = counterexample.lone_proposer
     last = len(run.played)
-    begins = evidence.steps(leader, len(story.moves) + 1, last, "timeout")
+    begins = evidence.steps(leader, len(counterexample.moves) + 1, last, "timeout")
     ends = [begin - 1 for begin in begins[1:]] + [last]
     stalls = [_stall(evidence, run, leader, *span) for span in zip(begins, ends, strict=True)]
     first = stalls.pop()

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from functools import cache
 from typing import Any, Final
 
+from paxos_engine.grader.counterexample import FaultModel, Move, Played, Run, rank_of
 from paxos_engine.grader.messages import NO_NUMBER, NO_OP, TIMEOUT, Input, Message, Vote
 from paxos_engine.grader.program import NodeText, Program
 from paxos_engine.grader.steps import COMMANDS, VALUES, Moment, Send, Step
-from paxos_engine.grader.story import FaultModel, Move, Played, Run, rank_of
 
 OTHER_SLOT: Final = Message("other slot")
 """Stands for a message that concerns another slot than the one in view."""
@@ -18,7 +18,7 @@ OTHER_SLOT: Final = Message("other slot")
 class FirstSlot(Program):
     """A view of a log's program, with the same states. Messages for other slots are lost.
 
-    Each step is one call of the user's code, so a story in it has the steps of a real one.
+    Each step is one call of the user's code, so a counterexample in it has the steps of a real one.
     `slot` is 2 for the first command of a leader that begins with a no-op of its own.
     """
 

@@ -1,8 +1,8 @@
-"""Takes the first exercise's guess at the cause of a story, if that stays within the first slot.
+"""Reuses the first exercise's guess at a cause, if the counterexample stays in the first slot.
 
 The guesses ask what a node would have done without some messages. A leader keeps more from one
 attempt to the next than a proposer does, so the answer can mislead. A guess is therefore only given
-if the story's own messages bear it out.
+if the counterexample's own messages bear it out.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ from paxos_engine.grader.alone.rules import FirstBreach, Rule
 from paxos_engine.grader.blame.cause import find_cause
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent
 from paxos_engine.grader.blame.execution_trace import Point
+from paxos_engine.grader.counterexample import Counterexample, Run
 from paxos_engine.grader.log.first_slot import FirstSlot, played_in_slot
 from paxos_engine.grader.messages import NO_OP, Kind
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
-from paxos_engine.grader.story import Run, Story
 
 _SLOT_CHOICES: Final = ("proposes again", "report ignored", "wrong report", "no quorum")
 """After a request, these kinds of cause mean that the new command got the wrong slot or time."""
@@ -42,7 +42,7 @@ _NOT_FOR_LOGS: Final = ("none proposed", "wrong value learned")
 
 
 class _SlotEvidence(Evidence):
-    """A story of a log, seen as one of Paxos for one value in the first slot."""
+    """A counterexample of a log, seen as one of Paxos for one value in the first slot."""
 
     learn = "apply"
     learns = "applies"
@@ -62,29 +62,37 @@ class _SlotEvidence(Evidence):
 
 
 def first_slot_guess(
-    program: Program, story: Story, run: Run, breach: FirstBreach | None
+    program: Program, counterexample: Counterexample, run: Run, breach: FirstBreach | None
 ) -> Cause | None:
-    """Return the cause that `blame` finds, if it holds. `breach` is the first in the story."""
-    if not _stays_in_first_slot(story, run) or (story.fault.is_unsafe and breach is None):
+    """Return the cause that `blame` finds, if it holds. `breach` is the first in the run."""
+    if not _stays_in_first_slot(counterexample, run) or (
+        counterexample.fault.is_unsafe and breach is None
+    ):
         return None
     played = played_in_slot(run.played, 1, with_applied=True)
-    evidence = _SlotEvidence(FirstSlot(program), played, story.acceptors)
-    cause = find_cause(evidence, story)
-    if story.fault is Fault.STUCK:
+    evidence = _SlotEvidence(FirstSlot(program), played, counterexample.acceptors)
+    cause = find_cause(evidence, counterexample)
+    if counterexample.fault is Fault.STUCK:
         # Unlike a proposer, a leader may keep its number at a timeout, and needs a request.
-        holds = not _keeps_its_number(evidence, story.lone_proposer) and cause.kind != "no accept"
+        holds = (
+            not _keeps_its_number(evidence, counterexample.lone_proposer)
+            and cause.kind != "no accept"
+        )
     else:
         holds = _is_borne_out(evidence, cause, breach)
     return cause if holds else None
 
 
-def _stays_in_first_slot(story: Story, run: Run) -> bool:
+def _stays_in_first_slot(counterexample: Counterexample, run: Run) -> bool:
     """Return whether a fault could also happen in Paxos for one value."""
-    if run.slots not in ([], [1]) or story.fault in (Fault.APPLIED_NO_OP, Fault.APPLIED_TWICE):
+    if run.slots not in ([], [1]) or counterexample.fault in (
+        Fault.APPLIED_NO_OP,
+        Fault.APPLIED_TWICE,
+    ):
         return False
-    if story.fault is not Fault.STUCK:
+    if counterexample.fault is not Fault.STUCK:
         return True
-    is_finished = run.log.applied[story.lone_proposer] or run.log.chosen.get(1) == [NO_OP]
+    is_finished = run.log.applied[counterexample.lone_proposer] or run.log.chosen.get(1) == [NO_OP]
     return not is_finished
 
 

@@ -6,11 +6,11 @@ from dataclasses import astuple
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from paxos_engine.grader.budget import CALL_COST, LIVE_CALL_COST, Budget
+from paxos_engine.grader.counterexample import Counterexample, FaultModel, Move, confirm
 from paxos_engine.grader.log.runs import LogBounds, LogSearch
 from paxos_engine.grader.messages import PlainMessage, from_plain, to_plain
 from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.steps import RANKS
-from paxos_engine.grader.story import FaultModel, Move, Story, confirm
 
 if TYPE_CHECKING:
     from paxos_engine.grader.program import Program
@@ -41,16 +41,16 @@ class LiveRuns:
         if seed == 0:
             self._searches[bounds] = LogSearch(LogBounds(*bounds), FaultModel(*model))
         nodes = self._runner.live_nodes()
-        run, story = self._searches[bounds].run(nodes, seed, progress=progress)
+        run, counterexample = self._searches[bounds].run(nodes, seed, progress=progress)
         has_changed_shared_state = self._runner.undo_shared_changes()
-        has_fault = story is not None or has_changed_shared_state
+        has_fault = counterexample is not None or has_changed_shared_state
         # Only a replay can show that a line reads a clock, or that it leaves a generator in self.
         has_new_lines = self._runner.note_lines(nodes.lines)
         if not has_fault and not has_new_lines:
             return tuple(_Answer(nodes.work))
-        moves = story.moves if story else run.moves
+        moves = counterexample.moves if counterexample else run.moves
         plain = tuple((node, sender, to_plain(message)) for node, sender, message in moves)
-        alone = story.alone if story else ()
+        alone = counterexample.alone if counterexample else ()
         return tuple(_Answer(nodes.work, has_fault, len(run.acceptors), plain, alone))
 
 
@@ -62,15 +62,17 @@ def live_run(
     budget: Budget,
     *,
     progress: bool,
-) -> Story | None:
+) -> Counterexample | None:
     """Have the child make a run, and return its fault if a replay shows one too."""
     answer = _Answer(*program.live_run(astuple(bounds), tuple(model), progress, seed))
     if answer.moves or answer.alone:
         moves = [Move(node, sender, from_plain(message)) for node, sender, message in answer.moves]
-        suspect = Story(Fault.STUCK, answer.acceptors, len(RANKS), moves, answer.alone, model)
+        suspect = Counterexample(
+            Fault.STUCK, answer.acceptors, len(RANKS), moves, answer.alone, model
+        )
         spent = budget.spent
-        if story := confirm(program, suspect):
-            return story
+        if counterexample := confirm(program, suspect):
+            return counterexample
         # The lines that ran may differ between versions of Python, so their replay is free.
         budget.charge(spent - budget.spent)
     budget.charge(answer.calls * (CALL_COST if answer.has_fault else LIVE_CALL_COST))

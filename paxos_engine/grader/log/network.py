@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from random import Random
 from typing import Final
 
+from paxos_engine.grader.counterexample import MAX_DELIVERIES, Move, Run
 from paxos_engine.grader.messages import CRASH, NONE, TIMEOUT, Kind, Message, Number
-from paxos_engine.grader.story import MAX_DELIVERIES, Move, Run
 
 MAX_MOVES: Final = 1_000
 MAX_REQUESTS: Final = 24

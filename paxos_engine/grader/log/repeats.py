@@ -1,12 +1,12 @@
-"""Finds the steps of a story that only repeat earlier ones for other commands and slots."""
+"""Finds the steps of a counterexample that repeat earlier ones for other commands and slots."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final, NamedTuple
 
+from paxos_engine.grader.counterexample import Played
 from paxos_engine.grader.messages import PHASE_TWO
-from paxos_engine.grader.story import Played
 
 MIN_FOLDED: Final = 3
 """Fewer steps are no longer than the note that would stand for them."""
@@ -24,7 +24,7 @@ class Repeat(NamedTuple):
 
 
 def find_repeats(played: Sequence[Played], marked: Collection[int]) -> list[Repeat]:
-    """Return the repeats in a story. They include no `marked` step, nor the last one."""
+    """Return the repeats in a counterexample. They include no `marked` step, nor the last one."""
     patterns = [_pattern(step) for step in played]
     may_fold = [
         number not in marked and step.move.message.kind in PHASE_TWO

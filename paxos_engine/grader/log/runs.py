@@ -13,21 +13,21 @@ from dataclasses import dataclass
 from random import Random
 from typing import Final, NamedTuple
 
-from paxos_engine.grader.log.network import Network, Term
-from paxos_engine.grader.messages import CRASH, NO_OP, Message
-from paxos_engine.grader.outcomes import Fault
-from paxos_engine.grader.steps import COMMANDS, RANKS
-from paxos_engine.grader.story import (
+from paxos_engine.grader.counterexample import (
     MAX_DELIVERIES,
     MAX_TIMEOUTS,
+    Counterexample,
     FaultModel,
     Move,
     Nodes,
     Run,
-    Story,
     is_stuck,
     serve_clients,
 )
+from paxos_engine.grader.log.network import Network, Term
+from paxos_engine.grader.messages import CRASH, NO_OP, Message
+from paxos_engine.grader.outcomes import Fault
+from paxos_engine.grader.steps import COMMANDS, RANKS
 
 CLUSTER_SIZES: Final = (3, 3, 3, 3, 3, 3, 3, 2, 4, 5)
 """The acceptors of a run. A size that is repeated is likelier."""
@@ -94,7 +94,7 @@ class LogSearch:
         self._starts: dict[_SlotShape, _Start] = {}
         self._sightings: Counter[_SlotShape] = Counter()
 
-    def run(self, nodes: Nodes, seed: int, *, progress: bool) -> tuple[Run, Story | None]:
+    def run(self, nodes: Nodes, seed: int, *, progress: bool) -> tuple[Run, Counterexample | None]:
         """Make one run with new nodes, and return it with its fault."""
         rng = Random(seed)
         plan, is_start = self._plan(rng)
@@ -104,7 +104,7 @@ class LogSearch:
         for count, term_seed in enumerate(plan.terms, 1):
             terms.play(term_seed)
             if terms.network.is_over:
-                return run, run.story()
+                return run, run.counterexample()
             is_rare = self._note_start(run, _Plan(plan.size, plan.terms[:count]), rng)
         # What is applied wrongly shows only in a finished log, or when that is read a second time.
         has_repeats = bool(_in_two_slots(run))
@@ -143,7 +143,9 @@ class LogSearch:
         return any(self._sightings[shape] <= RARE_SIGHTINGS for shape in shapes)
 
 
-def finish_log(run: Run, leader: str, passes: int, rng: Random, *, progress: bool) -> Story | None:
+def finish_log(
+    run: Run, leader: str, passes: int, rng: Random, *, progress: bool
+) -> Counterexample | None:
     """Let a leader finish the log on a perfect network. Each further pass follows a crash."""
     for attempt in range(passes):
         alone = (leader, *sorted(rng.sample(run.acceptors, run.majority)))
@@ -153,10 +155,10 @@ def finish_log(run: Run, leader: str, passes: int, rng: Random, *, progress: boo
         run.learners.clear()
         serve_clients(run, alone, MAX_TIMEOUTS if progress else TIMEOUTS_FOR_SAFETY)
         if run.fault:
-            return run.story()
+            return run.counterexample()
         if progress and is_stuck(run, leader, begin):
             sizes = len(run.acceptors), len(run.proposers)
-            return Story(Fault.STUCK, *sizes, run.moves[:begin], alone, run.model)
+            return Counterexample(Fault.STUCK, *sizes, run.moves[:begin], alone, run.model)
     return None
 
 

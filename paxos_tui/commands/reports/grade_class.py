@@ -313,11 +313,11 @@ def _hints(rows: Sequence[Result], effort: int) -> Iterator[str]:
     faulty = [row.solution.main for row in rows if row.mark.missed not in (None, Level.LOADS)]
     if not all(item.is_plain_file for item in faulty):
         yield (
-            "For the story of a fault, save the student's code as .py files with their original"
+            "For a counterexample, save the student's code as .py files with their original"
             f" names, and run: {command}"
         )
     elif faulty:
-        yield f"For the story of a fault: {command}"
+        yield f"For a counterexample: {command}"
 
 
 def _other_data(solution: Solution, mark: Mark) -> dict[str, Any]:

@@ -10,7 +10,7 @@ import { download } from "./terminal.js";
 
 /** @typedef {{ draft: Draft, session: Ace.EditSession }} Exercise */
 
-const WELCOME = `Fill in the methods, and press Grade or Ctrl-Enter. The grader searches for a run in which your code goes wrong, tells its story and marks the line.
+const WELCOME = `Fill in the methods, and press Grade or Ctrl-Enter. The grader searches for a run in which your code goes wrong, shows this counterexample and marks the line.
 
 Your code stays in this browser. Escape leaves the editor.`;
 const SEARCHING =
@@ -100,7 +100,7 @@ export class Grader {
     const { session } = this.#exercise(exercise);
     if (this.editor.session !== session) this.showVerdict({ text: WELCOME });
     else if (this.#isGrading) this.showVerdict({ text: "Cancelled." });
-    if (!this.python.isRunning) $("#story").hidden = true;
+    if (!this.python.isRunning) $("#counterexample").hidden = true;
     exerciseMenu.value = exercise;
     this.editor.setSession(session);
     this.editor.resize();
@@ -189,14 +189,14 @@ export class Grader {
   }
 
   /** @param {Verdict} verdict */
-  showVerdict({ text, layouts = [], line, hasStory }) {
+  showVerdict({ text, layouts = [], line, hasCounterexample }) {
     const wasAwaited = this.#isGrading;
-    if (!hasStory) this.python.stop();
+    if (!hasCounterexample) this.python.stop();
     this.showProgress(null, "");
     $("#report").textContent = text;
     this.#layouts = layouts;
     this.#fitReport();
-    $("#story").hidden = !hasStory;
+    $("#counterexample").hidden = !hasCounterexample;
     this.#mark(this.editor.getValue() === this.#gradedText ? line : null);
     $("#report").scrollTop = 0;
     if (wasAwaited) $("#report").scrollIntoView({ block: "nearest" });

@@ -8,7 +8,7 @@ const ENDLESS_RECURSION =
   "the recursion is too deep. A function probably calls itself without end, directly or through others";
 
 /** @typedef {{ columns: number, text: string }} Layout */
-/** @typedef {{ text: string, layouts?: Layout[], line?: number | null, hasStory?: boolean }} Verdict */
+/** @typedef {{ text: string, layouts?: Layout[], line?: number | null, hasCounterexample?: boolean }} Verdict */
 
 export class Python {
   /** @type {Worker | null} */

@@ -24,7 +24,7 @@ const HINTS = new Map([
     "live",
     "Press p to fail the primary, r to bring it back, W to set the load, ? for help. The nodes run in this tab, with datagrams in memory.",
   ],
-  ["story", "This is the story of your code. Press q to return to the editor."],
+  ["counterexample", "This is a counterexample to your code. Press q to return to the editor."],
 ]);
 const RETURN = "The cluster keeps running. Escape returns to it.";
 const NO_LINK = "No link can hold this view, since it needs a recording, a file or your code.";
@@ -40,7 +40,7 @@ const MENU_ENTRIES = {
   lesson: "course",
   scenario: "scenarios",
   wrong: "scenarios",
-  story: "grade",
+  counterexample: "grade",
 };
 
 /** @param {string} selector */
@@ -123,7 +123,8 @@ const python = new Python({
     grader?.showVerdict(verdict);
     route();
   },
-  closed: () => (view === "story" ? history.back() : showSetback("The console has closed.")),
+  closed: () =>
+    view === "counterexample" ? history.back() : showSetback("The console has closed."),
   refused: (reason) => notice.showMessage(`This cannot be opened. ${reason}`),
   unreadable([reason, isStillOpen]) {
     const text = `The file cannot be opened: ${reason}. ${FILE_KINDS}`;
@@ -259,8 +260,10 @@ function showAddress(shown) {
 async function open(name, argument = "", files = []) {
   if (location.hash || files.length) noteChoice();
   const isGrader = name === "grade";
-  // The Python that has graded a file is good only for its story, and the grader needs no other.
-  if (["grade", "story"].includes(view) !== ["grade", "story"].includes(name)) python.stop();
+  // The Python that has graded a file is good only for its counterexample, and the grader needs
+  // no other.
+  const graderViews = ["grade", "counterexample"];
+  if (graderViews.includes(view) !== graderViews.includes(name)) python.stop();
   view = name;
   address = isGrader ? `grade=${argument || "value"}` : "";
   markMenu(name);
@@ -363,10 +366,10 @@ async function openCode(file) {
   if (grader?.replaceText(text)) showHint(`${file.name} has replaced the text.`);
 }
 
-// The story has no address of its own, but Back has to lead to the editor.
-function openStory() {
+// The counterexample has no address of its own, but Back has to lead to the editor.
+function openCounterexample() {
   history.pushState(null, "", location.hash);
-  open("story");
+  open("counterexample");
 }
 
 terminal.onData((keys) => python.sendIfRunning("keys", keys));
@@ -377,7 +380,7 @@ document.addEventListener("visibilitychange", reportVisibility);
 addEventListener("hashchange", onHashChange);
 addEventListener(
   "popstate",
-  () => view === "story" && location.hash.startsWith("#grade") && route(),
+  () => view === "counterexample" && location.hash.startsWith("#grade") && route(),
 );
 // A link to the address that is already shown causes no hashchange.
 addEventListener("click", ({ target }) => {
@@ -386,7 +389,7 @@ addEventListener("click", ({ target }) => {
 });
 $("#text").addEventListener("toggle", requestLogText);
 setInterval(requestLogText, LOG_TEXT_MS);
-$("#story").onclick = openStory;
+$("#counterexample").onclick = openCounterexample;
 $("#copy").onclick = copyLink;
 $("#choose").onclick = () => fileInput.click();
 fileInput.onchange = openFiles;

@@ -19,7 +19,7 @@ from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.grade_report import GradeReport
-from paxos_tui.timeline.graded import story_timeline
+from paxos_tui.timeline.graded import counterexample_timeline
 from paxos_tui.timeline.lab import LabTimeline
 from tests.grader.files import (
     SHARES_NUMBERS,
@@ -63,7 +63,9 @@ def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) ->
     assert "\n  L1 has no state before this step.\n" in done.stdout
 
 
-def test_a_story_names_the_line_and_the_attributes_and_escapes_prints(tmp_path: Path) -> None:
+def test_a_counterexample_names_the_line_and_the_attributes_and_escapes_prints(
+    tmp_path: Path,
+) -> None:
     path = write(
         tmp_path, {**HALF, TIMEOUT_BODY: f"print('\\x1b[2J[b]hi')\n        {TIMEOUT_BODY}"}
     )
@@ -124,10 +126,12 @@ def test_a_pass_lists_the_rules_with_their_bounds_and_shows_a_doubt(tmp_path: Pa
     assert data["rules_kept"] == [rule for rule in Rule if rule is not Rule.OWN_NUMBERS]
 
 
-def test_a_story_marks_the_breach_beside_its_cause(tmp_path: Path) -> None:
+def test_a_counterexample_marks_the_breach_beside_its_cause(tmp_path: Path) -> None:
     with loaded(tmp_path, USUAL_BUGS["a vote is not saved"]) as program:
-        story = play(program, f"{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}")
-        report = GradeReport(program, Grade(story=story), narrate(program, story))
+        counterexample = play(program, f"{L1_ASKS}, {L1_WINS}, crash A2, {L2_ASKS}, {L2_WINS}")
+        report = GradeReport(
+            program, Grade(counterexample=counterexample), narrate(program, counterexample)
+        )
         lines = list(report.lines())
         data = report.as_data()
     assert [line[:3] for line in lines if line[0] in ">!"] == ["> 7", "!10"]
@@ -137,20 +141,28 @@ def test_a_story_marks_the_breach_beside_its_cause(tmp_path: Path) -> None:
 
 def test_the_headline_has_the_line_that_raises_and_not_that_of_the_cause(tmp_path: Path) -> None:
     with loaded(tmp_path, {"self.node.save(self.round)": "pass"}) as program:
-        story = play(program, f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1")
-        data = GradeReport(program, Grade(story=story), narrate(program, story)).as_data()
+        counterexample = play(
+            program, f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1"
+        )
+        data = GradeReport(
+            program, Grade(counterexample=counterexample), narrate(program, counterexample)
+        ).as_data()
     assert data["summary"].startswith(f"line {line_with(program.path, 'learn(')}: None is not")
     assert data["line"] == line_with(program.path, "node.prepare")
 
 
 def test_a_long_row_of_timeouts_is_folded(tmp_path: Path) -> None:
     with loaded(tmp_path, {TIMEOUT_BODY: "self.round += 1 // (self.round < 9)"}) as program:
-        story = play(program, ",".join(["L1"] * 10))
-        lines = list(GradeReport(program, Grade(story=story), narrate(program, story)).lines())
+        counterexample = play(program, ",".join(["L1"] * 10))
+        lines = list(
+            GradeReport(
+                program, Grade(counterexample=counterexample), narrate(program, counterexample)
+            ).lines()
+        )
     assert lines[lines.index("     (steps 2 to 9 are timeouts too)") + 1].startswith(">10  L1")
 
 
-def test_json_has_the_verdict_and_the_story(tmp_path: Path) -> None:
+def test_json_has_the_verdict_and_the_counterexample(tmp_path: Path) -> None:
     path = write(tmp_path, HALF)
     done = call("grade", str(path), "--json")
     data = json.loads(done.stdout)
@@ -218,10 +230,10 @@ def test_a_saved_branch_plays_only_with_code(tmp_path: Path) -> None:
 @pytest.mark.slow
 async def test_the_screen_shows_the_lines_and_attributes_of_each_step(tmp_path: Path) -> None:
     with loaded(tmp_path, HALF) as program:
-        story = grade(program, stages=STAGES[:1]).story
-        assert story is not None
-        narration = narrate(program, story)
-        async with open_lab(story_timeline(program, narration, "")) as console:
+        counterexample = grade(program, stages=STAGES[:1]).counterexample
+        assert counterexample is not None
+        narration = narrate(program, counterexample)
+        async with open_lab(counterexample_timeline(program, narration, "")) as console:
             main = console.app.main
             heading, blamed, *rest = lines_of(main.lab.code_summary)
             assert "L1 ran on_promise" in heading

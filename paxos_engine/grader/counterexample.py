@@ -80,8 +80,8 @@ class Played(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Story:
-    """The moves that lead to a fault.
+class Counterexample:
+    """The moves that lead to a fault. Until `confirm` has replayed it, it is a candidate.
 
     Args:
         fault: the outcome.
@@ -103,15 +103,15 @@ class Story:
 
     @property
     def lone_proposer(self) -> str:
-        """The proposer or leader that a stuck story leaves on the perfect network."""
+        """The proposer or leader that a stuck counterexample leaves on the perfect network."""
         return self.alone[0]
 
 
 class Found(Exception):
-    """A search has found a fault, with one story or several."""
+    """A search has found a fault, with one counterexample or several."""
 
-    def __init__(self, *stories: Story) -> None:
-        self.stories = stories
+    def __init__(self, *counterexamples: Counterexample) -> None:
+        self.counterexamples = counterexamples
 
 
 def rank_of(node: str) -> int:
@@ -176,12 +176,12 @@ class Run:
         """Return the commands that were requested, and that a leader has not applied."""
         return [command for command in self.requested if command not in self.log.applied[leader]]
 
-    def story(self) -> Story | None:
-        """Return the story of this run's fault, if it has one."""
+    def counterexample(self) -> Counterexample | None:
+        """Return the counterexample of this run's fault, if it has one."""
         if self.fault is None:
             return None
         sizes = len(self.acceptors), len(self.proposers)
-        return Story(self.fault, *sizes, self.moves, model=self.model)
+        return Counterexample(self.fault, *sizes, self.moves, model=self.model)
 
     def play(self, moves: Iterable[Move]) -> list[Move]:
         """Make those moves that are possible, up to a fault; return the messages that they send."""
@@ -340,25 +340,34 @@ def _commands_to_serve(run: Run, leader: str) -> list[str]:
     return list(dict.fromkeys([*run.requested, *commands[first:], *commands[:first]]))
 
 
-def replay(program: Program, story: Story) -> Run:
-    """Play a story. If it is stuck, this includes the moves on the perfect network."""
-    run = Run(program, story.acceptors, story.proposers, story.model)
-    run.play(story.moves)
-    if story.alone and program.is_log:
-        serve_clients(run, story.alone)
-    elif story.alone:
-        moves, _ = run_alone(program, {name: run.states[name] for name in story.alone})
+def replay(program: Program, counterexample: Counterexample) -> Run:
+    """Play a counterexample. If it is stuck, this includes the moves on the perfect network."""
+    run = Run(program, counterexample.acceptors, counterexample.proposers, counterexample.model)
+    run.play(counterexample.moves)
+    if counterexample.alone and program.is_log:
+        serve_clients(run, counterexample.alone)
+    elif counterexample.alone:
+        moves, _ = run_alone(program, {name: run.states[name] for name in counterexample.alone})
         run.play(moves)
     return run
 
 
-def confirm(program: Program, story: Story) -> Story | None:
-    """Play a story, and return what really comes of it: its fault, another one, or None."""
-    run = replay(program, story)
-    if run.fault or not story.alone or story.lone_proposer in run.learners or program.fatal:
-        return run.story()
-    moves = replay(program, replace(story, alone=())).moves
-    return replace(story, moves=moves) if is_stuck(run, story.lone_proposer, len(moves)) else None
+def confirm(program: Program, counterexample: Counterexample) -> Counterexample | None:
+    """Replay a candidate. Return it with the fault that really occurs, or None without one."""
+    run = replay(program, counterexample)
+    if (
+        run.fault
+        or not counterexample.alone
+        or counterexample.lone_proposer in run.learners
+        or program.fatal
+    ):
+        return run.counterexample()
+    moves = replay(program, replace(counterexample, alone=())).moves
+    return (
+        replace(counterexample, moves=moves)
+        if is_stuck(run, counterexample.lone_proposer, len(moves))
+        else None
+    )
 
 
 def is_stuck(run: Run, proposer: str, begin: int) -> bool:
