@@ -22,6 +22,10 @@ from paxos_tui.folding.outline import Outline, RunOutline
 MAX_MOVING_ROWS: Final = 8
 """The newest rows scroll by unfolded. They get about a quarter of the pane, up to this many."""
 
+MAX_SLOW_ROWS: Final = 64
+SLOW_RATE: Final = 1.0
+"""A load of up to so many instances a second can be read, so its rows also get the spare lines."""
+
 
 @dataclass(frozen=True, eq=False)
 class Anchor:
@@ -79,7 +83,7 @@ class FoldedLog:
             return
         outline = self._outline.until(seq)
         end = row_at(near.rows, seq) + 1
-        newest = [near.rows[at] for at in range(max(0, end - MAX_MOVING_ROWS), end)]
+        newest = [near.rows[at] for at in range(max(0, end - MAX_SLOW_ROWS), end)]
         for line in outline.lines[-MAX_MOVING_ROWS:]:
             if line.row.kind == NOTICE and newest and line.seq >= newest[0].seq:
                 insort_left(newest, line.row, key=SEQ)
@@ -244,8 +248,23 @@ class FoldedLog:
         following = moving[0] if moving else anchor.following
         layout = Layout(anchor.outline, anchor.headlines)
         lines = [*layout.fit(first, following, self._room), *moving]
+        spare = self.height - len(lines)
+        if moving and spare > 0 and len(slow := self._slow_load(newest)) > len(moving):
+            moving = slow[-len(moving) - spare :]
+            lines = [*layout.fit(first, moving[0], self._room), *moving]
         assert all(a.seq <= b.seq for a, b in pairwise(lines)), "in the order of the run"
         return lines
+
+    def _slow_load(self, rows: list[Row]) -> list[Row]:
+        """Return the rows of a load with which `rows` end, if it is slow; otherwise none."""
+        last_line = self.anchor.outline.lines[-1]
+        load = [row for row in rows if row.seq >= last_line.seq]
+        if not (load and last_line.is_folded):
+            return []
+        chosen = load[-1].totals.chosen - load[0].totals.chosen
+        seconds = load[-1].t - load[0].t
+        # Two instances take no time: the first command, and the session that it opens.
+        return load if seconds >= 1 and 0 < chosen <= SLOW_RATE * seconds + 2 else []
 
     def _with_opened(
         self,

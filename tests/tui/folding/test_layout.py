@@ -5,6 +5,7 @@ from __future__ import annotations
 import cProfile
 import re
 from functools import cache
+from itertools import count
 from operator import methodcaller
 
 import pytest
@@ -192,3 +193,17 @@ def test_the_log_says_when_the_whole_process_stood_still():
     assert re.search(r"chosen in 1.9 s\n the whole cluster stood still for 21 s", shown), shown
     timeline.log.filter_text = "still"
     assert len(timeline.log.shown_lines()) == 1
+
+
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize("height", [24, 11, 40])
+def test_only_a_slow_load_fills_the_spare_lines(height):
+    def submit(cluster):
+        cluster.submit(f"work-{next(numbers)}")
+
+    numbers = count(1)
+    actions = dict.fromkeys(range(0, 26, 2), submit) | {1: methodcaller("fail", "A1")}
+    lines = page(at_end(loaded_run(26, 0, actions)), height)
+    assert len(lines) == height
+    assert "A1 fails" in text(lines)
+    assert len(page(at_end(loaded_run(2, 10)), height)) < 20
