@@ -111,6 +111,7 @@ def _fates(row: Row, at: int) -> list[str]:
     counts = {
         "lost": sum(message.fate_at(at) == "lost" for message in links),
         "late": sum(message.arrives_later(at) for message in links),
+        "in flight": sum(not message.fate_at(at) for message in links),
         "doubled": sum(message.twice for message in links),
     }
     if len(row.messages) == 1:

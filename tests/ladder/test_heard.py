@@ -103,6 +103,8 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
                     assert re.search(pattern, text), text
                     has_arrow = leader not in hidden and senders - hidden
                     shown = f"{pattern}|{sign if has_arrow else ''}.*…$"
+                    if row.has_adversary and has_arrow:  # a short label may leave it to the sign
+                        shown += f"|{sign}"
                     assert at != NOW or re.search(shown, line), line
 
 

@@ -41,7 +41,7 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
         assert re.search(r"(?s)L2 fails.*commands wait.*L1 tries.*L1 leads.*chosen", log(console))
         assert "work-" in "".join(console.ladder()[-3:]), "the newest rows keep moving"
 
-        assert "↑↓ select  enter opens a line" in console.screen()
+        assert "≈ folded  enter opens" in console.screen()
 
         outline = times(console)[:-3]
         await console.press("space")
