@@ -112,12 +112,12 @@ def test_a_backup_survives_the_loss_of_its_leader_within_the_state(
     request = remote_subscription._Fetcher._request
     killed = []
 
-    async def kill_once(fetcher, leader, read):
+    async def kill_once(fetcher, leader, read, *others):
         if read.offset and not killed:
             assert read.offset < PAGE_BYTES  # the link's speed was unknown
             killed.append(leader.node)
             cluster.control(leader.node, "kill")
-        return await request(fetcher, leader, read)
+        return await request(fetcher, leader, read, *others)
 
     monkeypatch.setattr(remote_subscription._Fetcher, "_request", kill_once)
     stream = io.BytesIO()
