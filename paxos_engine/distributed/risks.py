@@ -213,7 +213,7 @@ def _compacted(leader: NodeStatus) -> int:
 
 def _down_nodes(spec: ClusterSpec, nodes: Nodes) -> Iterator[Risk]:
     """Warn of nodes that take no part, unless they are written off or have a warning already."""
-    excused = {*spec.options.written_off}
+    excused = set(spec.options.written_off)
     excused.update(name for risk in lost_nodes(nodes) for name in risk.nodes)
     down = [node for node in nodes if not counts(node) and node.name not in excused]
     if names := _names(down):
