@@ -113,6 +113,7 @@ def test_shrinking_keeps_the_quorums_intersecting(tmp_path: Path, rule: str, see
     assert len(header["acceptors"]) < min(4, sum(header["quorum"].values()))
 
 
+@pytest.mark.slow
 def test_the_exhaustive_search_uses_the_sizes() -> None:
     search = ("explore", "--exhaustive", "--rounds", "1", "--json")
     search += ("--acceptors", "2")

@@ -55,6 +55,7 @@ for what in (
 """
 
 
+@pytest.mark.slow
 def test_without_zstd_only_files_that_need_it_are_refused(tmp_path: Path) -> None:
     (tmp_path / "there.jsonl.zst").write_bytes(b"\x28\xb5\x2f\xfd")
     code, output = run(WITHOUT_ZSTD, str(tmp_path))

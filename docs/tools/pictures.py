@@ -54,7 +54,7 @@ async def film(console: ConsoleDriver, title: str, seconds: float) -> list[svg.F
 
 
 async def film_failover() -> None:
-    """Save the README's animation: its first three keys and two more faults, at real speed."""
+    """Save the README's animation: a load, a failover and two more faults, at real speed."""
     async with open_console(FAILOVER_SIZE, tour.CONFIG) as console:
         assert list(console.view.primaries) == ["L2"], "the titles name the wrong leader"
         await console.press("w")
@@ -75,7 +75,7 @@ async def film_failover() -> None:
 
 
 async def photograph_panes() -> None:
-    """Save the README's second picture: what each node knows during a split."""
+    """Save the reference's picture of what each node knows during a split."""
     steps = (
         tour.Step("", (tour.Answer("s", "set x 1"),), ("CHOSEN",)),
         tour.Step("", ("x", tour.Answer("s", "set y 2")), ("L1 leads",), seconds=2.0),

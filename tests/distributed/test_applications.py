@@ -38,6 +38,7 @@ def run(cluster, steps):
     return done.returncode, done.stderr
 
 
+@pytest.mark.slow
 def test_a_fork_gets_its_own_connection_and_none_of_the_parents_commands(cluster):
     assert run(cluster, "fork") == (0, FORK_WARNING)
 
@@ -66,6 +67,7 @@ def test_patching_that_would_freeze_the_process_is_refused(cluster):
     assert "use gevent's patch_all()" in run(cluster, "patch_without_select connect")[1]
 
 
+@pytest.mark.slow
 def test_a_dropped_connection_ends_after_its_commands_and_subscriptions(cluster):
     before = set(threading.enumerate())
     connection = connect(cluster.directory, TIMEOUT)

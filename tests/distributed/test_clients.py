@@ -182,6 +182,7 @@ def test_a_file_takes_its_descriptor_from_a_client_and_not_from_a_peer(
         assert peer.recv(1) == b"x"
 
 
+@pytest.mark.slow
 def test_subscriptions_to_a_cluster_of_processes(tmp_path: Path) -> None:
     directory = tmp_path / "cluster"
     directory.mkdir()

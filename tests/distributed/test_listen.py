@@ -86,6 +86,7 @@ def test_commands_work_although_nothing_answers_at_the_public_address(tmp_path):
         machine.stop()
 
 
+@pytest.mark.slow
 def test_an_old_or_copied_hint_neither_widens_up_nor_misleads_a_caller(tmp_path):
     spec = plan_cluster(tmp_path / "c", **SMALL)
     write_cluster(spec)

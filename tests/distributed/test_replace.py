@@ -129,6 +129,7 @@ def test_each_loss_gets_a_waiting_disk_and_nothing_is_deleted(spec: ClusterSpec,
     assert NodeStore(spec, "A1").next_incarnation() > 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loss", one_in(3, LOSSES))
 def test_no_crash_reuses_a_number_or_leaves_an_ordinary_empty_disk(
     spec: ClusterSpec, tmp_path: Path, loss: str

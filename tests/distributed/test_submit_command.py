@@ -112,6 +112,7 @@ def test_a_comment_in_the_arguments_is_reported_unless_it_is_quoted(directory: P
     assert not run("submit", directory, "set", "c", "1 # meant").stderr
 
 
+@pytest.mark.slow
 def test_comments_for_another_state_machine_are_reported_once(directory: Path, capsys) -> None:
     with closing(_Session(directory, TIMEOUT, as_json=False, has_store=False)) as session:
         session.submit_lines(iter(["lock a#1", "lock b # mine", "# the end"]))

@@ -57,6 +57,7 @@ def refusal(new: Path, old: Path, *options: str) -> str:
     return error
 
 
+@pytest.mark.slow
 def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

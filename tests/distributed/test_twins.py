@@ -121,6 +121,7 @@ def test_a_listener_with_another_key_gets_a_warning(tmp_path, monkeypatch, caplo
     assert "does not answer to this cluster's key" in caplog.text
 
 
+@pytest.mark.slow
 def test_only_a_first_start_waits_for_any_name_server(running, monkeypatch, caplog):
     may_answer = threading.Event()
     resolve = Address.resolve

@@ -128,7 +128,7 @@ def test_with_two_numbers_and_in_random_runs(tmp_path: Path, event: str) -> None
         assert [stage for stage in stages if not _is_reached(program, stage)] == []
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("event", IN_RANDOM_RUNS)
 def test_in_random_runs(tmp_path: Path, event: str) -> None:
     with loaded(tmp_path, IN_RANDOM_RUNS[event]) as program:

@@ -141,6 +141,7 @@ def test_the_guesses_at_a_line_do_not_grow() -> None:
     assert causes <= 52
 
 
+@pytest.mark.slow
 def test_a_promise_that_came_on_time_is_not_marked(tmp_path: Path) -> None:
     edits = {
         "number != self.number or": "not self.number or",

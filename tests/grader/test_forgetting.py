@@ -77,6 +77,7 @@ def test_both_the_restart_and_the_save_are_named(tmp_path, edits, script):
     assert line_with(program.path, save) in focus.related
 
 
+@pytest.mark.slow
 def test_the_report_shows_the_disk_and_the_node_after_the_restart(tmp_path):
     with loaded(tmp_path, {RESTORE: EMPTY}) as program:
         counterexample = play(program, VOTE)

@@ -58,6 +58,7 @@ def test_numbers_read_as_the_code_wrote_them_also_after_a_crash(
         assert str(lab.role("A1").highest) == "1.L1"
 
 
+@pytest.mark.slow
 def test_break_it_finds_two_values_in_the_users_code(tmp_path: Path) -> None:
     with loaded(tmp_path, REPEATED_PROMISE) as program:
         *_, result = break_it(Lab.single(rules_of(program)))
@@ -110,6 +111,7 @@ def test_the_same_moves_play_under_the_built_in_rules_and_back(tmp_path: Path) -
                 start()
 
 
+@pytest.mark.slow
 def test_two_labs_run_two_programs_and_others_know_neither(tmp_path: Path) -> None:
     (tmp_path / "other").mkdir()
     lonely = {"len(node.acceptors) // 2 + 1": "9"}

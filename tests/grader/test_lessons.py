@@ -169,8 +169,8 @@ def test_the_lesson_is_about_the_mistake_and_not_its_symptom(tmp_path: Path, nam
     assert cited_lesson(tmp_path, source) == lesson
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("forked_children")
-@pytest.mark.quick_one_in(len(STALLS))
 @pytest.mark.parametrize("name", STALLS)
 def test_a_stuck_file_is_sent_to_the_lesson_that_does_what_it_refuses(
     tmp_path: Path, name: str

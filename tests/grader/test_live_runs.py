@@ -170,6 +170,7 @@ def test_a_leader_that_skips_phase_1_is_not_timed_out_of_its_first_term(tmp_path
         assert first_counterexample(program, runs=300).fault.is_unsafe
 
 
+@pytest.mark.slow
 def test_the_runs_use_only_the_faults_of_their_model(load):
     program = load(UNSAFE["a vote is not saved"])
     assert CRASH in [move.message for move in first_counterexample(program).moves]

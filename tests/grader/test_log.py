@@ -289,6 +289,7 @@ def test_a_log_gets_the_same_levels(tmp_path, monkeypatch, source, verdict, leve
     assert mark.exercise == ("" if level is Level.LOADS else "log")
 
 
+@pytest.mark.slow
 def test_a_log_that_does_not_load_is_still_a_log(tmp_path):
     (path := tmp_path / "mine.py").write_text(log_variant({"(self):": "(self)"}))
     assert [(mark.verdict, mark.exercise) for mark in marks(path)] == [("invalid", "log")]

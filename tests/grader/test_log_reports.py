@@ -125,6 +125,7 @@ def test_steps_that_repeat_are_folded_in_the_text_only(cluster_with):
     assert [step["step"] for step in data["story"]["steps"]] == list(range(1, 31))
 
 
+@pytest.mark.slow
 def test_slots_go_that_two_leaders_have_filled_with_different_commands(cluster_with):
     cluster = cluster_with(UNSAFE["a vote is not saved"])
     cluster.give("L1", TIMEOUT, "A1", "A2")

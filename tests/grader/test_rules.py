@@ -203,7 +203,7 @@ def test_a_counterexample_keeps_no_timeout_that_only_raises_a_number(tmp_path: P
     ]
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "text"),
     [("count != 2", "with 2 acceptors, "), ("count < 4", "with 4 and 5 acceptors, "), ("0", "")],

@@ -64,6 +64,7 @@ def test_after_a_large_first_search_no_work_goes_into_one_with_two_numbers(
     assert result.searched == [(STAGES[0], 65, True), (larger, 0, False)]
 
 
+@pytest.mark.slow
 def test_too_few_random_runs_are_no_pass(tmp_path: Path) -> None:
     with loaded(tmp_path, {}) as program:
         result = grade(program, stages=[Stage(2, NodeBounds("L2", 4), runs=1_000, budget=10_000)])

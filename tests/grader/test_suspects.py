@@ -511,6 +511,7 @@ def test_the_cause_names_what_is_behind_a_failure(tmp_path: Path, edits, script,
     assert _focus(tmp_path / "mine.py", "integers", edits, script).detail.endswith(ending)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("holder", "field"),
     [("Box()", "self.box.busy"), ("{'busy': False}", 'self.box["busy"]')],

@@ -132,6 +132,7 @@ def test_a_whole_paxos_that_favours_a_node_keeps_its_levels_of_safety(tmp_path, 
     assert (mark.verdict, mark.level) == ("stuck", 5)
 
 
+@pytest.mark.slow
 def test_a_fixed_slot_for_each_command_does_not_even_decide(tmp_path):
     source, _ = SHORTCUTS["log: a slot for each name"]
     *_, mark = marks(write(tmp_path, source))

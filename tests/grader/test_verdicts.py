@@ -222,7 +222,7 @@ def test_a_stuck_file_fails_although_every_search_of_states_is_cut(
     assert (result.verdict, len(result.cut)) == ("stuck", 2)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("order", "is_stuck"), [("round, self.node.rank", 0), ("node.rank, 1", 1)])
 def test_a_proposer_that_is_still_outbidding_many_numbers_is_not_stuck(
     tmp_path: Path, order: str, is_stuck: bool

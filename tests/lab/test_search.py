@@ -56,7 +56,7 @@ def test_each_safety_rule_is_broken_by_moves_that_the_right_rules_survive(rule, 
     assert (lab.violations, lab.linearizability()) == ([], None)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("start", [Lab, Lab.single])
 def test_the_first_violation_is_followed_by_two_values_which_can_be_saved(start, tmp_path):
     lab = start()

@@ -165,6 +165,7 @@ def test_many_commands_at_once_are_few_rows() -> None:
     assert commands > 2 * len(ladder.rows)
 
 
+@pytest.mark.slow
 @seeds(6, 300)
 def test_a_copy_goes_on_as_the_ladder_itself_does(seeds: range) -> None:
     for seed in seeds:
@@ -215,6 +216,7 @@ def test_heartbeats_have_rows_where_somebody_asks_for_them(pulse: bool) -> None:
     assert any(row.what == "heartbeat" for row in ladder.rows) is pulse
 
 
+@pytest.mark.slow
 def test_no_row_tells_of_a_vote_before_the_row_of_its_proposal() -> None:
     runs = [*(played(scenario).entries for scenario in BUNDLED_SCENARIOS), *map(storm, range(6))]
     for entries in runs:

@@ -75,6 +75,7 @@ def test_explain(tmp_path: Path) -> None:
     assert {*answer, *answer["because"][0]} == documented("explain")
 
 
+@pytest.mark.slow
 def test_the_chart() -> None:
     chart = printed("replay", TRACES / "no_quorum.jsonl", "--chart")
     rows = table("console.md", "replay FILE --chart")

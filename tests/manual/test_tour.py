@@ -37,6 +37,7 @@ def spelled(step: tour.Step) -> Iterator[str]:
                 yield key
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 @each_part("tour.md", special={"paxos-tui": opens("2 leaders", "5 acceptors")})
 def test_the_command_opens_the_cluster_of_the_tour(part: Part, tmp_path: Path) -> None:

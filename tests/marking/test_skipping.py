@@ -47,7 +47,7 @@ def _skipped_cells(path, cells):
     return sorted(failing + script.skipped_cells)
 
 
-@pytest.mark.quick_one_in(10)
+@pytest.mark.slow
 @pytest.mark.parametrize(("cells", "skipped"), LOADS.values(), ids=LOADS)
 def test_failing_code_that_is_not_needed_is_skipped(tmp_path, cells, skipped):
     assert _skipped_cells(tmp_path / "mine.ipynb", cells) == skipped

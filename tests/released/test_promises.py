@@ -192,6 +192,7 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 
 
 # These have the format of 4062804.
+@pytest.mark.slow
 @each_release_with(
     "nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528"), soak=("b7d54aa",)
 )
@@ -276,6 +277,7 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 
 
 # These are the file of 4062804.
+@pytest.mark.slow
 @each_release_with(
     "unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528")
 )

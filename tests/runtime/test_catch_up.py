@@ -51,6 +51,7 @@ def with_history(missed: int) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("missed", [10_000, pytest.param(100_000, marks=pytest.mark.soak)])
 def test_lagging_leader_catches_up_in_bounded_batches_and_reports_progress(
     missed: int, virtual_time: VirtualTime

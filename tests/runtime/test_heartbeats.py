@@ -20,6 +20,7 @@ BEATS = 5
 BURST = 3_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("threads", "size"), [("one", 16), ("each", 8_000)])
 def test_follower_receives_heartbeats_during_a_burst_of_commands(
     threads: str, size: int, virtual_time: VirtualTime

@@ -184,6 +184,7 @@ os.wait()
 """
 
 
+@pytest.mark.slow
 def test_a_forked_process_cannot_use_the_cluster_and_does_no_harm_to_it(
     tmp_path: Path,
 ) -> None:

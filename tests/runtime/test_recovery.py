@@ -436,6 +436,7 @@ def kill_repeatedly(path: Path, times: int, seed: int) -> None:
         assert cluster.violation is None
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_sigkill_at_any_moment_loses_no_answer_and_applies_nothing_twice(tmp_path: Path) -> None:
     kill_repeatedly(tmp_path / "data", 5, seed=20)

@@ -74,6 +74,7 @@ def test_commands_block_at_the_retention_limit_until_the_failed_leader_recovers(
         assert cluster.violation is None
 
 
+@pytest.mark.slow
 def test_write_off_unblocks_compaction_and_ends_when_the_leader_recovers() -> None:
     with new_cluster(config()) as cluster:
         until(lambda: primaries(cluster))
@@ -149,6 +150,7 @@ def test_a_wiped_leader_that_hears_nobody_repeats_its_number_only_with_an_empty_
     assert found == ("L1 prepares 1.L1 a second time" if is_unsafe else None)
 
 
+@pytest.mark.slow
 def test_wiped_leader_can_be_written_off_by_call_or_by_config(tmp_path: Path) -> None:
     with new_cluster(config(data_dir=tmp_path / "data")) as cluster:
         until(lambda: primaries(cluster))

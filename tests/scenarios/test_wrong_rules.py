@@ -163,6 +163,7 @@ def trace_of(small: Shrunk) -> list[str]:
     return [json.dumps(to_json(entry)) for entry in entries]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", one_in(3, ["no-op-at-once", "half-is-enough", "local-read"]))
 def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name: str) -> None:
     rule = WRONG_RULES[name]

@@ -43,6 +43,7 @@ def bursts(seed: int, batch: int) -> SimulationPlan:
     return SimulationPlan(seed, ProtocolConfig(clients=2, batch=batch), HOSTILE, asks=asks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("batch", [1, 16])
 def test_each_command_of_a_burst_is_answered_once_whatever_is_lost_or_doubled(batch: int) -> None:
     fates = Fates()

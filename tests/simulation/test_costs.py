@@ -164,6 +164,7 @@ def test_a_thrifty_primary_asks_a_quorum_and_hears_no_more_than_that() -> None:
     assert cost.syncs <= 3.1
 
 
+@pytest.mark.slow
 def test_a_distinguished_learner_hears_the_votes_alone_and_says_one_word_to_the_other() -> None:
     # 1 request, 5 accepts and 1 to the other leader, 5 answers, 1 decision, 1 reply; thrifty, two
     # accepts and two answers less. A decision for each command of a window would raise the last.

@@ -88,6 +88,7 @@ def test_a_shortest_path_reads_step_by_step() -> None:
     assert lines[-1].startswith("L2 hears the votes of")
 
 
+@pytest.mark.slow
 def test_a_path_says_when_a_node_crashes() -> None:
     crash = searched("forget-promises")[1].path
     assert crash is not None
@@ -113,6 +114,7 @@ def test_states_that_differ_in_acceptors_names_are_merged_and_no_others() -> Non
     assert described(plain) == described(merged)
 
 
+@pytest.mark.slow
 def test_merging_loses_no_violation_and_no_shorter_path() -> None:
     bounds = Bounds(acceptors=2, rounds=1, rules=WRONG_RULES["half-is-enough"].rules)
     plain = Search(bounds, symmetric=False).run()
@@ -129,7 +131,7 @@ def test_what_leaders_learn_is_asked_with_the_quorums_that_they_go_by() -> None:
     assert "leaders apply the same history" in play_path(path).broken
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bounds", "counts_votes"),
     [
@@ -190,6 +192,7 @@ class LooksAtNames(PaxosAcceptorProtocol):
         return False
 
 
+@pytest.mark.slow
 def test_the_classes_of_the_rules_play_the_roles() -> None:
     search = Search(Bounds(rounds=1, rules=Rules(acceptor_protocol=LooksAtNames)))
     assert search.run().verdict == "safe"

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from tests.work_budget import seeds
 
 
+@pytest.mark.slow
 @seeds(10, many=100)
 def test_asking_a_quorum_first_costs_no_run_its_safety_or_its_end(seeds: range) -> None:
     for plan in map(generate_plan, seeds):

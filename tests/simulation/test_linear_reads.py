@@ -69,6 +69,7 @@ def plan(seed: int, rules: Rules = RIGHT) -> SimulationPlan:
     return SimulationPlan(seed, config, faults, acts, tuple(sorted(asks)), storm=STORM_SECONDS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", one_in(4, range(4)))
 def test_reads_are_linearizable_across_takeovers_and_a_late_leader(seed: int) -> None:
     entries: list[Entry] = []

@@ -125,6 +125,7 @@ def test_a_failed_takeover_is_shrunk() -> None:
     assert shrunk.plan.shape.leaders + shrunk.plan.shape.acceptors < 8
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rules", "seed", "verdict"),
     [
@@ -138,6 +139,7 @@ def test_a_core_fails_leaders_that_pass_when_everything_heals(rules, seed, verdi
     assert run_plan(generate_plan(seed, liveness=True)).good
 
 
+@pytest.mark.slow
 def test_a_core_fails_a_leader_that_claims_after_a_late_veto() -> None:
     plan = generate_plan(LATE_VETO_SEED, liveness=True)
     assert run_plan(plan).good

@@ -25,6 +25,7 @@ def test_only_plans_that_ask_for_them_have_new_disks_and_some_have_flexible_quor
     assert any(quorum.phase1 > quorum.phase2 for quorum in quorums)
 
 
+@pytest.mark.slow
 def test_an_aimed_run_drops_a_promise_and_its_recording_replays_and_checks(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -37,6 +38,7 @@ def test_an_aimed_run_drops_a_promise_and_its_recording_replays_and_checks(
     assert agreed_verdict(path.read_bytes().splitlines(keepends=True))[0] == "safe"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runs", [8, pytest.param(500, marks=pytest.mark.soak)])
 def test_runs_with_new_disks_are_safe_and_admit_them(runs: int) -> None:
     tally = play_seeds(range(runs), new_disks=True)

@@ -27,6 +27,7 @@ def entries(path: Path) -> list[Entry]:
     return list(read_trace(path))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", one_in(3, ["run.jsonl.gz", "run.jsonl", "run.jsonl.zst"]))
 def test_a_run_is_written_as_it_is_played_and_the_same_again(tmp_path: Path, name: str) -> None:
     again = tmp_path / f"again-{name}"

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from paxos_engine.checks.linearizability import ClientHistory
 from paxos_engine.roles.events import Entry, Restarted
 from paxos_engine.simulation.swarm import generate_plan
@@ -27,6 +29,7 @@ def test_a_turn_returns_the_deadline_of_its_node() -> None:
         assert world.compared
 
 
+@pytest.mark.slow
 def test_the_filtered_client_history_equals_the_full_one() -> None:
     entries: list[Entry] = []
     for seed in range(8):

@@ -30,7 +30,7 @@ def test_only_the_page_size_differs_from_the_plain_plan_of_a_seed() -> None:
         assert plain == generate_plan(plan.seed)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("small_pages", [False, True])
 def test_a_recording_names_only_a_small_page_size_and_replays(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, small_pages: bool

@@ -72,7 +72,7 @@ def test_followers_fetch_only_what_they_have_lost(config, is_frugal) -> None:
     assert (0 < world.fetched <= 2 * lost) is is_frugal
 
 
-@pytest.mark.quick_one_in(9)
+@pytest.mark.slow
 @pytest.mark.parametrize("round_trip", [0.1, 0.002])
 @pytest.mark.parametrize("situation", wide_links.SITUATIONS.values())
 def test_values_of_3_kb_are_little_slower_than_if_everything_is_repeated(

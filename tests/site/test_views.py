@@ -293,7 +293,7 @@ def test_the_level_is_that_of_a_class(tmp_path):
     assert "verdict STUCK" in text
 
 
-@pytest.mark.quick_one_in(12)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "complaint"),
     [

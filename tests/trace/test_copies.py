@@ -38,6 +38,7 @@ def test_a_copy_goes_on_as_the_original_would_have_and_leaves_it_alone(name: str
         assert contents(original) == contents(early)
 
 
+@pytest.mark.slow
 def test_the_recorded_traces_fill_every_table_of_a_view() -> None:
     """Then a table that `copy` forgot would be seen above."""
     filled: set[str] = set()

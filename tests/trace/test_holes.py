@@ -24,6 +24,7 @@ def missing_labels(entries):
     return [label_text(row) for row in ladder_of(entries).rows if row.what == "misses"]
 
 
+@pytest.mark.slow
 def test_a_leader_that_was_down_shows_all_that_it_fetches(tmp_path):
     path = tmp_path / "run.jsonl"
     with new_cluster(ClusterConfig(record=path)) as cluster:

@@ -249,7 +249,7 @@ def test_ctrl_c_while_the_program_is_still_loading_is_one_line() -> None:
     assert (done.returncode, done.stderr) == (130, "paxos-tui: stopped\n")
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP, signal.SIGINT])
 @pytest.mark.real_time
 def test_a_signal_ends_a_run_without_a_traceback(number: signal.Signals, tmp_path: Path) -> None:

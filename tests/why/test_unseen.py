@@ -68,6 +68,7 @@ def test_a_late_reader_finds_the_primary_and_names_what_it_missed(announced: boo
     assert kinds == ["value unseen", "holds", "untouched"]
 
 
+@pytest.mark.slow
 @seeds(4, many=60)
 def test_nothing_contradicts_the_complete_run(seeds: range) -> None:
     for seed in seeds:

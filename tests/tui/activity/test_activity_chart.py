@@ -183,6 +183,7 @@ def assert_chart_fits(rng: random.Random) -> None:
     assert all(text.isprintable() for text in texts)
 
 
+@pytest.mark.slow
 async def test_the_chart_moves_the_cursor_and_explains_an_outage() -> None:
     async with open_trace("adversarial", (80, 24)) as console:
         app = console.app

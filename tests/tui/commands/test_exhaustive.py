@@ -42,6 +42,7 @@ def test_a_wrong_rule_is_shown_step_by_step_and_recorded(tmp_path: Path) -> None
     assert judgement.header.command.startswith("paxos-tui explore --exhaustive")
 
 
+@pytest.mark.slow
 def test_the_picture_of_a_path_has_the_values_x_and_y_and_no_detour(tmp_path: Path) -> None:
     file = str(tmp_path / "path.jsonl")
     call("explore", "--exhaustive", "--rounds", "1", "--rule", "accept-below", "--record", file)

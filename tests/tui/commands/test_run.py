@@ -44,6 +44,7 @@ def test_commands_that_wait_are_said_to_wait_for_whom_and_what_to_do() -> None:
     assert json.loads(done.stdout)["waiting"] == "2 of 5 acceptors up, 3 needed"
 
 
+@pytest.mark.slow
 def test_a_leader_whose_disk_is_gone_is_written_off_by_name(tmp_path: Path) -> None:
     data = ("--data-dir", str(tmp_path / "data"))
     assert call("run", "--commands", "20", *data, *SMALL).returncode == 0

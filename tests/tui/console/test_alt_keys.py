@@ -27,6 +27,7 @@ async def test_alt_moves_by_words_and_deletes_them_in_every_field(opens):
         assert not console.cluster.faults.disk_delay
 
 
+@pytest.mark.slow
 async def test_no_key_after_escape_changes_the_cluster_or_quits():
     changes = [action for action in ACTIONS if action.group in CHANGING_GROUPS]
     keys = [action.key_label for action in changes if action.name not in PROMPT_ACTIONS]

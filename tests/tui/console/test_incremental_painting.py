@@ -35,6 +35,7 @@ def painted_afresh(console: ConsoleDriver, monkeypatch: pytest.MonkeyPatch) -> l
     return lines
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(80, 24), pytest.param((200, 50), marks=pytest.mark.soak)])
 async def test_the_terminal_shows_what_a_full_repaint_would(
     size: tuple[int, int], monkeypatch: pytest.MonkeyPatch

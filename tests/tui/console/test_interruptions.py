@@ -87,6 +87,7 @@ async def test_redraw_sends_every_line_again_even_under_a_dialog(
         assert console.app.screen.query_one(Input).value == "\\"
 
 
+@pytest.mark.slow
 async def test_a_paused_console_has_the_budget_for_repaints_but_playback_does_not(monkeypatch):
     async with open_console((80, 24)) as console:
         is_due = Mock(wraps=console.app._frame_rate.is_due)

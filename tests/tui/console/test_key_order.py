@@ -75,7 +75,7 @@ async def results(place, bursts, pause):
     return found
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.slow
 @seeds(1, 6)
 @pytest.mark.parametrize("place", PLACES)
 async def test_a_burst_has_the_result_of_slow_typing(place, seeds, monkeypatch):

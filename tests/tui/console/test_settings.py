@@ -188,6 +188,7 @@ def test_a_theme_file_is_found_again_from_another_directory(tmp_path, monkeypatc
     assert start()[0][0] == "other"
 
 
+@pytest.mark.slow
 async def test_a_theme_that_is_chosen_on_the_screen_is_kept():
     path = settings_path()
     async with open_trace("fresh", (80, 24), settings=Settings(path)) as console:
@@ -203,6 +204,7 @@ async def test_a_theme_that_is_chosen_on_the_screen_is_kept():
         assert "paxos-contrast is not kept" in console.last_message()
 
 
+@pytest.mark.slow
 async def test_added_keys_act_beside_the_built_in_ones_but_not_as_text():
     added = 'deliver = "F8"\nnew-disk = "f9"\nclose = ["ctrl+g", "ctrl+a"]\n'
     settings = Settings(write(FRENCH + added))

@@ -39,7 +39,7 @@ MOMENTS = ("while it opens", "at rest", "under load")
 SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "moment"),
     one_in(4, product(SIGNALS, MOMENTS)),  # each signal and each moment once

@@ -92,6 +92,7 @@ async def test_a_frame_waits_for_a_key_but_only_until_the_next_frame() -> None:
             assert len(frames) == 1
 
 
+@pytest.mark.slow
 async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was_said() -> None:
     async with open_console() as console:
         for key, wrong, reason in (

@@ -29,6 +29,7 @@ def pause_with_the_screen(virtual_time, cluster):
     virtual_time._step = lambda worker: 0.001 if cluster.ui_priority.remaining else step(worker)
 
 
+@pytest.mark.slow
 async def test_no_command_waits_for_a_paint(monkeypatch, virtual_time):
     virtual_time.turn_seconds = 0.004
     use_virtual_time(monkeypatch, virtual_time)

@@ -71,6 +71,7 @@ async def test_a_lesson_is_solved_by_keys_and_shows_nothing_too_early(name: str)
     assert CourseProgress(COURSE).status(COURSE.find(name)) == "solved"
 
 
+@pytest.mark.slow
 async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
     async with open_lab(lesson("replace")) as console:
         await console.keys(". enter enter 9")
@@ -116,6 +117,7 @@ async def test_the_next_lesson_opens_from_an_explanation() -> None:
         assert "Answer with" in text(console)
 
 
+@pytest.mark.slow
 async def test_the_course_is_entered_left_and_resumed_without_a_progress_file(
     tmp_path: Path,
 ) -> None:

@@ -11,6 +11,7 @@ from tests.tui.lab_driving import open_lab
 from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, at_task
 
 
+@pytest.mark.slow
 async def test_o_lists_the_scenarios_of_a_conclusion_and_escape_returns_to_it() -> None:
     session = at_task("gap")
     async with open_lab(timeline_of("fresh")) as console:  # as after U in a cluster

@@ -39,6 +39,7 @@ def found(timeline, query) -> list:
     return timeline.log.shown_lines()
 
 
+@pytest.mark.slow
 def test_every_line_of_a_page_is_found_by_its_painted_words():
     timeline = at_end(six_faults())
     for width, height in ((60, 6), (80, 11), (200, 40)):
@@ -61,6 +62,7 @@ def test_a_row_is_found_by_its_words_at_any_width(trace):
             assert search.matches(row, query), query
 
 
+@pytest.mark.slow
 def test_an_incident_without_a_line_of_its_own_is_found_once_and_can_be_selected():
     timeline = at_end(six_faults())
     assert not any("no quorum" in fold_text(it) for it in page(timeline, 3) if isinstance(it, Fold))
@@ -74,6 +76,7 @@ def test_an_incident_without_a_line_of_its_own_is_found_once_and_can_be_selected
     assert fold_text(timeline.log.selected_line()) == fold_text(line)
 
 
+@pytest.mark.slow
 def test_a_sentence_stands_above_the_row_of_its_fault_and_goes_with_clear():
     timeline = at_end(six_faults())
     lines = found(timeline, "lossy")
@@ -82,6 +85,7 @@ def test_a_sentence_stands_above_the_row_of_its_fault_and_goes_with_clear():
     assert found(timeline, "lossy") == []
 
 
+@pytest.mark.slow
 def test_the_incidents_of_an_export_are_those_known_at_the_cursor():
     timeline = at_end(six_faults())
     whole = timeline.log.incident_lines()

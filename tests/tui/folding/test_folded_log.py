@@ -60,6 +60,7 @@ def summaries(lines):
     return [part.summary() for fold in folds for part in (fold, *fold.omitted)]
 
 
+@pytest.mark.slow
 def test_rows_and_folds_add_up_to_the_whole_run():
     timeline = at_end(hostile_takeover())
     lines = page(timeline, HIGH)
@@ -68,13 +69,14 @@ def test_rows_and_folds_add_up_to_the_whole_run():
     assert len(labels(lines)) + sum(fold.rows for fold in summaries(lines)) == len(rows)
 
 
+@pytest.mark.slow
 def test_messages_to_a_failed_node_do_not_count_as_lost():
     totals = summaries(page(calm_takeover_at_end(), 30))
     assert sum(total.lost for total in totals) == 0
     assert sum(total.retries for total in totals) > 0
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.slow
 @pytest.mark.parametrize("height", [7, 11, 22])
 @pytest.mark.parametrize("run", [calm_takeover, hostile_takeover])
 def test_the_failure_and_the_new_primary_stay_in_every_frame(run, height):
@@ -168,6 +170,7 @@ def test_a_swipe_in_an_opened_fold_stops_at_the_rows_that_are_not_read_yet():
     assert fold.seq < timeline.log.selected_seq < timeline.cursor.index.ladder.rows[0].seq
 
 
+@pytest.mark.slow
 def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     work = []
     line_of = RunOutline.line_of

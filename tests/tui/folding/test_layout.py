@@ -71,6 +71,7 @@ def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
     assert text([log.selected_line()]) == "L1 leads"
 
 
+@pytest.mark.slow
 def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     lines = page(at_end(six_faults()), 20)
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
@@ -99,6 +100,7 @@ def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
     assert "since then\nL2 was down for 1.0 s, with L1 down: no leader, commands" in shown
 
 
+@pytest.mark.slow
 def test_the_past_does_not_know_how_an_incident_ends():
     timeline = indexed(six_faults())
     timeline.go_to_time(7.9)
@@ -113,7 +115,7 @@ def test_an_incident_with_too_many_rows_for_the_room_keeps_its_sentence():
     assert "A1 A2 were down for 2.0 s: no quorum" in text(page(timeline, 10))
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [-1, 1])
 def test_stepping_and_the_filter_reach_every_fault(step):
     timeline = at_end(six_faults()) if step < 0 else indexed(six_faults())
@@ -165,7 +167,7 @@ def test_a_frame_makes_no_more_calls_after_many_incidents():
     assert max(costs[-5:]) <= 1.03 * max(costs[half : half + 5])
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("max_lines", [2, 2_000])
 def test_a_violation_is_never_folded(monkeypatch, max_lines):
     monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", max_lines)
@@ -177,6 +179,7 @@ def test_a_violation_is_never_folded(monkeypatch, max_lines):
             assert text(page(timeline, height)).count("violation") == 1
 
 
+@pytest.mark.slow
 def test_a_fold_ends_at_a_long_silence():
     timeline = at_end(loaded_run(4, actions={2: lambda cluster: cluster.runner.sleep(9)}))
     expected = r"#1 to #41 chosen in 1.9 s, then idle for 9 s\n#42 to #\d+ chosen in 1.\d s"

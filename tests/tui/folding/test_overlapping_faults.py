@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import re
 
+import pytest
+
 from paxos_engine import ClusterConfig, why_waiting
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.trace.view.coverage import NO_OP
@@ -27,6 +29,7 @@ def sentences(timeline) -> list[str]:
     return [text_of(incident_label(line, 68)) for line in lines]
 
 
+@pytest.mark.slow
 async def test_g_is_told_as_a_gap_and_its_no_op_has_not_waited() -> None:
     async with open_console(config=ClusterConfig(leaders=1, acceptors=3, seed=1)) as console:
         await console.press("w")

@@ -139,6 +139,7 @@ def jump(timeline, seq):
     timeline.finish_seek()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_figure_of_a_fold_is_what_the_events_say(seed):
@@ -178,6 +179,7 @@ def test_watching_returning_and_opening_the_recording_give_the_same_outline(seed
         assert told(lines[: recording.log.selected_row(lines) + 1][-11:]) == watched[seq]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_frame_fits_and_begins_at_the_start_of_the_run(seed):
     for timeline in growing(random_run(seed), 400):
@@ -202,6 +204,7 @@ def test_opening_all_folds_gives_every_row_once(seed):
     assert told(rows) == told(timeline.latest_ladder.rows)
 
 
+@pytest.mark.slow
 def test_a_second_reply_to_an_answered_command_has_no_wait():
     actions = {
         0: lambda cluster: cluster.faults.set_profile("jittery"),

@@ -200,7 +200,7 @@ def check_effects(truth: Truth, view: ClusterView) -> None:
             assert incident.start <= takeover.t
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "seed",
     [

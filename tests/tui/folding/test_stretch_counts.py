@@ -100,7 +100,7 @@ def check_run(entries: list[Entry], kept: int | None = None) -> ClusterView:
     return view
 
 
-@pytest.mark.quick_one_in(24)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(24))
 def test_every_count_and_share_equals_what_the_events_say(seed: int) -> None:
     check_run(random_run(seed))

@@ -58,6 +58,7 @@ def test_an_earlier_copy_of_a_ladder_tells_the_same_violation():
     assert broken(earlier.rows) == broken(ladder.rows) == [("A2", "votes are gone")]
 
 
+@pytest.mark.slow
 async def test_the_cursor_stops_at_the_step_and_enter_names_the_invariant():
     async with open_run(NarratedScenario(played("S07", True))) as console:
         await console.press("end")

@@ -128,6 +128,7 @@ def test_a_long_delivery_leaves_out_its_receivers_instead_of_cutting_them():
     assert told == "* last move: deliver accept #1 1.L2 from L2. A1, A2, A3 accept Y."
 
 
+@pytest.mark.slow
 async def test_a_delivery_marks_the_old_row_that_it_changes():
     async with open_lab(Lab.single()) as console:
         await console.press("T", ">", ">", ".")

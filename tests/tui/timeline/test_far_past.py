@@ -48,6 +48,7 @@ def test_the_events_that_a_seek_applies_do_not_grow_with_the_age_of_its_target(m
     assert max(map(cost, faults)) < SPACING
 
 
+@pytest.mark.slow
 def test_beyond_the_limit_the_timeline_says_how_far_back_it_reaches(monkeypatch) -> None:
     monkeypatch.setattr(Quota, "archive_bytes", 40_000)
     timeline, entries = run_with_faults(5)

@@ -23,6 +23,7 @@ def picture(timeline: LabTimeline) -> object:
     return rows, cells, timeline.verdict
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", one_in(3, ["own-value", "", "count-messages"]))
 def test_after_any_moves_it_shows_what_a_fresh_timeline_shows(
     rule: str, monkeypatch: pytest.MonkeyPatch

@@ -125,6 +125,7 @@ async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends()
         assert console.position == 0
 
 
+@pytest.mark.slow
 async def test_seek_goes_to_an_existing_event_instance_or_time() -> None:
     async with open_run("gap") as console:
         for asked, position in (("event 48", 48), ("#1", 121), ("1", 121), ("0.5 s", 94)):
@@ -195,6 +196,7 @@ async def test_a_damaged_file_opens_and_says_so_on_screen(tmp_path: Path) -> Non
         assert "NOT CHECKED: damaged at line" in console.top()
 
 
+@pytest.mark.slow
 async def test_a_recording_with_a_line_taken_out_is_not_checked_from_there_on(
     tmp_path: Path,
 ) -> None:

@@ -43,6 +43,7 @@ def sentences(evidence, instance: int) -> list[str]:
     return [line.text for line in explain_instance(evidence, instance).lines]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recorded", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_every_old_instance_is_explained_as_if_none_had_been_evicted(is_recorded) -> None:
     timeline, entries = run_with_faults(3)
@@ -79,6 +80,7 @@ def test_an_old_instance_shows_what_nodes_have_gained_or_lost_since(virtual_time
         assert timeline.view.cell(node, 5).state == whole.cell(node, 5).state
 
 
+@pytest.mark.slow
 def test_votes_that_came_after_the_eviction_are_unseen_and_not_absent() -> None:
     _, entries = run_with_faults(2)
     late = [it for it in entries if instance_of(it) == 3 and not isinstance(it.event, Proposed)]
@@ -136,6 +138,7 @@ def entries(virtual_time):
     return run_with_faults(2)[1]
 
 
+@pytest.mark.slow
 async def test_selecting_an_old_instance_shows_its_value(entries) -> None:
     async with open_run(entries, (100, 30)) as console:
         await console.press("end", "tab")

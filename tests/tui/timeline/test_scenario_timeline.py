@@ -28,6 +28,7 @@ async def read_about(console: ConsoleDriver) -> str:
     return str(console.app.screen.query_one(AboutText).content)
 
 
+@pytest.mark.slow
 async def test_a_scenario_is_narrated_line_by_line_and_ends_with_its_outcome() -> None:
     run = story()
     async with open_run(run) as console:
@@ -88,6 +89,7 @@ def test_no_line_waits_for_what_the_next_one_tells(name: str) -> None:
         assert line.seq <= shown < max(following.seq, line.seq + 1)
 
 
+@pytest.mark.slow
 async def test_capital_r_replays_the_scenario_under_its_wrong_rule() -> None:
     async with open_run(story()) as console:
         await console.press("R")

@@ -173,6 +173,7 @@ async def test_keys_that_act_on_a_cluster_say_in_a_recording_why_they_do_nothing
                 assert console.app.screen is console.app.main
 
 
+@pytest.mark.slow
 async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> None:
     async with open_console(size=(120, 50)) as console:
         await console.submit("first")

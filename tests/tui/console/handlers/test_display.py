@@ -51,6 +51,7 @@ def test_each_action_is_a_method_of_a_part_of_the_console() -> None:
         assert callable(getattr(parts[part], method)), action.name
 
 
+@pytest.mark.slow
 async def test_tab_goes_through_every_list_and_escape_returns_to_the_messages() -> None:
     async with open_trace("durable", size=(80, 24)) as console:
         main = console.app.main

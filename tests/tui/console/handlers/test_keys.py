@@ -125,6 +125,7 @@ async def test_the_last_copy_of_the_history_is_not_wiped() -> None:
         assert cluster.status("L2") == "up"
 
 
+@pytest.mark.slow
 async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
     async with open_console() as console:
         for node, did in (("A3", "voted"), ("L1", "prepared")):
@@ -307,6 +308,7 @@ async def test_g_fills_a_gap_now_and_the_cluster_runs_on_while_time_stands_still
     assert console.cluster.submit("late").done()
 
 
+@pytest.mark.slow
 async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> None:
     async with open_console((80, 24)) as console:
         app = console.app

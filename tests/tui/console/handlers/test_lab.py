@@ -82,6 +82,7 @@ async def test_textbook_two_proposers_duel() -> None:
         assert "Nothing is chosen" in console.status()
 
 
+@pytest.mark.slow
 async def test_undo_restores_the_screen_and_a_move_in_the_past_starts_a_branch() -> None:
     async with open_lab() as console:
         await console.keys("right")
@@ -115,6 +116,7 @@ async def test_the_mouse_selects_and_delivers() -> None:
         await console.until(lambda: console.acceptors()[2] == "value X - X")
 
 
+@pytest.mark.slow
 async def test_every_fault_key_is_a_move_without_a_question() -> None:
     expected = [
         *[("1", "fail A1"), ("1", "recover A1"), ("]", "fail L2"), ("r", "recover L2")],
@@ -161,6 +163,7 @@ async def test_a_duplicate_is_listed_before_it_arrives_also_in_ascii() -> None:
         assert all(line.text.isascii() for line in console.app.main._compositor.render_strips())
 
 
+@pytest.mark.slow
 async def test_break_it_plays_what_it_finds(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(moves, "MOVE_SECONDS", 0)
     async with open_lab() as console:

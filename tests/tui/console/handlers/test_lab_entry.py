@@ -57,7 +57,7 @@ async def test_from_a_live_cluster_one_branch_finds_x_and_the_other_fills_the_ga
         assert "branch B" in console.top()
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recorded", [False, True])
 async def test_the_lab_and_what_if_begin_at_the_cursor(is_recorded: bool, tmp_path: Path) -> None:
     path = tmp_path / "run.jsonl"
@@ -112,6 +112,7 @@ async def test_a_saved_textbook_branch_plays_without_clients_and_elections(tmp_p
         assert "L1 leads" not in console.screen()
 
 
+@pytest.mark.slow
 async def test_escape_closes_a_filter_that_was_opened_over_an_explanation() -> None:
     async with open_lab() as console:
         await console.keys("enter slash escape")

@@ -58,6 +58,7 @@ async def test_breaking_the_nodes_of_a_durable_cluster_under_load_loses_nothing(
         assert again.submit("after").result(TIMEOUT).instance > submitted
 
 
+@pytest.mark.slow
 async def test_capital_f_writes_off_a_leader_for_which_the_logs_wait_and_f_brings_it_back() -> None:
     config = ClusterConfig(**FAST_FAILOVER, snapshot_every=20, retain=100)
     async with open_console(config=config) as console:

@@ -72,6 +72,7 @@ async def test_typing_filters_the_scenarios_and_a_finished_one_offers_the_next()
         await console.wait_for_text("S08  A gap")
 
 
+@pytest.mark.slow
 async def test_exports_are_narrated_and_rows_and_explanations_are_copied(tmp_path: Path) -> None:
     async with open_run(NarratedScenario(played("S04"))) as console:
         await console.press("end", "y")

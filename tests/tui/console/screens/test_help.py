@@ -25,7 +25,7 @@ def rows(timeline: Timeline, page: str, glyphs: Glyphs = GLYPHS) -> list[tuple[s
     return [(sign.text, text) for section in sections for sign, text in section.rows if sign.text]
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("is_live", [True, False])
 async def test_the_first_page_fits_80x24_and_leads_to_the_others(is_live, monkeypatch) -> None:
     monkeypatch.setattr(RecordedTimeline, "is_live", is_live)

@@ -57,6 +57,7 @@ async def click_to(console: ConsoleDriver, words: str) -> None:
         await console.press("pagedown")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "wrong", "size"),
     [
@@ -82,6 +83,7 @@ async def test_each_click_shows_a_whole_line_and_what_it_speaks_of(name, wrong, 
         assert f"The answer: {timeline.story.scenario.answer}" in narration(console)
 
 
+@pytest.mark.slow
 async def test_the_highest_number_is_on_the_screen():
     async with open_story("S05") as console:
         await click_to(console, "L3 asks A1, A2 and A3")

@@ -9,6 +9,7 @@ import pytest
 from tests.tui.driving import lines_of, open_console
 
 
+@pytest.mark.slow
 async def test_the_table_and_the_chart_grow_but_not_while_the_user_reads():
     async with open_console((80, 100)) as console:
         main = console.app.main

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_tui.console.screens.help import ViolationScreen
 from tests.runtime.fake_violations import FAR, choose_twice
 from tests.tui.driving import open_console
 
 
+@pytest.mark.slow
 async def test_two_quorums_that_conflict_stop_the_screen_with_the_votes() -> None:
     async with open_console() as console:
         await console.press("exclamation_mark")

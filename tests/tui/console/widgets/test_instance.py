@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+import pytest
 from msgspec.structs import replace
 
 from paxos_engine import (
@@ -107,6 +108,7 @@ def test_a_vote_for_another_value_is_shown_with_that_value() -> None:
     }
 
 
+@pytest.mark.slow
 async def test_two_values_chosen_for_one_instance_have_a_row_each_and_are_both_read() -> None:
     async with open_trace(NarratedScenario(played("S04", wrong=True))) as console:
         second, first = console.rows("instances", 120)[:2]

@@ -34,6 +34,7 @@ async def turn_wheel(console: ConsoleDriver, pane: str, turn: type[events.MouseE
     await asyncio.sleep(0.3)
 
 
+@pytest.mark.slow
 async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
     monkeypatch.setattr(index, "INSTANCES_KEPT", 3)
     async with open_trace(outage_run()) as console:
@@ -69,6 +70,7 @@ async def test_a_merged_stretch_opens_and_closes_one_level_at_a_time() -> None:
         assert (table.stretch_at_cursor, table.instance_at_cursor) == (None, 17)
 
 
+@pytest.mark.slow
 async def test_an_explanation_that_cites_no_event_opens_at_its_title() -> None:
     async with open_trace(loaded_run(2, 10, thrifty=True), (80, 24)) as console:
         await console.press("tab", "up", "up", "up", "enter")
@@ -91,6 +93,7 @@ async def test_the_legend_stands_still_while_values_are_under_way() -> None:
         assert len(headings) == 1
 
 
+@pytest.mark.slow
 async def test_the_mouse_opens_a_stretch_and_any_instance_can_be_reached() -> None:
     async with open_trace(outage_run()) as console:
         table = console.pane("instances")
@@ -112,7 +115,7 @@ async def test_the_mouse_opens_a_stretch_and_any_instance_can_be_reached() -> No
         assert table.follow, "a selection ends when time moves"
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.slow
 @pytest.mark.parametrize("pane", ["instances", "node", "log"])
 async def test_a_list_that_has_stopped_says_so_and_follows_once_it_is_left(
     pane: str, monkeypatch

@@ -85,6 +85,7 @@ async def test_a_typed_value_stays_amid_the_load_of_another_program():
         assert re.search(r"(?s)request incr mine.*\[CHOSEN].*reply #\d+ 1.*chosen in", log(console))
 
 
+@pytest.mark.slow
 async def test_a_burst_is_folded_but_a_filter_and_an_export_have_all_rows(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     async with open_console(SMALL, DEFAULTS) as console:
@@ -143,6 +144,7 @@ async def test_a_fault_that_is_older_than_the_rows_in_memory_is_found_explained_
         await console.until(lambda: "request open session" in console.cursor_row())
 
 
+@pytest.mark.slow
 async def test_a_row_that_the_filter_found_in_a_fold_stays_selected():
     async with open_run(loaded_run(3), SMALL) as console:
         await console.press("end")
@@ -151,6 +153,7 @@ async def test_a_row_that_the_filter_found_in_a_fold_stays_selected():
         assert "work-17" in console.cursor_row()
 
 
+@pytest.mark.slow
 async def test_under_a_filter_the_marker_moves_with_the_time():
     async with open_run(loaded_run(3, actions={1: fail_primary}), SMALL) as console:
         await console.press("end")
@@ -179,6 +182,7 @@ async def test_the_selection_moves_at_once_and_only_its_last_line_is_replayed(mo
         assert "REPLAYING" not in console.top()
 
 
+@pytest.mark.slow
 async def test_the_queued_steps_of_a_swipe_are_one_move():
     async with open_run(loaded_run(3), SMALL) as console:
         await console.press("end")
@@ -198,6 +202,7 @@ async def test_the_load_after_clearing_the_log_is_one_fold():
         assert re.search(r"≈ +#[34]\d to #\d+ chosen", console.ladder()[0])
 
 
+@pytest.mark.slow
 async def test_the_explanation_of_a_stretch_takes_the_place_of_the_log():
     async with open_run(loaded_run(2), SMALL) as console:
         await console.press("end", "tab", "pageup", "enter")
@@ -208,6 +213,7 @@ async def test_the_explanation_of_a_stretch_takes_the_place_of_the_log():
         assert "message log" in painted(console)
 
 
+@pytest.mark.slow
 async def test_enter_opens_one_level_at_a_time_and_escape_closes_it():
     async with open_run(six_faults(), (80, 22)) as console:
         await console.press("end", "pageup", "pageup")

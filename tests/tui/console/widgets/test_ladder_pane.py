@@ -33,6 +33,7 @@ def rows(console: ConsoleDriver) -> tuple[list[str], list[str]]:
     return shown[:rule], shown[rule + 1 :]
 
 
+@pytest.mark.slow
 async def test_the_cursor_moves_back_row_by_row_and_later_rows_are_dim() -> None:
     async with open_trace(takeover()) as console:
         whole, later = rows(console)
@@ -52,6 +53,7 @@ async def test_the_cursor_moves_back_row_by_row_and_later_rows_are_dim() -> None
         assert rows(console) == (whole, [])
 
 
+@pytest.mark.slow
 async def test_a_row_opens_into_its_messages_each_with_its_fate_by_then_and_closes() -> None:
     async with open_trace(takeover()) as console:
         await console.go_up_to("accepted #3 [CHOSEN]")
@@ -99,6 +101,7 @@ async def test_a_full_row_does_not_claim_to_know_how_many_messages_it_has(monkey
         assert "at least" in rows(console)[0][-1]
 
 
+@pytest.mark.slow
 async def test_only_rows_about_a_node_a_kind_an_instance_or_with_words_are_shown() -> None:
     async with open_trace("gap") as console:
         everything = rows(console)
@@ -144,6 +147,7 @@ async def test_the_filter_finds_a_value_in_rows_that_only_count_their_values() -
         assert "accept #42 to #61" in accept
 
 
+@pytest.mark.slow
 async def test_a_click_goes_to_a_row_a_second_one_explains_it_and_the_wheel_goes_through_time() -> (
     None
 ):

@@ -21,6 +21,7 @@ def history(instances: int) -> list[Entry]:
     return [recorded("fresh")[0], skipped, last]
 
 
+@pytest.mark.slow
 async def test_of_a_million_instances_only_the_rows_that_are_seen_are_made() -> None:
     async with open_trace(history(MILLION), size=(160, 48)) as console:
         instances = console.pane("instances")

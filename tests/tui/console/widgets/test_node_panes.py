@@ -33,6 +33,7 @@ async def click(console, name, line=0):
     await console.next_frame()
 
 
+@pytest.mark.slow
 async def test_the_first_screen_names_the_key_and_a_split_shows_why_only_one_side_chooses():
     async with open_console((80, 24)) as console:
         assert "Press @ to see what each node knows" in painted(console)
@@ -92,6 +93,7 @@ async def test_a_power_cut_takes_from_a_pane_what_was_marked():
         assert "set y 2" not in pane(console, "A1")
 
 
+@pytest.mark.slow
 async def test_enter_explains_each_kind_of_line_and_z_opens_the_full_list():
     async with open_trace("two_primaries", (100, 30)) as console:
         await console.press("at", "n", "n")
