@@ -29,12 +29,13 @@ from paxos_engine.checks.numbers import ONE_OWNER, ONE_USE
 from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
 from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED, ProposalValueCheck
 from paxos_engine.checks.proposed_values import ONE_PROPOSAL, UniqueProposalCheck
-from paxos_engine.checks.reports import TRUE_REPORT
+from paxos_engine.checks.reports import TRUE_REPORT, PromiseReportCheck
 from paxos_engine.checks.restarts import NOT_INVENTED, SURVIVES, RestartCheck
 from paxos_engine.checks.results import RIGHT_RESULT
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, Decision, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber
+from paxos_engine.trace.reports import highest_reports
 
 C = TypeVar("C", bound=InvariantCheck)
 
@@ -57,7 +58,10 @@ OUR_RULES: Final = {
 EXCEPTIONS: Final = {
     ONE_PROPOSAL: "a leader proposes the same value again",
     NOT_BELOW: "the higher number was only accepted, and never promised",
-    TRUE_REPORT: "the promise calls decided instances compacted, without a `compacted` line",
+    TRUE_REPORT: (
+        "the promise reports the chosen value of a decided instance in place of a vote, or calls"
+        " that instance compacted without a `compacted` line"
+    ),
     QUORUM_PROMISED: (
         "the lowest number of an instance, in round 0 or 1, skips phase 1, or the leader has"
         " learned the value"
@@ -98,6 +102,7 @@ class DesignChoices:
         self._acceptors = _find(AcceptorTracker, checks)
         self._proposals = _find(UniqueProposalCheck, checks)
         _find(RestartCheck, checks).is_excused = self.excuse
+        _find(PromiseReportCheck, checks).is_excused = self.excuse
         for check in checks:
             if isinstance(check, ProposalValueCheck):  # absent from a log without messages
                 check.tries_all_quorums = True
@@ -247,6 +252,17 @@ class DesignChoices:
             if number > (restart.promised or ZERO)
         )
 
+    def _reports_decision(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
+        promise = entry.event.body if isinstance(entry.event, ev.Sent) else entry.event
+        assert isinstance(promise, Promise | ev.Promised)
+        report = highest_reports(promise.reported)[int(fields["instance"])]
+        is_chosen = self._agreement.is_chosen(report.instance, report.value)
+        if is_chosen is None:
+            return not self.is_ordered
+        if is_chosen and "highest" in fields:  # a lower number must still beat all other values
+            return report.number >= (self._agreement.chosen_number(report.instance) or ZERO)
+        return is_chosen
+
     def _compacts_decided(self, entry: ev.Entry, fields: dict[str, str]) -> bool:
         return self._may_be_decided(int(fields["claimed"]))
 
@@ -275,6 +291,9 @@ class DesignChoices:
         "promise lost": _keeps_undecided_promises,
         "promise lowered": _keeps_undecided_promises,
         "restarts below vote": _keeps_undecided_promises,
+        "vote invented": _reports_decision,
+        "vote altered": _reports_decision,
+        "older vote reported": _reports_decision,
         "compaction invented": _compacts_decided,
         "decision unchosen": _names_no_proposal,
         "answer unchosen": _answers_a_read,

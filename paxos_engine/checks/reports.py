@@ -7,7 +7,7 @@ optional, because they reveal nothing about values chosen under lower numbers.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from msgspec import Struct
@@ -35,7 +35,8 @@ class _ReportPage(Struct, frozen=True, gc=False):
 class PromiseReportCheck(InvariantCheck):
     """Checks the votes reported in `Promised` events and in each `Promise` message.
 
-    A trace without messages still has the events.
+    A trace without messages still has the events. Of the violations in one promise, the first that
+    `is_excused` does not accept is reported.
 
     Args:
         acceptors: the acceptors' state, which must observe each entry before this check.
@@ -52,6 +53,7 @@ class PromiseReportCheck(InvariantCheck):
     )
 
     def __init__(self, acceptors: AcceptorTracker) -> None:
+        self.is_excused: Callable[[Violation, Entry], bool] = lambda violation, entry: False
         self._acceptors = acceptors
         self._dropped: dict[str, tuple[int, int]] = {}  # node -> (last compacted instance, seq)
 
@@ -82,18 +84,21 @@ class PromiseReportCheck(InvariantCheck):
         return violated(entry, TRUE_REPORT, "compaction hidden", seq, up_to=up_to)
 
     def _check_page(self, entry: Entry, page: _ReportPage) -> Violation | None:
+        violations = self._violations(entry, page)
+        return next((found for found in violations if not self.is_excused(found, entry)), None)
+
+    def _violations(self, entry: Entry, page: _ReportPage) -> Iterator[Violation]:
         state = self._acceptors.state_of(entry.node) or TrackedAcceptor()
         reports = highest_reports(page.reported)
         for report in page.reported:
             if invented := _check_not_invented(entry, state, report):
-                return invented
+                yield invented
         for instance, _ in state.latest_votes(page.first, page.last):
             if hidden := _check_not_hidden(entry, state, page, instance, reports.get(instance)):
-                return hidden
+                yield hidden
         if page.compacted > state.compacted and not state.inherited:
             fields = {"claimed": page.compacted, "up_to": state.compacted}
-            return violated(entry, TRUE_REPORT, "compaction invented", **fields)
-        return None
+            yield violated(entry, TRUE_REPORT, "compaction invented", **fields)
 
 
 def _check_not_invented(

@@ -50,7 +50,7 @@ SAFETY: Final = Scope(
         "paxos_engine/grader/exhaustive",
         "paxos_engine/grader/alone/*",
         "paxos_engine/grader/stages",
-        "paxos_engine/grader/story",
+        "paxos_engine/grader/counterexample",
     ),
     tests=(
         "roles",
