@@ -43,6 +43,7 @@ MAY_IMPORT = {
         "tomlfile",
     },
     "lessons": {"roles", "trace", "checks", "scenarios", "lab"},
+    "variants": {"roles", "simulation", "scenarios", "lab", "lessons"},
     "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
 }  # fmt: skip
 """Engine package -> the other engine packages that it may import."""

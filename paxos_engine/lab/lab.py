@@ -546,6 +546,17 @@ class Lab:
         return SavedBranch(moves, self.entries, self.chosen(), self._play.main_violation())
 
 
+class VariantLab(Lab):
+    """A lab at a built-in start whose opening the variant has played itself.
+
+    Unlike in `Lab(variant)`, state that its classes add has seen the whole run. Don't save its
+    branches: a scenario file cannot name such a start.
+    """
+
+    def __init__(self, variant: RuleSet, start: Setup) -> None:
+        self._begin(built_in_origin(start, variant.classes), variant)
+
+
 def _load(file: str) -> RuleSet:
     try:
         return load_variant(file)

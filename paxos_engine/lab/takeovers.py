@@ -28,6 +28,7 @@ Moves: TypeAlias = Iterator[str]
 """Each move is made before the next one is generated."""
 
 MAX_TAKEOVERS: Final = 4
+CONTENDED_TAKEOVERS: Final = 6
 
 MAX_SINGLE_DELIVERIES: Final = 4
 """More messages than this on one link, as after a burst, are delivered in one move."""
@@ -51,14 +52,20 @@ def play_random_branch(
     like: Collection[str] = (),
     *,
     new_disk: bool = False,
+    contended: bool = False,
 ) -> None:
     """Make random moves in `lab`, until the branch ends or `stop` returns a true value.
 
     If `like` holds the moves of an earlier finding, the branch favours the same kinds of faults.
-    With `new_disk`, the branch is built around the replacement of an acceptor's disk.
+    With `new_disk`, the branch is built around the replacement of an acceptor's disk. With
+    `contended`, it makes promises report different values for one instance.
     """
     verbs = {move.split()[0] for move in like}
-    branch = _NewDiskBranch if new_disk else _RandomBranch
+    branch = _RandomBranch
+    if new_disk:
+        branch = _NewDiskBranch
+    elif contended:
+        branch = _ContendedBranch
     for move in branch(lab, rng, verbs).moves():
         try:
             lab.do(move)
@@ -170,13 +177,10 @@ class _RandomBranch:
         self, kinds: Collection[type], sender: str, to: str, leader: str, skip_oldest: bool = False
     ) -> Moves:
         """Deliver the messages on one link that carry the present number of `leader`."""
-        number = self._role(leader).number
         envelopes = [
             envelope
-            for envelope in self._lab.pending()
+            for envelope in self._held(kinds, leader)
             if (envelope.sender, envelope.to) == (sender, to)
-            and type(envelope.message) in kinds
-            and getattr(envelope.message, "number", None) == number
         ][skip_oldest:]
         if len(envelopes) > MAX_SINGLE_DELIVERIES:
             yield move_for("deliver", envelopes)
@@ -186,6 +190,16 @@ class _RandomBranch:
                 yield move_for("double", [envelope])
                 yield move_for("deliver", [envelope])
             yield move_for("deliver", [envelope])
+
+    def _held(self, kinds: Collection[type], leader: str) -> list[msg.Envelope]:
+        """Return the held messages of these kinds that carry the present number of `leader`."""
+        number = self._role(leader).number
+        return [
+            envelope
+            for envelope in self._lab.pending()
+            if type(envelope.message) in kinds
+            and getattr(envelope.message, "number", None) == number
+        ]
 
     # --- faults --------------------------------------------------------------------------
 
@@ -258,6 +272,53 @@ class _RandomBranch:
         role = self._lab.role(leader)
         assert isinstance(role, PaxosLeader)
         return role
+
+
+class _ContendedBranch(_RandomBranch):
+    """Many takeovers with power cuts, in which each instance has other voters and nobody learns.
+
+    Votes for commands and no-ops pile up in the same instances, so leaders must pick among them.
+    """
+
+    def moves(self) -> Moves:
+        self._uses_store = False
+        self._faults = [self._restart]
+        leader = self._lab.primary or self._leaders[0]
+        yield from self._split_votes(leader, new_commands=2, quorum_rate=0.1)
+        for takeover in range(1, CONTENDED_TAKEOVERS + 1):
+            leader = self._rng.choice([name for name in self._leaders if name != leader])
+            yield from self._phase_one(leader)
+            if self._role(leader).state is LeaderState.FOLLOWING:  # it bid too low, and knows now
+                yield from self._phase_one(leader)
+            # Votes can only differ while nothing is chosen, but harm takes two quorums after that.
+            quorum_rate = min(1.0, 0.2 + takeover / CONTENDED_TAKEOVERS)
+            yield from self._split_votes(leader, self._rng.choice((0, 0, 1)), quorum_rate)
+
+    def _collect_promises(self, leader: str) -> Moves:
+        """Let a quorum answer, with one move for each direction, which saves time."""
+        asked = self._some_acceptors(self._quorums.phase1)
+        for kinds, receivers in (((msg.Prepare,), asked), ((msg.Promise, msg.Nack), [leader])):
+            held = self._held(kinds, leader)
+            arriving = [envelope for name in receivers for envelope in held if envelope.to == name]
+            if arriving:
+                yield move_for("deliver", arriving)
+
+    def _split_votes(self, leader: str, new_commands: int, quorum_rate: float) -> Moves:
+        """Deliver each accept to a quorum with probability `quorum_rate`, or else to one fewer."""
+        rng = self._rng
+        for _ in range(new_commands):
+            yield submit_move(self._next_value(), leader)
+        quorum = self._quorums.phase2
+        rounds = defaultdict(list)
+        for envelope in self._held(_ACCEPTS, leader):
+            rounds[envelope.message].append(envelope)
+        for accepts in rounds.values():
+            count = quorum if rng.random() < quorum_rate else quorum - 1
+            voters = rng.sample(self._acceptors, count)
+            self._last_voters = voters
+            if arriving := [accept for accept in accepts if accept.to in voters]:
+                yield move_for("deliver", arriving)
+        yield from self._maybe_faults()
 
 
 class _NewDiskBranch(_RandomBranch):

@@ -17,7 +17,7 @@ from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.recorded import load_past
 from paxos_engine.journal.replay import InputPosition
-from paxos_engine.roles.assembly.config import RIGHT
+from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, RuleSet
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Answered, Entry, Header, Sent, Submitted, Violation
@@ -106,19 +106,23 @@ class Origin:
         return history.check()
 
 
-def built_in_origin(start: Setup) -> Origin:
-    """Return the default start or the textbook start, with the cluster that `start` describes."""
+def built_in_origin(start: Setup, rules: Rules = RIGHT) -> Origin:
+    """Return the default start or the textbook start, with the cluster that `start` describes.
+
+    Raises:
+        LabError: `rules`, which play the opening, elect no primary.
+    """
     entries: list[Entry] = []
     if start.source == SINGLE_START:
         setup = replace(start, timers=False, distinguished=True)
-        world = ScriptedWorld(plan_of(setup, single_instance_rules(RIGHT)), [entries.append])
+        world = ScriptedWorld(plan_of(setup, single_instance_rules(rules)), [entries.append])
         for node in world.cluster.nodes.values():
             if isinstance(node.role, SingleInstanceLeader):
                 wanted = node.role.wanted
                 world.publish(CLIENT, Submitted(CLIENT, wanted.sequence, wanted))
     else:
         setup = replace(start, primary=start.primary or "L1", hold=())
-        world = ScriptedWorld(plan_of(setup, RIGHT), [entries.append])
+        world = ScriptedWorld(plan_of(setup, rules), [entries.append])
         if error := world.set_up(setup):
             raise LabError(error)
         world.execute(parse_action(f"submit X at {setup.primary}"))

@@ -11,7 +11,7 @@ import shlex
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.checks.explain import explain
 from paxos_engine.checks.linearizability import check_linearizable
@@ -171,6 +171,37 @@ def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ())
     return _ScenarioRunner(scenario, wrong, tuple(sinks)).play()
 
 
+class VariantRun(NamedTuple):
+    """The outcome of a scenario's steps under a variant.
+
+    Args:
+        recording: the trace, with the inputs of the nodes unless the steps are moves of the lab.
+        harm: the first violation that counts against a variant, if any.
+        warnings: the first violation of each other invariant.
+        cluster: the nodes at the end, with the exceptions that have stopped any of them.
+    """
+
+    recording: tuple[Entry, ...]
+    harm: Violation | None
+    warnings: list[Violation]
+    cluster: SimulatedNodes
+
+
+def perform_variant(scenario: Scenario, variant: RuleSet, command: str = "") -> VariantRun:
+    """Play a scenario under a variant, until there is harm or a step does not fit.
+
+    The variant takes the place of the wrong rule, if there is one, and plays from the first event
+    on. The scenario's expectations are ignored. `command` goes into the header of the trace.
+
+    Raises:
+        LabError: the scenario has a built-in start, in which the variant elects no primary.
+    """
+    unjudged = replace(scenario, code=variant, right=Expectations(line=0), wrong=None)
+    has_wrong_rule = bool(scenario.wrong_rule)
+    runner = _ScenarioRunner(unjudged, has_wrong_rule, (), variant=variant, command=command)
+    return runner.play_variant()
+
+
 def inspect_nodes(
     scenario: Scenario, wrong: bool, inspect: Callable[[Entry, SimulatedNodes], None]
 ) -> None:
@@ -240,15 +271,23 @@ class _ScenarioRunner:
     inspect: Callable[[Entry, SimulatedNodes], None] | None = None
 
     def __init__(
-        self, scenario: Scenario, wrong: bool, sinks: tuple[Sink, ...], depth: int = 0
+        self,
+        scenario: Scenario,
+        wrong: bool,
+        sinks: tuple[Sink, ...],
+        depth: int = 0,
+        *,
+        variant: RuleSet | None = None,
+        command: str = "",
     ) -> None:
         if scenario.code is None and scenario.code_line is not None:
             raise ScenarioError(f"{scenario.file}:{scenario.code_line}: {NEEDS_CODE}")
-        for variant, line in scenario.variant_lines.items():
-            if variant not in rule_sets(scenario.code):
-                raise ScenarioError(f"{scenario.file}:{line}: {missing_rules(variant)}")
+        for file, line in scenario.variant_lines.items():
+            if file not in rule_sets(scenario.code):
+                raise ScenarioError(f"{scenario.file}:{line}: {missing_rules(file)}")
         self._scenario = scenario
-        self._wrong = wrong
+        self._wrong = wrong and variant is None
+        self._explains = variant is None
         self._under = "wrong" if wrong else "right"
         self._expected = _expected(scenario, wrong)
         self._checker: SafetyChecker | None = None
@@ -258,18 +297,23 @@ class _ScenarioRunner:
         self._asides: list[Aside] = []
         self._explanation: tuple[str, ...] = ()
         self._cursor = 0  # index of the first entry that the next trigger may match
-        self._rules = rule_sets()[scenario.wrong_rule if wrong else ""]  # the last not to be right
+        built_in_rules = rule_sets()[scenario.wrong_rule if wrong else ""]
+        self._rules = variant or built_in_rules  # the last not to be right
         name = shlex.quote(scenario.file)
-        command = f"paxos-tui play {name} --headless{' --wrong' if wrong else ''}"
+        command = command or f"paxos-tui play {name} --headless{' --wrong' if wrong else ''}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
-        self._origin = source_origin(scenario, depth) if scenario.start.source else None
+        self._origin: Origin | None = None
+        if variant is not None and scenario.start.source in BUILT_IN_STARTS:
+            self._origin = built_in_origin(scenario.start, variant.classes)
+        elif scenario.start.source:
+            self._origin = source_origin(scenario, depth)
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
             plan = plan_of(scenario.start, self._rules.classes)
             write = self._input_log.write
-            self._world = ScriptedWorld(plan, all_sinks, command, write, has_wrong_rule=wrong)
+            self._world = ScriptedWorld(plan, all_sinks, command, write, has_wrong_rule=self._wrong)
         else:
             self._world = self._continue(self._origin, all_sinks, command)
 
@@ -351,7 +395,6 @@ class _ScenarioRunner:
             self._expected, entries, played, self._messages, agreement, violations
         )
         self._narration.sort(key=lambda line: line.seq)
-        turns = self._input_log.entry(entries[-1].seq + 1, entries[-1].t, self._world.plan.shape)
         return Performance(
             self._scenario,
             self._wrong,
@@ -362,9 +405,30 @@ class _ScenarioRunner:
             self._explanation or self._explain_at_end(violations),
             stopped,
             () if stopped else tuple(found),
-            None if self._origin else turns,
+            self._turns(),
             self._rules.name,
         )
+
+    def play_variant(self) -> VariantRun:
+        """Run the setup and the steps that fit, and return the outcome."""
+        if not self._set_up():
+            self._play_steps()
+        assert self._checker is not None, "a trace begins with its header"
+        harms, _ = self._violations(self._checker)
+        turns = self._turns()
+        return VariantRun(
+            recording=(*self._entries, turns) if turns else tuple(self._entries),
+            harm=harms[0] if harms else None,
+            warnings=self._checker.leads,
+            cluster=self._world.cluster,
+        )
+
+    def _turns(self) -> Entry | None:
+        """Return the entry with all inputs of the nodes; the lab's world does not log them."""
+        if self._origin is not None:
+            return None
+        last = self._entries[-1]
+        return self._input_log.entry(last.seq + 1, last.t, self._world.plan.shape)
 
     def _play_steps(self, count: int | None = None) -> str:
         """Run `count` steps, or all and let the network settle; return an error or ""."""
@@ -483,7 +547,7 @@ class _ScenarioRunner:
         assert self._checker is not None, "a trace begins with its header"
         # The lab's world runs the checker itself.
         violation = None if self._origin else self._checker.observe(entry)
-        if violation is not None and not self._explanation:
+        if violation is not None and self._explains and not self._explanation:
             self._explain(self._checker, entry)
         for aside in self._asides:
             if aside.when.matches(entry, self._messages):

@@ -89,10 +89,11 @@ def _variant_of(module: ModuleType, path: Path) -> Variant:
     for name, given in classes.items():
         if not (isinstance(given, type) and issubclass(given, getattr(RIGHT, name))):
             raise VariantError(f"{path.name}: RULES.{name} must be a subclass of RIGHT.{name}")
-        if given is not getattr(RIGHT, name) and not _overridden(given, getattr(RIGHT, name)):
+        if given is not getattr(RIGHT, name) and not overridden(given, getattr(RIGHT, name)):
+            added = [method for method in vars(given) if not method.startswith("__")]
+            hint = f": is {' or '.join(added)} misspelt?" if added else ""
             raise VariantError(
-                f"{path.name}: {given.__name__} overrides nothing of RIGHT.{name}:"
-                " is the name of a method misspelt?"
+                f"{path.name}: {given.__name__} overrides nothing of RIGHT.{name}{hint}"
             )
     return Variant(**classes, name=path.name, path=str(path))
 
@@ -109,17 +110,43 @@ def _make_roles(variant: Variant) -> None:
         raise VariantError(describe_error(variant, error)) from error
 
 
+def module_of(variant: Variant) -> ModuleType:
+    """Return the module of the variant's file, which runs again only if it has changed."""
+    path = Path(variant.path)
+    return _run_module(path, path.read_bytes())
+
+
+def own_classes(variant: Rules) -> list[type]:
+    """Return the classes that a variant adds to the built-in ones, including their bases."""
+    return [
+        kind
+        for field in fields(Rules)
+        for kind in getattr(variant, field.name).__mro__
+        if kind not in getattr(RIGHT, field.name).__mro__
+    ]
+
+
+def source_files(variant: Variant) -> set[str]:
+    """Return the paths of the variant's file, and of those from which it imports its classes."""
+    modules = [sys.modules.get(kind.__module__) for kind in own_classes(variant)]
+    files = [str(getattr(module, "__file__", "")) for module in modules]
+    return {
+        variant.path,
+        *(file for file in files if file.endswith(".py") and Path(file).is_file()),
+    }
+
+
 def changes_of(variant: Rules) -> str:
     """Name the methods that a variant overrides."""
     changes = [
         f"{field.name}.{method}"
         for field in fields(Rules)
-        for method in _overridden(getattr(variant, field.name), getattr(RIGHT, field.name))
+        for method in overridden(getattr(variant, field.name), getattr(RIGHT, field.name))
     ]
     return ", ".join(changes) or "nothing"
 
 
-def _overridden(given: type, base: type) -> list[str]:
+def overridden(given: type, base: type) -> list[str]:
     """Return the methods and constants of `base` that its subclass replaces."""
     names = (name for kind in given.__mro__ if kind not in base.__mro__ for name in vars(kind))
     ordinary = (name for name in names if name == "__init__" or not name.startswith("__"))

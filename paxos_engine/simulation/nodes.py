@@ -103,6 +103,7 @@ class SimulatedNodes:
         self._dropped = 0  # the highest instance that acceptors may have compacted
         self.deaf: list[str] = []  # leaders whose inbound links are cut permanently
         self.defects: dict[str, str] = {}  # node -> the exception that stopped its role
+        self.errors: dict[str, Exception] = {}  # the same as objects, if raised in a turn
         self.nodes: dict[str, Node] = {}
         self._transports = {name: SimTransport(name, publish, carry) for name in self.disks}
         self._remembered: dict[str, tuple[int, Role]] = {}  # see `remembered_role`
@@ -196,6 +197,7 @@ class SimulatedNodes:
         try:
             return self.nodes[name].turn(envelopes, actions, local)
         except Exception as error:
+            self.errors[name] = error
             self.defects[name] = describe_defect(error, self.shape.rules)
             self.nodes[name].break_down(self.defects[name])
             return None

@@ -1,0 +1,1 @@
+"""Searches a user's variant of the protocol for harm, and its file for mistakes."""
