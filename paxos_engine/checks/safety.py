@@ -78,7 +78,7 @@ class SafetyChecker:
     @property
     def leads(self) -> list[Violation]:
         """For a variant: the first departure from each rule that is no outcome."""
-        return list(self._variant.leads.values()) if self._variant else []
+        return list(self._variant.warnings.values()) if self._variant else []
 
     @property
     def violation(self) -> Violation | None:

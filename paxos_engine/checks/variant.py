@@ -1,4 +1,4 @@
-"""Judges a variant of the protocol by its outcomes. Any other broken rule is only a lead.
+"""Judges a variant of the protocol by its outcomes. Any other broken rule is only a warning.
 
 An instance is *decided* for the first value that a quorum accepts there, or that a leader learns or
 applies there. The harms are:
@@ -72,7 +72,7 @@ class _Decision(NamedTuple):
 
 
 class VariantCheck(InvariantCheck):
-    """Runs all checks, but reports only harms. `leads` has the first violation of other rules.
+    """Runs all checks, but reports only harms. `warnings` has the first violation of the rest.
 
     Args:
         checks: the checks of the built-in rules, in their order.
@@ -86,7 +86,7 @@ class VariantCheck(InvariantCheck):
     def __init__(
         self, checks: Iterable[InvariantCheck], quorum: int, earlier: Iterable[ev.Entry] = ()
     ) -> None:
-        self.leads: dict[str, ev.Violation] = {}
+        self.warnings: dict[str, ev.Violation] = {}
         self._checks: dict[type[Any], list[InvariantCheck]] = {}
         for check in checks:
             if isinstance(check, ValidityCheck):
@@ -114,7 +114,7 @@ class VariantCheck(InvariantCheck):
             if violation.rule in _HISTORY_RULES or violation.kind in _ANSWER_KINDS:
                 harm = harm or violation
             elif harm is None and violation.rule != ONE_VALUE:  # that is for the variant's quorum
-                self.leads.setdefault(violation.rule, violation)
+                self.warnings.setdefault(violation.rule, violation)
         return harm
 
     def _judge(self, entry: ev.Entry) -> ev.Violation | None:

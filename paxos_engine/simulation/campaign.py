@@ -93,7 +93,7 @@ class Tally:
         milliseconds: their total virtual time; an integer, as float sums depend on order.
         coverage: their combined coverage.
         failures: the failed runs, by the name of the violated property.
-        leads: the runs in which a variant departs from a built-in rule, by the name of that rule.
+        leads: the warnings: the runs in which a variant departs from a built-in rule, by its name.
     """
 
     runs: int = 0
@@ -115,8 +115,9 @@ class Tally:
         self.milliseconds += round(outcome.seconds * 1000)
         self.coverage.add(outcome.coverage)
         steps = len(outcome.steps)
-        for lead in outcome.leads:
-            self.leads.setdefault(lead.rule, Failures()).add(Failures(1, [outcome.seed], lead.text))
+        for warning in outcome.leads:
+            this_run = Failures(1, [outcome.seed], warning.text)
+            self.leads.setdefault(warning.rule, Failures()).add(this_run)
         if outcome.violation is not None:
             self._add_failure(outcome.violation.rule, outcome.seed, outcome.violation.text, steps)
         elif outcome.stuck:

@@ -81,9 +81,13 @@ class SimulationPlan:
     @property
     def size(self) -> str:
         """A short description of the plan's size."""
+        return self.describe_size("act")
+
+    def describe_size(self, fault_noun: str) -> str:
+        """Count the nodes, commands and faults, and name the network; a fault is a `fault_noun`."""
         config = self.shape
         parts = [counted(config.leaders, "leader"), counted(config.acceptors, "acceptor")]
-        parts += [counted(len(self.asks), "command"), counted(len(self.acts), "act")]
+        parts += [counted(len(self.asks), "command"), counted(len(self.acts), fault_noun)]
         network = "a perfect network" if self.faults == PERFECT else "a network with faults"
         if self.heals_only_core:
             network = "a network with lasting faults"

@@ -1,4 +1,4 @@
-"""The errors of a user's variant, each told in one line."""
+"""The errors of a user's variant, each reported in one line."""
 
 from __future__ import annotations
 

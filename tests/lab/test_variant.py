@@ -24,11 +24,11 @@ TAKEOVER = (
 LEAVES_A_MARK = f"{OWN_VALUE}\nopen(__file__ + '.ran', 'w').close()"
 
 
-def test_a_departure_is_only_a_lead_until_it_does_harm(tmp_path: Path) -> None:
+def test_a_departure_is_only_a_warning_until_it_does_harm(tmp_path: Path) -> None:
     lab = Lab(write_variant(tmp_path, "leader_protocol", OWN_VALUE))
     lab.do(*TAKEOVER)
     assert not lab.violations
-    assert [lead.kind for lead in lab.checker.leads] == ["report ignored"]
+    assert [warning.kind for warning in lab.checker.leads] == ["report ignored"]
     lab.do("deliver accept L2->A2,A3")
     assert [violation.kind for violation in lab.violations] == ["two values"]
     lab.switch_rules("")

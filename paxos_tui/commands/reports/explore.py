@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import json
 import shlex
@@ -21,7 +22,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 from paxos_engine import RecorderError, Rules, relax_collector
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.scenarios.variant_file import load_variant, source_files
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -43,6 +44,7 @@ from paxos_engine.simulation import (
     shrunken_plan,
     smallest_of,
 )
+from paxos_engine.variants.loop_guard import stopping_loops
 from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
 from paxos_tui.commands.reports.explore_text import lines
 from paxos_tui.signals import handle_signals
@@ -110,7 +112,11 @@ def open_workers(
 def _prepare_worker(variant_file: str) -> None:
     relax_collector()
     if variant_file:
-        load_variant(variant_file)  # tasks refer to its classes by name
+        variant = load_variant(variant_file).classes  # tasks refer to its classes by name
+        assert isinstance(variant, Variant)
+        until_exit = contextlib.ExitStack()
+        until_exit.enter_context(stopping_loops(source_files(variant)))
+        atexit.register(until_exit.close)
 
 
 def _run_campaign(report: CampaignReport, workers: Players, save: Path, stop: StopSignal) -> None:
@@ -336,7 +342,7 @@ def run_progress(runs: int) -> Iterator[Callable[[Tally], None]]:
         yield lambda tally: None
         return
     columns = (
-        TextColumn("runs"),
+        TextColumn("random runs"),
         BarColumn(),
         MofNCompleteColumn(),
         TextColumn("{task.fields[speed]:.0f}/s, {task.fields[failed]} failed"),

@@ -1,33 +1,32 @@
 """`paxos-tui explore --rule FILE.py`: judges a user's variant by its outcomes.
 
-Exhaustive searches come first, the smallest first, because they give the shortest story. Chains
-of takeovers follow, and then random runs in growing stages. The first harm ends the work, at a
-point that does not depend on the number of workers.
+The built-in scenarios and lessons come first, because they take only seconds. Exhaustive searches
+follow, the smallest first, then chains of takeovers, and then random runs in growing stages. The
+first harm ends the work, at a point that does not depend on the number of workers.
 """
 
 from __future__ import annotations
 
 import json
 import signal
-import sys
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import BrokenExecutor
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 import click
-from rich.console import Console
 
 from paxos_engine import RIGHT, RecorderError, Rules, read_trace, write_trace
-from paxos_engine.lab import Lab, LabError, break_it
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab import shrink as branches
 from paxos_engine.lab.playthrough import VariantRaised
 from paxos_engine.roles.assembly.rule_set import RuleSet
-from paxos_engine.roles.events import Violation
+from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.roles.quorum import Quorums
-from paxos_engine.scenarios.parser import MAX_NODES
+from paxos_engine.scenarios.variant_file import source_files
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -50,12 +49,23 @@ from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.variant_errors import VariantError, describe_error
 from paxos_engine.simulation.variant_quorums import quorum_sizes
+from paxos_engine.variants.chains import ChainSearch, chain_searches, savable_branch
+from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
+from paxos_engine.variants.mistakes import find_mistakes
+from paxos_engine.variants.scripts import ScriptResult, built_in_scripts, play_script
 from paxos_tui.commands.reports import explore
-from paxos_tui.commands.reports.exhaustive import MAX_ACCEPTORS, require_small, search_progress
+from paxos_tui.commands.reports.exhaustive import MAX_ACCEPTORS, require_small
 from paxos_tui.commands.reports.explore_report import CampaignRequest
+from paxos_tui.commands.reports.variant_counterexample import (
+    describe_branch,
+    describe_run,
+    describe_stuck_run,
+    describe_until,
+)
+from paxos_tui.commands.reports.variant_progress import spinner, stage_bar
 from paxos_tui.commands.reports.variant_report import Finding, Takeovers, VariantReport
-from paxos_tui.commands.reports.variant_story import tell_branch, tell_plan, tell_run
 from paxos_tui.commands.reports.variant_text import lines
+from paxos_tui.text import counted, visible
 from paxos_tui.wrapping import fit
 
 FIRST_STAGE: Final = 50
@@ -66,19 +76,12 @@ TRIAL_SEEDS: Final = 3
 
 MAX_HARMS_SHRUNK: Final = 3
 
-TAKEOVER_ACCEPTORS: Final = 5
-TAKEOVER_LEADERS: Final = 3
-
-RUNS_PER_BRANCH: Final = 2
-"""One chain of takeovers is tried for this many random runs."""
-
 CLUSTER_SIZES: Final = range(1, 8)
-"""The numbers of acceptors that seeds draw."""
+"""The numbers of acceptors that a random run may have."""
 
-_STATEFUL_FIELDS: Final = ("acceptor", "leader", "client", "log", "election")
-
-_TOLD_IN_ONE_LINE: Final = (
+_ONE_LINE_ERRORS: Final = (
     VariantError,
+    EndlessLoop,
     LabError,
     RecorderError,
     SchedulerError,
@@ -88,7 +91,7 @@ _TOLD_IN_ONE_LINE: Final = (
 
 
 def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
-    """Return the searches that take seconds: for the given acceptors, or for 3, 4 and 5."""
+    """Return the bounds of the usual exhaustive searches: for `quorums`, or 3 to 5 acceptors."""
     small = Bounds(rounds=1, rules=variant)
     if quorums is not None:
         count = len(quorums.acceptors)
@@ -104,7 +107,10 @@ def default_searches(variant: Rules, quorums: Quorums | None) -> list[Bounds]:
 def chosen_search(
     variant: Rules, quorums: Quorums, leaders: int, rounds: int, mode: str, crashes: bool | None
 ) -> Bounds:
-    """Return the search that the options describe. Nodes crash if the variant may change a disk."""
+    """Return the bounds of the exhaustive search that the options ask for.
+
+    If `crashes` is None, nodes crash only if the variant can change what they store or restore.
+    """
     require_small(quorums)
     if crashes is None:
         restores_leader = variant.leader.restore is not RIGHT.leader.restore
@@ -114,11 +120,11 @@ def chosen_search(
 
 
 class VariantJudge:
-    """Collects the evidence about one variant in `report`.
+    """Runs the searches on one variant, and collects their results in `report`.
 
     Args:
         request: the variant, and the random runs to play; there may be none.
-        record: the file for the story, or None for one in `save`.
+        record: the file for the counterexample, or None for one in `save`.
         save: the default directory; None to save only into `record`.
     """
 
@@ -127,11 +133,33 @@ class VariantJudge:
         self._request = request
         self._record = record
         self._save = save
+        self._stuck_scripts: list[ScriptResult] = []
+
+    def search_before_runs(self, searches: Sequence[Bounds], max_states: int, command: str) -> None:
+        """Go through the stages that precede the random runs, until one finds harm."""
+        if self._request.runs:
+            self.check_premises()
+        if self._request.runs > 1:
+            self.replay_scripts(command)
+        if self.report.finding is None:
+            self.search(searches, max_states, command)
+        if self.report.finding is None:
+            self.try_takeovers()
 
     # --- what can be judged --------------------------------------------------------------
 
+    def check_file(self) -> None:
+        """Print a warning for code that never runs; raise `VariantError` if it is surely wrong."""
+        mistakes = find_mistakes(self.report.variant)
+        for mistake in mistakes:
+            if mistake.is_certain:
+                raise VariantError(mistake.text)
+        self.report.mistakes = [mistake.text for mistake in mistakes]
+        for text in self.report.mistakes:
+            click.echo(f"paxos-tui: warning: {visible(text, full=True)}", err=True)
+
     def check_premises(self) -> None:
-        """Raise `VariantError` if the random runs would count wrongly, or could not be repeated."""
+        """Raise `VariantError` unless quorums depend only on size, and a seed repeats its run."""
         request = self._request
         shape = self._plan(request.seed).shape
         for count in () if request.quorums else CLUSTER_SIZES:
@@ -152,15 +180,59 @@ class VariantJudge:
         run_plan(replace(self._plan(seed), calm=0.0), [entries.append])
         return entries
 
+    # --- scenarios and lessons -----------------------------------------------------------
+
+    def replay_scripts(self, command: str) -> None:
+        """Play the built-in scenarios and lessons, and report the shortest that ends in harm."""
+        report = self.report
+        scripts = built_in_scripts(report.variant, self._request.quorums)
+        harmful = []
+        with stage_bar("scenarios and lessons", len(scripts)) as bar:
+            for script in scripts:
+                result = play_script(script, report.variant, command)
+                if result.run is not None:
+                    report.scripts += 1
+                    if result.run.harm is not None:
+                        harmful.append(result)
+                if result.error and not report.error:
+                    report.error = f"{result.error} ({script.name})"
+                if result.stuck:
+                    self._stuck_scripts.append(result)
+                bar.advance()
+        if harmful:
+            self._report_shortest(harmful)
+
+    def report_stuck_script(self) -> None:
+        """Report a script that has left the variant stuck, unless a search has found more."""
+        if self.report.finding is None and self._stuck_scripts:
+            self._report_shortest(self._stuck_scripts)
+
+    def _report_shortest(self, results: Sequence[ScriptResult]) -> None:
+        result = min(results, key=lambda result: len(_script_steps(result)))
+        run = result.run
+        assert run is not None
+        if run.harm is None:
+            finding = Finding("stuck", LIVENESS, result.stuck)
+        else:
+            finding = Finding("unsafe", run.harm.rule, run.harm.text)
+        acceptors = counted(run.cluster.shape.acceptors, "acceptor")
+        self._keep_warnings(run.warnings)
+        self.report.finding = replace(
+            finding,
+            heading=f"A counterexample from {result.script.name}, with {acceptors}",
+            steps=_script_steps(result),
+            file=self._save_trace(run.recording),
+        )
+
     # --- the exhaustive searches ---------------------------------------------------------
 
     def search(self, searches: Sequence[Bounds], max_states: int, command: str) -> None:
-        """Make the searches until one finds harm, or shows that none of them applies."""
+        """Run exhaustive searches in order, until one finds harm or cannot handle the variant."""
         report = self.report
-        for bounds in searches:
+        for done, bounds in enumerate(searches):
             try:
-                with search_progress() as on_progress:
-                    result = Search(bounds, max_states=max_states).run(on_progress)
+                with stage_bar("exhaustive searches", len(searches), done) as bar:
+                    result = Search(bounds, max_states=max_states).run(bar.show_states)
                 if result.path is not None:
                     self._confirm(result.path, command)
             except SearchRefused as error:
@@ -178,24 +250,35 @@ class VariantJudge:
                 return
 
     def _confirm(self, path: Counterexample, command: str) -> None:
-        """Take a path for a harm only if real nodes come to it; the search merely assumes so."""
+        """Replay a path of the exhaustive search on real nodes, and report it as the finding.
+
+        Raises:
+            SearchRefused: they do no harm, so the variant breaks an assumption of the search.
+        """
         entries = play_path(path, command).entries
         checker = check_entries(entries)
         if checker.violation is None:
             raise SearchRefused("real nodes do not follow the path to two values that it found")
-        for lead in checker.leads:
-            self.report.story_leads[lead.rule] = lead.text
-        file = self._file(f"failure-{Path(self.report.name).stem}.jsonl.gz")
-        if file is not None:
-            write_trace(file, entries)
+        self._keep_warnings(checker.leads)
         self.report.finding = Finding(
             "unsafe",
             checker.violation.rule,
             "two different values are learned in one instance",
-            f"The shortest story with {path.bounds.acceptors} acceptors",
+            f"The shortest counterexample with {path.bounds.acceptors} acceptors",
             tell_path(path),
-            str(file or ""),
+            self._save_trace(entries),
         )
+
+    def _keep_warnings(self, warnings: Sequence[Violation]) -> None:
+        self.report.counterexample_warnings = {warning.rule: warning.text for warning in warnings}
+
+    def _save_trace(self, entries: Sequence[Entry]) -> str:
+        """Write the recording of a counterexample; return its path, or "" if none is wanted."""
+        file = self._file(f"failure-{Path(self.report.name).stem}.jsonl.gz")
+        if file is None:
+            return ""
+        write_trace(file, entries)
+        return str(file)
 
     def _file(self, name: str) -> Path | None:
         if self._record is None and self._save is not None:
@@ -205,44 +288,53 @@ class VariantJudge:
     # --- chains of takeovers -------------------------------------------------------------
 
     def try_takeovers(self) -> None:
-        """Search as `B` does in the lab, where promises often report different values.
-
-        Random runs hardly ever come to that, and the exhaustive search only with three acceptors.
-        """
+        """Play contended and then ordinary chains of takeovers, until one ends in harm."""
         request = self._request
         report = self.report
-        acceptors = request.quorums.acceptors if request.quorums else range(TAKEOVER_ACCEPTORS)
-        if not _fits_lab(request) or request.runs < RUNS_PER_BRANCH:
-            return
-        rules = RuleSet(report.name, classes=request.rules)
-        lab = Lab(rules, acceptors=len(acceptors), leaders=TAKEOVER_LEADERS)
-        branches = break_it(lab, seed=request.seed, max_tries=request.runs // RUNS_PER_BRANCH)
-        found = None
-        try:
-            with _spinner("trying chains of takeovers"):
-                for progress in branches:
-                    report.takeovers = Takeovers(len(acceptors), TAKEOVER_LEADERS, progress.tried)
-                    found = progress.first
-                    if found is not None and progress.stage != "shortening":
-                        break
-        except VariantRaised as error:
-            report.error = report.error or str(error)
-        if found is not None:
-            lab.replay(found.moves)
-            self._tell_branch(lab, found.violation)
+        for search in chain_searches(request.rules, request.runs, request.quorums):
+            try:
+                lab = search.open_lab(RuleSet(report.name, classes=request.rules))
+            except LabError:
+                continue  # nobody came to lead; the random runs judge progress
+            try:
+                found = self._first_harmful_chain(search, lab)
+            except VariantRaised as error:
+                report.error = report.error or str(error)
+                continue
+            if found is not None:
+                self._report_chain(lab, _shrink_chain(lab, found))
+                return
 
-    def _tell_branch(self, lab: Lab, harm: Violation) -> None:
+    def _first_harmful_chain(self, search: ChainSearch, lab: Lab) -> branches.Finding | None:
+        stage = "contended chains of takeovers" if search.is_contended else "chains of takeovers"
+        with stage_bar(stage, search.chains) as bar:
+            for index in range(search.chains):
+                found = search.try_chain(lab, self._request.seed, index)
+                tried = Takeovers(lab.config.acceptors, lab.config.leaders, index + 1)
+                if search.is_contended:
+                    self.report.contended = tried
+                else:
+                    self.report.takeovers = tried
+                if found is not None:
+                    return found
+                bar.advance()
+        return None
+
+    def _report_chain(self, lab: Lab, found: branches.Finding) -> None:
+        """Make a chain the finding. Save it as a branch if possible, or else as a recording."""
+        lab.replay(found.moves)
         entries = [*lab.history(), *lab.entries]
-        file = self._file(f"failure-{Path(self.report.name).stem}.toml")
-        assert file is not None, "random runs have a directory"
-        if self._record is None:
-            lab.save(file, overwrite=True)
+        branch = savable_branch(lab, found)
+        if branch is None or self._record is not None:
+            file = self._save_trace(entries)
         else:
-            write_trace(file, entries)
-        self.report.story_leads = {lead.rule: lead.text for lead in lab.checker.leads}
-        heading = f"The shortest story found, with {lab.config.acceptors} acceptors"
-        story = tell_branch(entries)
-        self.report.finding = Finding("unsafe", harm.rule, harm.text, heading, story, str(file))
+            file = str(self._file(f"failure-{Path(self.report.name).stem}.toml"))
+            branch.save(file, overwrite=True)
+        self._keep_warnings(lab.checker.leads)
+        heading = f"The shortest counterexample found, with {lab.config.acceptors} acceptors"
+        steps = describe_run(entries) if branch is None else describe_branch(entries)
+        harm = found.violation
+        self.report.finding = Finding("unsafe", harm.rule, harm.text, heading, steps, file)
 
     # --- the random runs -----------------------------------------------------------------
 
@@ -267,7 +359,7 @@ class VariantJudge:
                     )
                     if report.tally.failed or report.error or stop():
                         break
-            with _spinner("shrinking the failing runs"):
+            with spinner("shrinking the failing runs"):
                 self._take_failures(workers, stop)
             report.signal = stop.number
 
@@ -286,27 +378,27 @@ class VariantJudge:
             shrunk = explore.shrink_on(workers, stop, self._request, rule, seeds)
             found.append((rule, *(shrunk or (failures[rule].seeds[0], None))))
         if found:
-            self._tell(*min(found, key=lambda run: _deliveries(run[2])))
+            self._report_run(*min(found, key=lambda run: _deliveries(run[2])))
 
-    def _tell(self, rule: str, seed: int, run: Shrunk | Stuck | None) -> None:
+    def _report_run(self, rule: str, seed: int, run: Shrunk | Stuck | None) -> None:
         file = self._file(explore.file_name(self._request, seed))
         assert file is not None, "random runs have a directory"
         explore.save_failure(self._request, seed, rule, file, run)
         verdict = "stuck" if rule == LIVENESS else "unsafe"
         text = self.report.tally.failures[rule].text
         heading = ""
-        story = []
+        steps = []
         if isinstance(run, Stuck):
             text = run.stuck
             heading = f"The smallest run found, from seed {seed}"
-            story = tell_plan(
+            steps = describe_stuck_run(
                 run, read_trace(file), is_right_stuck=_is_stuck_under_right_rules(run.plan)
             )
         elif run is not None:
             text = run.violation.text
-            heading = f"The shortest story found, from seed {seed}"
-            story = tell_run(read_trace(file))
-        self.report.finding = Finding(verdict, rule, text, heading, story, str(file))
+            heading = f"The shortest counterexample found, from seed {seed}"
+            steps = describe_run(read_trace(file))
+        self.report.finding = Finding(verdict, rule, text, heading, steps, str(file))
 
     def play_one(self) -> None:
         """Play the only run and record it, whether or not it fails."""
@@ -322,22 +414,18 @@ class VariantJudge:
                 self.report.finding = Finding(verdict, rule, failure.text, file=str(self._record))
 
 
-def _fits_lab(request: CampaignRequest) -> bool:
-    """Return whether the lab's start, which the built-in rules have played, is one of the variant.
-
-    A class that keeps state of its own would lack that beginning, and could do harm only for that.
-    """
-    if any(getattr(request.rules, name) is not getattr(RIGHT, name) for name in _STATEFUL_FIELDS):
-        return False
-    if (quorums := request.quorums) is None:
-        return True
-    is_small = len(quorums.acceptors) <= MAX_NODES["acceptors"]
-    return is_small and quorums == Quorums.majorities(quorums.acceptors)
+def _script_steps(result: ScriptResult) -> list[str]:
+    assert result.run is not None
+    return describe_until(result.run.harm, result.run.recording)
 
 
-def _spinner(text: str) -> AbstractContextManager[object]:
-    """Show `text` on a terminal while the context lasts."""
-    return Console(stderr=True).status(text) if sys.stderr.isatty() else nullcontext()
+def _shrink_chain(start: Lab, found: branches.Finding) -> branches.Finding:
+    """Return the fewest moves found that do the same harm; an exception ends the shrinking."""
+    shortest = found
+    with spinner("shrinking the counterexample"), suppress(VariantRaised):
+        for shorter in branches.shrink(start, found):
+            shortest = shorter
+    return shortest
 
 
 def _stages(seeds: range) -> Iterator[range]:
@@ -384,18 +472,17 @@ def variant_command(
     try:
         if record is None and save is not None:
             save.mkdir(parents=True, exist_ok=True)
-        if request.runs:
-            judge.check_premises()
-        judge.search(searches, max_states, command)
-        if report.finding is None:
-            judge.try_takeovers()
-        if request.runs == 1 and record and not (shrunk or searches):
-            judge.play_one()
-        elif request.runs and report.finding is None:
-            judge.play(jobs, scheduler)
+        judge.check_file()
+        with stopping_loops(source_files(report.variant)):
+            judge.search_before_runs(searches, max_states, command)
+            if request.runs == 1 and record and not (shrunk or searches):
+                judge.play_one()
+            elif request.runs and report.finding is None:
+                judge.play(jobs, scheduler)
+        judge.report_stuck_script()
     except KeyboardInterrupt:
         report.signal = signal.SIGINT
-    except _TOLD_IN_ONE_LINE as error:
+    except _ONE_LINE_ERRORS as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         text = f"cannot write {error.filename or record or save}: {error.strerror or error}"

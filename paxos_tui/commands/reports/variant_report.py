@@ -13,14 +13,14 @@ from paxos_tui.commands.reports.explore_report import CampaignRequest
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A run that ends in harm, or does not end.
+    """A counterexample: a run that ends in harm, or does not finish.
 
     Args:
         verdict: "unsafe" or "stuck".
-        broken: the name of the outcome that fails.
-        text: how it fails in this run.
-        heading: where the story comes from.
-        story: the steps of the run; empty if it was not shrunk.
+        broken: the name of the violated property.
+        text: a sentence on how this run violates it.
+        heading: the title above the steps, which says what search found them.
+        steps: the steps of the run; empty if it was not shrunk.
         file: its recording; empty if it was not saved.
     """
 
@@ -28,12 +28,25 @@ class Finding:
     broken: str
     text: str
     heading: str = ""
-    story: list[str] = field(default_factory=list)
+    steps: list[str] = field(default_factory=list)
     file: str = ""
 
+    def as_data(self) -> dict[str, Any]:
+        """Return it as JSON-serialisable data, with the steps under their released key."""
+        data = asdict(self)
+        data["story"] = data.pop("steps")
+        return data
 
-class Lead(NamedTuple):
-    """A built-in rule that a variant departs from; without `seeds`, it does so in the story."""
+
+class RuleWarning(NamedTuple):
+    """An invariant of the built-in rules that a variant breaks, which need not do any harm.
+
+    Args:
+        rule: the name of the invariant.
+        text: a sentence on its first violation.
+        runs: how many random runs broke it; 0 if it was broken in the counterexample.
+        seeds: the first seeds of those runs.
+    """
 
     rule: str
     text: str
@@ -42,7 +55,7 @@ class Lead(NamedTuple):
 
 
 class Takeovers(NamedTuple):
-    """The cluster in which random chains of takeovers were tried, and their number."""
+    """How many chains of takeovers were played (`branches`), and in what size of cluster."""
 
     acceptors: int
     leaders: int
@@ -55,12 +68,16 @@ class VariantReport:
 
     Args:
         request: the variant, and the random runs that were asked for.
+        mistakes: messages about code in the file that never runs.
+        scripts: how many scenarios and lessons were replayed.
         searches: the exhaustive searches that were made.
         search_refusal: why the exhaustive search does not apply, or "".
-        takeovers: the chains of takeovers that were tried, if any.
+        contended: the contended chains of takeovers that were tried, if any.
+        takeovers: the ordinary chains of takeovers that were tried, if any.
         tally: the results of the random runs.
         finding: the harm or the stall that decides the verdict.
-        story_leads: the departures in a story that is no random run, by rule.
+        counterexample_warnings: the text of each warning by invariant, if the counterexample
+            comes from another search than the random runs. Theirs are in `tally`.
         error: an exception of the variant with its place, or "".
         seconds: the wall-clock duration.
         workers: a description of the workers.
@@ -69,12 +86,15 @@ class VariantReport:
     """
 
     request: CampaignRequest
+    mistakes: list[str] = field(default_factory=list)
+    scripts: int = 0
     searches: list[Searched] = field(default_factory=list)
     search_refusal: str = ""
+    contended: Takeovers | None = None
     takeovers: Takeovers | None = None
     tally: Tally = field(default_factory=Tally)
     finding: Finding | None = None
-    story_leads: dict[str, str] = field(default_factory=dict)
+    counterexample_warnings: dict[str, str] = field(default_factory=dict)
     error: str = ""
     seconds: float = 0.0
     workers: str = "this process"
@@ -117,13 +137,16 @@ class VariantReport:
         return not (self.signal or self.search_refusal or is_cut_short)
 
     @property
-    def leads(self) -> list[Lead]:
+    def warnings(self) -> list[RuleWarning]:
         """The departures from the built-in rules, the most frequent first."""
-        leads = [Lead(rule, text, 0, []) for rule, text in self.story_leads.items()]
-        leads += [
-            Lead(rule, runs.text, runs.count, runs.seeds) for rule, runs in self.tally.leads.items()
+        warnings = [
+            RuleWarning(rule, text, 0, []) for rule, text in self.counterexample_warnings.items()
         ]
-        return sorted(leads, key=lambda lead: (-lead.runs, lead.rule))
+        warnings += [
+            RuleWarning(rule, runs.text, runs.count, runs.seeds)
+            for rule, runs in self.tally.leads.items()
+        ]
+        return sorted(warnings, key=lambda warning: (-warning.runs, warning.rule))
 
     @property
     def exit_code(self) -> int:
@@ -141,11 +164,14 @@ class VariantReport:
             "rule": self.request.rule,
             "verdict": self.verdict,
             "complete": self.is_complete,
-            "finding": self.finding and asdict(self.finding),
-            "leads": [lead._asdict() for lead in self.leads],
+            "finding": self.finding and self.finding.as_data(),
+            "leads": [warning._asdict() for warning in self.warnings],
+            "mistakes": self.mistakes,
+            "scripts": self.scripts,
             "searches": [search_data(self.request.rule, search) for search in self.searches],
             "search_refused": self.search_refusal or None,
             "takeovers": self.takeovers and self.takeovers._asdict(),
+            "contended_takeovers": self.contended and self.contended._asdict(),
             "error": self.error or None,
             "asked": self.request.runs,
             "first_seed": self.request.seed,

@@ -6,34 +6,36 @@ import shlex
 from collections.abc import Iterator
 from typing import Final
 
-from paxos_engine.lab.takeovers import MAX_TAKEOVERS
+from paxos_engine.lab.takeovers import CONTENDED_TAKEOVERS, MAX_TAKEOVERS
 from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.value_text import with_session_names
 from paxos_tui.commands.reports.explore_text import WIDTH
-from paxos_tui.commands.reports.variant_report import Finding, VariantReport
+from paxos_tui.commands.reports.variant_report import Finding, Takeovers, VariantReport
 from paxos_tui.text import counted, visible
 from paxos_tui.wrapping import wrap
 
 INDENT: Final = 11
 
 MAX_UNSEEN: Final = 4
-"""The situations that are named among those that no run had."""
+"""The report names at most this many situations that no random run reached."""
 
 
 def lines(report: VariantReport) -> Iterator[str]:
-    """Yield the report's lines, with the verdict and its story last."""
+    """Yield the report's lines, with the verdict and its counterexample last."""
     yield from _labelled("variant", report.request.rule)
     yield from _labelled("overrides", changes_of(report.variant))
+    if report.scripts:
+        yield from _labelled("replayed", f"{report.scripts} of the built-in scenarios and lessons")
     yield from _searches(report)
-    if (tried := report.takeovers) is not None:
-        chains = counted(tried.branches, "random chain")
-        cluster = f"{counted(tried.acceptors, 'acceptor')}, {tried.leaders} leaders"
-        yield from _labelled("takeovers", f"{chains} of up to {MAX_TAKEOVERS}: {cluster}")
+    yield from _takeovers(report.contended, "contended chain", f"{CONTENDED_TAKEOVERS}")
+    yield from _takeovers(report.takeovers, "random chain", f"up to {MAX_TAKEOVERS}")
     yield from _runs(report)
     yield f"took       {report.seconds:.1f} s"
-    yield from _leads(report)
+    yield from _warnings(report)
+    for mistake in report.mistakes:
+        yield from _labelled("warning", mistake)
     if report.error:
         yield from _labelled("RAISED", report.error)
     if report.finding is not None:
@@ -83,6 +85,12 @@ def _search(search: Searched) -> str:
     return f"{', '.join(parts)}: {result}"
 
 
+def _takeovers(tried: Takeovers | None, noun: str, length: str) -> Iterator[str]:
+    if tried is not None:
+        cluster = f"{counted(tried.acceptors, 'acceptor')}, {tried.leaders} leaders"
+        yield from _labelled("takeovers", f"{counted(tried.branches, noun)} of {length}: {cluster}")
+
+
 def _runs(report: VariantReport) -> Iterator[str]:
     request = report.request
     tally = report.tally
@@ -123,24 +131,24 @@ def _runs(report: VariantReport) -> Iterator[str]:
         yield from _labelled("no run had", "; ".join(unseen[:MAX_UNSEEN]) + more)
 
 
-def _leads(report: VariantReport) -> Iterator[str]:
-    if report.tally.runs and not (report.leads or report.finding):
-        yield from _labelled("leads", "none: no random run departed from a built-in rule")
-    for lead in report.leads:
-        where = f"in {counted(lead.runs, 'run')}" if lead.runs else "in the story"
-        yield from _labelled("lead", f'it departs from "{lead.rule}" {where}')
-        seed = f"seed {lead.seeds[0]}: " if lead.seeds else ""
-        yield from _labelled("", f"{seed}{with_session_names(lead.text)}")
+def _warnings(report: VariantReport) -> Iterator[str]:
+    if report.tally.runs and not (report.warnings or report.mistakes or report.finding):
+        yield from _labelled("warnings", "none: no random run departed from a built-in rule")
+    for warning in report.warnings:
+        where = f"in {counted(warning.runs, 'run')}" if warning.runs else "in the counterexample"
+        yield from _labelled("warning", f'it departs from "{warning.rule}" {where}')
+        seed = f"seed {warning.seeds[0]}: " if warning.seeds else ""
+        yield from _labelled("", f"{seed}{with_session_names(warning.text)}")
 
 
 def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
     yield from _labelled(
         "verdict", f"{finding.verdict.upper()}: {with_session_names(finding.text)}"
     )
-    if finding.story:
+    if finding.steps:
         yield ""
         yield f"{finding.heading}:"
-        for number, line in enumerate(finding.story, 1):
+        for number, line in enumerate(finding.steps, 1):
             yield from wrap(f"{number:3}. {visible(line, full=True)}", 5, piped_width=WIDTH)
         yield ""
     if finding.file:

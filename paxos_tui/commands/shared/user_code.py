@@ -51,7 +51,7 @@ def refuse_log(program: Program, option: str) -> None:
         name = visible(shlex.quote(str(program.path)), full=True)
         fail(
             f"{option} is for the first exercise only, and {name} is a log."
-            f" For its story as text: paxos-tui grade {name}"
+            f" For a counterexample as text: paxos-tui grade {name}"
         )
 
 
@@ -60,11 +60,15 @@ def load_rule(name: str) -> RuleSet:
     from paxos_engine.scenarios.variant_file import load_variant
     from paxos_engine.scenarios.wrong_rules import rule_sets
     from paxos_engine.simulation.variant_errors import VariantError
+    from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
     from paxos_tui.text import visible
 
+    if not is_variant_name(name):
+        return rule_sets()[name]
     try:
-        return load_variant(name) if is_variant_name(name) else rule_sets()[name]
-    except VariantError as error:
+        with stopping_loops([str(Path(name).expanduser().absolute())]):
+            return load_variant(name)
+    except (VariantError, EndlessLoop) as error:
         fail(visible(str(error), full=True))
 
 

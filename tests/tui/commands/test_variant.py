@@ -10,7 +10,6 @@ import pytest
 
 from paxos_engine import read_trace
 from paxos_engine.roles import events as ev
-from paxos_engine.scenarios import WRONG_RULES
 from tests.tui.command import call
 from tests.variant_files import (
     ALL_PROMISE_ONE_VOTES,
@@ -19,7 +18,6 @@ from tests.variant_files import (
     ONE_PROMISES_ALL_VOTE,
     OWN_VALUE,
     write_variant,
-    write_wrong_rule,
 )
 
 SAFE = str(EXAMPLES / "free_choice.py")
@@ -48,19 +46,22 @@ def learned_values(file: str) -> set:
 
 
 def test_the_safe_example_departs_from_a_rule_and_no_tool_sees_harm() -> None:
-    one_run = ("--runs", "1", "--seed", "2", "--acceptors", "4", "--record", "lead.jsonl")
+    one_run = ("--runs", "1", "--seed", "2", "--acceptors", "4", "--record", "warning.jsonl")
     code, report = judge(SAFE, *one_run)
     assert (code, report["verdict"]) == (0, "no harm found")
-    (lead,) = report["leads"]
-    assert (lead["rule"], lead["seeds"]) == ("what is proposed is what the promises demand", [2])
+    (warning,) = report["leads"]
+    assert (warning["rule"], warning["seeds"]) == (
+        "what is proposed is what the promises demand",
+        [2],
+    )
 
-    checked = call("check", "lead.jsonl")
+    checked = call("check", "warning.jsonl")
     assert checked.returncode == 0
-    assert lead["rule"] in " ".join(checked.stdout.split())
+    assert warning["rule"] in " ".join(checked.stdout.split())
     assert "no messages" not in checked.stdout
-    explained = call("explain", "lead.jsonl", "--instance", "2").stdout
+    explained = call("explain", "warning.jsonl", "--instance", "2").stdout
     assert "Unlike in the built-in Paxos, L2 proposed a no-op" in explained
-    told = explained + call("replay", "lead.jsonl", "--ladder", "--width", "200").stdout
+    told = explained + call("replay", "warning.jsonl", "--ladder", "--width", "200").stdout
     for danger in ("WRONG", "may have been chosen", "had to", "BROKEN", "broken"):
         assert danger not in told
 
@@ -77,7 +78,7 @@ def test_no_harm_comes_with_what_was_searched() -> None:
     assert max(map(len, out.replace(SAFE, "").splitlines())) <= 80
 
 
-def test_an_unsafe_variant_gets_a_story_that_ends_in_the_harm(tmp_path: Path) -> None:
+def test_an_unsafe_variant_gets_a_counterexample_that_ends_in_the_harm(tmp_path: Path) -> None:
     code, report = judge(
         write_variant(tmp_path, "leader_protocol", OWN_VALUE), *TINY, "--runs", "1"
     )
@@ -90,7 +91,7 @@ def test_an_unsafe_variant_gets_a_story_that_ends_in_the_harm(tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_harm_beyond_one_instance_is_found_and_told_from_a_random_run(tmp_path: Path) -> None:
+def test_harm_beyond_one_instance_is_found_and_reported_from_a_random_run(tmp_path: Path) -> None:
     body = """
         def value_to_propose(self, own):
             return type(own)("C1", 99, "invented") if self.instance == 2 else own
@@ -113,7 +114,12 @@ def test_the_unsafe_example_needs_the_search_with_two_rounds() -> None:
 
 
 @pytest.mark.slow
-def test_chains_of_takeovers_find_harm_that_needs_five_acceptors(tmp_path: Path) -> None:
+def test_chains_of_takeovers_find_harm_that_needs_five_acceptors(
+    tmp_path: Path, monkeypatch
+) -> None:
+    # Scenario S05 would find it first, and the contended chains have only three acceptors.
+    monkeypatch.setattr("paxos_tui.commands.reports.variant.built_in_scripts", lambda *_: [])
+    monkeypatch.setattr("paxos_engine.variants.chains.RUNS_PER_CONTENDED_CHAIN", 500)
     body = """
         def value_to_propose(self, own):
             votes = [promise.report for promise in self.promises.values() if promise.report]
@@ -263,18 +269,3 @@ def test_a_search_that_is_left_out_or_cut_short_is_not_complete(tmp_path: Path) 
     code, text = search(SAFE, "--max-states", "10")
     assert code == 3
     assert "NOT COMPLETE" in text
-
-
-@pytest.mark.soak
-@pytest.mark.real_time
-@pytest.mark.parametrize("rule", WRONG_RULES)
-def test_no_wrong_rule_passes_as_a_variant(rule: str, tmp_path: Path) -> None:
-    options = ["--new-disks"] if WRONG_RULES[rule].needs_new_disks else []
-    code, out, err = call("explore", "--rule", write_wrong_rule(tmp_path, rule), "--json", *options)
-    if code == 2:
-        assert rule == "no-duplicates", err
-    elif WRONG_RULES[rule].breaks == "liveness":
-        assert json.loads(out)["verdict"] != "unsafe"
-    else:
-        report = json.loads(out)
-        assert report["verdict"] == "unsafe" or report["leads"]

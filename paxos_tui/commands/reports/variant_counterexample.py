@@ -1,4 +1,4 @@
-"""Tells a shrunk random run in numbered steps, for a reader who has only the text."""
+"""Turns the trace of a variant's counterexample into lines of text, one for each step."""
 
 from __future__ import annotations
 
@@ -14,13 +14,16 @@ from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.value_text import format_instance_range, with_session_names
 
 LAST_STEPS: Final = 6
-"""The turns at the end of a stuck run that are told: enough for one attempt of a leader."""
+"""How many steps are shown from the end of a stuck run: enough for one attempt of a leader."""
 
-_TOLD_AS_EVERYWHERE: Final = (ev.Crashed, ev.Failed, ev.Dropped, ev.NewDisk, ev.Admitted)
+_WORDED_AS_IN_THE_LOG: Final = (ev.Crashed, ev.Failed, ev.Dropped, ev.NewDisk, ev.Admitted)
 
 
-def tell_run(entries: Iterable[ev.Entry]) -> list[str]:
-    """Return the steps that matter for agreement and for the clients, a line for each turn."""
+def describe_run(entries: Iterable[ev.Entry]) -> list[str]:
+    """Return the events of a trace that matter for agreement or for the clients, as text.
+
+    Consecutive events of one node share a line.
+    """
     steps = [(entry.node, text) for entry in entries if (text := _step(entry.event))]
     return [
         f"{node} {', '.join(text for _, text in texts)}"
@@ -28,10 +31,18 @@ def tell_run(entries: Iterable[ev.Entry]) -> list[str]:
     ]
 
 
-def tell_branch(entries: Iterable[ev.Entry]) -> list[str]:
-    """Like `tell_run` for a branch from the lab's default start, whose opening takes one line."""
+def describe_until(harm: ev.Violation | None, entries: Iterable[ev.Entry]) -> list[str]:
+    """Like `describe_run`, but stop at the last event that proves `harm`, if there is one."""
+    if harm is None or not harm.evidence:
+        return describe_run(entries)
+    last_seq = max(harm.evidence)
+    return describe_run(entry for entry in entries if entry.seq <= last_seq)
+
+
+def describe_branch(entries: Iterable[ev.Entry]) -> list[str]:
+    """Like `describe_run` for a branch of the lab, with one line for its built-in opening."""
     opening = "L1 leads under 1.L1, and all leaders know that #1 holds the session of C1"
-    return [opening, *tell_run(dropwhile(_is_before_first_command, entries))]
+    return [opening, *describe_run(dropwhile(_is_before_first_command, entries))]
 
 
 def _is_before_first_command(entry: ev.Entry) -> bool:
@@ -69,16 +80,24 @@ def _step(event: ev.Event) -> str:
             return f"{verb} a snapshot up to #{event.applied}"
         case ev.Restarted():
             return "restarts"
-    return tell(event) if isinstance(event, _TOLD_AS_EVERYWHERE) else ""
+    return tell(event) if isinstance(event, _WORDED_AS_IN_THE_LOG) else ""
 
 
 def _value(value: Value) -> str:
-    """Name a value so that different ones read differently."""
+    """Return a value as text, with the client and sequence number of each command."""
     return with_session_names(" + ".join(map(str, commands_of(value)))) or "the no-op"
 
 
-def tell_plan(run: Stuck, entries: Iterable[ev.Entry], *, is_right_stuck: bool) -> list[str]:
-    """Return the commands and faults of a run that does not complete, and its end."""
+def describe_stuck_run(
+    run: Stuck, entries: Iterable[ev.Entry], *, is_right_stuck: bool
+) -> list[str]:
+    """Return the cluster, commands, faults and last steps of a run that does not finish, as text.
+
+    Args:
+        run: the shrunk plan, and what it leaves unfinished.
+        entries: its trace.
+        is_right_stuck: whether the built-in rules also fail to finish that plan.
+    """
     plan = run.plan
     events = [(ask.t, f"{ask.client} submits {ask.value!r:.60}") for ask in plan.asks]
     for fault in plan.acts:
@@ -87,7 +106,7 @@ def tell_plan(run: Stuck, entries: Iterable[ev.Entry], *, is_right_stuck: bool) 
         events.append((fault.t, f"{fault.kind}{nodes}{trigger}"))
     healed = "a core of nodes and links" if plan.heals_only_core else "everything that can recover"
     right_rules = "do not finish this run either" if is_right_stuck else "finish this run"
-    last_steps = tell_run(entry for entry in entries if entry.t >= plan.storm)[-LAST_STEPS:]
+    last_steps = describe_run(entry for entry in entries if entry.t >= plan.storm)[-LAST_STEPS:]
     return [
         *_setting(run),
         *(f"At {t:.2f} s: {text}" for t, text in sorted(events)),
@@ -101,7 +120,7 @@ def tell_plan(run: Stuck, entries: Iterable[ev.Entry], *, is_right_stuck: bool) 
 
 def _setting(run: Stuck) -> Iterator[str]:
     plan = run.plan
-    yield f"The run has {plan.size.replace(' act', ' fault')}, in {plan.shape.mode} mode"
+    yield f"The run has {plan.describe_size('fault')}, in {plan.shape.mode} mode"
     if plan.faults != PERFECT:
         faults = plan.faults
         shares = {"loses": faults.loss, "doubles": faults.duplicate, "reorders": faults.reorder}
