@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final, Literal
 
 from benchmarks import headline
@@ -12,8 +12,9 @@ from benchmarks.grading import grade
 from benchmarks.headline import Metric
 from benchmarks.measuring.harness import Spread
 from benchmarks.measuring.versions import BASELINE
-from benchmarks.protocol import congestion, wide_links
+from benchmarks.protocol import congestion, latency, throughput, wide_links
 from benchmarks.report import Results, format_spread, markdown, number
+from benchmarks.systems import compared, syncobj
 from benchmarks.ui import console, console_memory, jumps, keys, old_moments, sizes
 from paxos_tui.console.handlers.submit import MAX_RATE
 
@@ -54,6 +55,8 @@ class Aim:
         }
 
 
+LATENCY_TAIL: Final = replace(headline.cluster_metric(latency.FIVE_VOTERS), unit=latency.TAIL_RATIO)
+BATCHED_RATE: Final = headline.cluster_metric(throughput.SMALL, compared.CHECKED_BATCHING)
 PROCESS_RATE: Final = Metric(
     "nodes as processes", "cluster", cluster.THROUGHPUT, cluster.OURS, "commands/s"
 )
@@ -168,6 +171,8 @@ AIMS: Final = (
     ),
     Aim(headline.FIRST_PAINT, "at most", 1, BASELINE),
     *(Aim(metric, "at least", 1, reference) for metric, reference in headline.IN_PROCESS),
+    Aim(LATENCY_TAIL, "at most", 3),
+    Aim(BATCHED_RATE, "at least", 0.8, syncobj.BATCHING),
     Aim(PROCESS_RATE, "at least", 1, cluster.ONE_PROCESS),
     Aim(PROCESS_MEMORY, "at most", 1.1),
     Aim(PROCESS_TAKEOVER, "at most", 3),

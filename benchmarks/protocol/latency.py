@@ -22,6 +22,7 @@ HEADLINE: Final = {
 }
 """The rows of each case that are measured without `--long`."""
 
+TAIL_RATIO: Final = "p99 / p50"
 TAIL_NOTE: Final = (
     "p99: a command may wait while the events of earlier ones are checked."
     " `--trace counters` avoids that by checking nothing."
@@ -43,4 +44,5 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
 
 
 def _latency_first(sample: Sample) -> Sample:
-    return {name: sample[name] for name in ("p50 us", "p99 us", "commands/s")}
+    figures = {name: sample[name] for name in ("p50 us", "p99 us", "commands/s")}
+    return {**figures, TAIL_RATIO: sample["p99 us"] / sample["p50 us"]}

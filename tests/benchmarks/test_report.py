@@ -108,8 +108,11 @@ def test_an_aim_with_a_reference_limits_the_ratio(monkeypatch, limit, verdict):
 
 def test_only_the_aims_that_were_measured_are_printed(monkeypatch):
     rows = aims.as_markdown(cluster_results(monkeypatch, USUAL)).strip().splitlines()[2:]
-    assert [row.split("|")[-2].strip() for row in rows] == ["met"] * len(headline.IN_PROCESS)
+    measured = [*headline.IN_PROCESS, aims.LATENCY_TAIL, aims.BATCHED_RATE]
+    assert [row.split("|")[-2].strip() for row in rows] == ["met"] * len(measured)
     without_references = cluster_results(monkeypatch, USUAL, installed=False)
+    assert [aim["unit"] for aim in aims.as_data(without_references)] == [aims.LATENCY_TAIL.unit]
+    del without_references["latency"]
     assert "measured no aim" in aims.as_markdown(without_references)
 
 
