@@ -29,7 +29,7 @@ MAX_PAINT_SHARE: Final = 0.25
 MAX_INTERVAL: Final = 0.5
 """Maximum seconds between repaints of a changing view, however slow they are.
 
-Also the interval while a dialog is open, because the whole background must be tinted again.
+Also the interval while a dialog is open, because the background must be tinted again.
 """
 
 PAUSED_INTERVAL: Final = 1.0

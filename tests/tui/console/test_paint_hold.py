@@ -54,7 +54,7 @@ async def press(app, key):
 
 
 def run_console(use):
-    """Call `use` with a console at the end of a recording. Its clock stands, so no work is put off."""
+    """Call `use` with the console of a recording. Its clock stands, so no work is put off."""
 
     async def run():
         app = PaxosApp(timeline=timeline_of("gap"), fps=0, runner=VirtualTime())
