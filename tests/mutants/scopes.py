@@ -107,7 +107,7 @@ LOGS: Final = Scope(
     ),
     tests=(
         "checks/test_design_choices.py",
-        "checks/test_format_errors.py",
+        "checks/test_format_error*.py",
         "checks/test_offline.py",
         "trace/test_foreign_logs.py",
         "trace/test_process_logs.py",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import random
 import re
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
@@ -82,6 +82,9 @@ CLOCKS = {
     "nanoseconds": lambda t: round((EPOCH + t) * 1e9),
     "uptime": lambda t: 86_400 + t,
     "ISO": lambda t: moment(t).isoformat(),
+    "changing zones": lambda t: (
+        moment(t).astimezone(timezone(timedelta(hours=round(t * 1e3)))).isoformat()
+    ),
     "Go": lambda t: f"{moment(t):%Y-%m-%dT%H:%M:%S.%f}000Z",
     "Python": lambda t: f"{moment(t):%Y-%m-%d %H:%M:%S,%f}"[:-3],
 }
@@ -136,6 +139,7 @@ def test_other_output_is_counted_wherever_it_stands():
     [
         b'INFO {"seq": 99, "event": "accepted"}\n',
         b'{"msg": "{\\"seq\\": 99, \\"event\\": \\"accepted\\"}"}\n',
+        b'[{"seq": 99, "event": "accepted"}]\n',
         b'{"Event": "accepted"}\n',
         b'{"seq": 99, "type": "accepted"}\n',
         b'{"seq": 99, "t": 0.\n',
@@ -257,7 +261,7 @@ def test_a_restarted_process_appends_or_begins_another_file(kept, verdict):
     first, second, third = life(1), life(2, kept=1), life(3, kept)
     assert judged_file([*first, *second, *third]).verdict == verdict
     assert judged_file([*first, *second[1:], *third[1:]]).verdict == verdict, "without headers"
-    judgement = judged_files({"a": third, "b": first, "c": second})
+    judgement = judged_files({"idle": first[:1], "a": third, "b": first, "c": second})
     assert judgement.verdict == verdict
     if verdict == "violated":
         assert (judgement.proof[-1].file, judgement.proof[-1].line) == ("a", 2)
@@ -289,7 +293,7 @@ def test_two_runs_are_not_taken_for_one_that_chose_twice():
 
 
 def test_files_in_a_guessed_order_prove_no_violation():
-    files = {"a": life(1), "b": life(2, kept=1), "c": life(3, kept=1, mark=1)}
+    files = {"idle": life(1)[:1], "a": life(1), "b": life(2, kept=1), "c": life(3, kept=1, mark=1)}
     assert "b and c: one process wrote both" in judged_files(files).why_unchecked
     files["c"] = life(3, kept=1, mark=1, t=EPOCH)
     assert judged_files(files).verdict == "violated"
@@ -302,6 +306,15 @@ def test_a_restart_hides_no_missing_or_repeated_line():
     assert "repeats the header" in judged_file([*life(1), again]).why_unchecked
     torn = {"a": [*life(1), promised[:30]], "b": life(3, kept=2)}
     assert "a is damaged at line 4" in judged_files(torn).why_unchecked
+
+
+def test_a_loss_that_the_sender_logs_does_not_join_two_processes():
+    sent, delivered = message("ping")
+    lost = delivered | {"event": "lost", "reason": "refused"}
+    timer = {"t": 0, "node": "L2", "event": "timer", "due": []}
+    files = {"a": listing(["ping"], [HEADER, sent, lost]), "b": [HEADER, timer]}
+    assert not MergedRecording(written(files)).decoder.caveats.unclear_restart
+    assert judged_files(written(files)).verdict == "safe"
 
 
 def test_a_restart_must_keep_the_cluster():

@@ -1,0 +1,200 @@
+"""A format error excuses only what it can cause: the same violation without it stands."""
+
+from __future__ import annotations
+
+from tests.checks.foreign_logs import judged, judged_files
+from tests.checks.log_builder import (
+    GET,
+    HIGH,
+    LOW,
+    MID,
+    NONE,
+    Log,
+    X,
+    Y,
+    cases,
+    chosen,
+    promised,
+    reported,
+    vote,
+    voted,
+)
+from tests.trace.other_program import LEADERS, by_process, encoded
+
+NOOP_AS_TEXT = {"client": "L1", "sequence": 1, "value": "no-op"}
+
+
+def unsynced():
+    """A1 and A2 have voted, and the vote of A2 is its record 2, which is not synced yet."""
+    return promised().choose().without_last()
+
+
+def ack(log, *intervals, node="A2", after=2):
+    """Have a vote sent to L1, which does not arrive."""
+    fields = {"to": "L1", "after": after, "kind": "accepted", "number": LOW, "intervals": intervals}
+    return log.add(node, "sent", message=f"m{len(log.lines)}", **fields)
+
+
+def arrival(log, message, node="L1"):
+    return log.deliver(message, "A1", node)
+
+
+def nack(log, node="A1", instance=1):
+    return log.send(node, "L1", "nack", number=HIGH, instance=instance, promised=HIGH)
+
+
+def with_header(log, **fields):
+    log.lines[0] |= fields
+    return log
+
+
+def then_two_values(log):
+    return log.choose(LOW, X, 5).choose(MID, Y, 5)
+
+
+def low_sync(log, mark=1):
+    return log.add("A2", "synced", mark=mark, records=0, bytes=0)
+
+
+VIOLATIONS = [
+    ("sent before sync", ack(unsynced(), [1, 1])),
+    ("sent before sync", low_sync(ack(unsynced(), [1, 1]))),
+    (
+        "sent before sync",
+        ack(ack(low_sync(unsynced()), [1, 1]), [1, 1], after=0).restart("A2", LOW, mark=1),
+    ),
+    ("learned early", unsynced().learn()),
+    ("learned early", chosen().without_last().learn().restart("L1").restart("A2", NONE, mark=0)),
+    ("learned early", voted().propose(LOW, X, 2, voters="A2").without_last().learn()),
+    ("learned early", with_header(chosen().without_last().learn(), has_wrong_rule=True)),
+    ("learned early", voted().learn().propose([0, "L1"], voters="A2")),
+    ("vote mark too low", ack(unsynced(), [1, 1], after=1).sync("A2")),
+    ("vote unrecorded", ack(ack(promised().choose(), [1, 1]), [1, 2])),
+    ("vote unrecorded", ack(promised().choose(), [1, 3])),
+    ("not submitted", Log().choose(LOW, GET).submit(X)),
+    ("not submitted", Log().choose(LOW, GET | {"client": "C9"})),
+    ("not proposed", Log().propose(HIGH).record("A1", "accepted", **vote(LOW))),
+    ("not sent", arrival(promised(), "invented")),
+    ("misdelivered", arrival(promised(), f"A1 {LOW}", "L2")),
+    ("disjoint quorums", with_header(promised(), quorum={"phase1": 1, "phase2": 2})),
+    ("vote hidden", reported().promise("A1", HIGH)),
+    (
+        "vote hidden",
+        chosen().learn(nodes=LEADERS).choose(instance=2).promise("A1", MID, first=2, last=2),
+    ),
+    ("vote hidden", chosen().promise("A1", MID).propose(LOW, instance=0)),
+    (
+        "out of order",
+        Log().choose(LOW, None).apply(None).choose(LOW, None, 2).choose(instance=3).apply(X, 3),
+    ),
+    ("two values", then_two_values(Log().promise("A1", LOW, last=0))),
+    ("two values", then_two_values(ack(Log("everything"), after=0))),
+    ("two values", then_two_values(chosen().add("L1", "learned", **vote(LOW), source="gossip"))),
+]
+
+FORMAT_ERRORS = [
+    ("A2 has no `synced`", chosen().without_last().learn()),
+    ("no `synced` of A2 ever covers", low_sync(unsynced())),
+    ("A2 has no record 2", ack(promised().propose(LOW, voters="A1"), [1, 1])),
+    ("rests on 'A2'", voted().learn()),
+    ("`proposed` comes later", voted().record("A1", "accepted", **vote(HIGH)).propose(HIGH)),
+    ("the no-op is written", Log().restart("A1", NONE).choose(LOW, NOOP_AS_TEXT)),
+    ("keep its client", chosen().apply(X | {"client": "L1"})),
+    ("keep its client", voted().promise("A1", MID, vote(LOW, X | {"client": "L1"}))),
+    ("not among the header's", Log().promise("A9", LOW)),
+    ("no instance 0", Log().propose(LOW, instance=0)),
+    ("names no instance", ack(promised().choose(), [1, 1], [3, 2])),
+    ("names no instance", ack(promised().choose())),
+    ("for another message", nack(nack(promised()), instance=2)),
+    ("for another message", nack(nack(reported().propose(MID, Y)), instance=2)),
+    ("no instance 0", then_two_values(Log().propose(LOW, instance=0))),
+    (
+        "would have two values",
+        chosen()
+        .propose(MID, Y, 2, voters="A3")
+        .without_last()
+        .propose(MID, Y, voters="A2 A3")
+        .without_last(),
+    ),
+    ("a leader is L", with_header(Log(), leaders=["p1"])),
+    ("unknown event", chosen().add("A1", "gc")),
+    ("unknown event", with_header(chosen().add("A1", "gc"), ports={})),
+]
+
+
+def rival():
+    """X is chosen. Y has the vote of A2, and an unsynced one of A3."""
+    return chosen().propose(MID, Y, voters="A2 A3").without_last()
+
+
+SAFE = [
+    ("a message is sent again with its id", nack(nack(promised()))),
+    ("the log ends before a sync", unsynced()),
+    (
+        "a sync covers only the first vote",
+        low_sync(unsynced().record("A2", "accepted", **vote(LOW)).without_last(), 2),
+    ),
+    (
+        "a sync covers only a promise",
+        low_sync(Log().promise("A2", LOW).without_last().choose().without_last()),
+    ),
+    ("an idle sync before a vote", promised().sync("A2").choose().without_last()),
+    ("an idle sync after a vote", chosen().sync("A2")),
+    ("a power cut takes a vote", rival().add("A3", "crashed", kind="power cut", forgotten="")),
+    ("a restart shows a vote lost", rival().restart("A3", NONE, mark=0)),
+    ("nothing is proposed yet", with_header(Log().add("A1", "gc"), own=["gc"])),
+]
+
+
+def merged(log, offsets=(0, 0, 0, 0)):
+    files = by_process(log.lines, offsets)
+    return judged_files({name: encoded(lines) for name, lines in files.items()})
+
+
+@cases(VIOLATIONS)
+def test_the_violation_stands(expected, log):
+    judgement = judged(log.lines)
+    assert [found.kind for found in judgement.violations[:1]] == [expected], judgement.why_unchecked
+
+
+@cases(FORMAT_ERRORS)
+def test_the_format_error_is_named(expected, log):
+    judgement = judged(log.lines)
+    assert judgement.verdict == "not checked", judgement.violations
+    assert expected in judgement.why_unchecked
+
+
+@cases(SAFE)
+def test_there_is_no_format_error(expected, log):
+    assert judged(log.lines).verdict == "safe"
+
+
+@cases(
+    [
+        ("accepted", ack(promised().choose(), [1, 1]).learn()),
+        ("decision", promised().choose().add("L1", "decided", instance=1, value=X)),
+        ("reply", promised().choose().answer()),
+    ]
+)
+def test_a_clock_that_puts_a_vote_late_causes_no_violation(expected, log):
+    late = [line for line in log.lines if line["node"] == "A2"][3:]
+    for line in late:
+        line["t"] += 99
+    judgement = merged(log)
+    assert judgement.verdict == "not checked"
+    assert f'no message of "kind": "{expected}" arrives' in judgement.why_unchecked
+
+
+def test_a_false_claim_survives_the_merge():
+    log = arrival(ack(promised().propose(LOW, voters="A1"), [1, 1], node="A1"), "m14")
+    log.add("L1", "chosen", instance=1, number=LOW, voters=["A1"])
+    assert merged(log).violations[0].kind == "decision unchosen"
+
+
+def test_a_command_of_a_client_without_a_file_is_no_violation():
+    assert "is its file missing" in merged(promised().choose(LOW, GET | {"client": "C9"})).slip
+    assert merged(promised().choose(LOW, GET)).violations[0].kind == "not submitted"
+
+
+def test_files_without_messages_are_never_safe():
+    assert merged(chosen()).verdict == "not checked"
