@@ -267,6 +267,8 @@ class PaxosAcceptor(Role):
         effects.send(envelope.sender, HeartbeatReply(heartbeat.number, self.highest))
         if heartbeat.leads:
             self.last_heartbeat.on_heartbeat(heartbeat.number, now)
+        else:
+            self.last_heartbeat.on_heartbeat_without_quorum(heartbeat.number, now)
 
     # --- a new disk ----------------------------------------------------------------------
 

@@ -226,6 +226,8 @@ class PaxosLeader(Role):
         """Handle expired timers: election, pre-vote, heartbeat, retransmission, gap, catch-up."""
         effects = self._effects()
         may_claim = self._may_claim
+        if may_claim:
+            self._pre_vote.start_if_late(now, effects)
         suspects_primary = may_claim and self.election.suspects(now)
         if suspects_primary and not self._pre_vote.defers_claim(now, effects):
             reason = "no heartbeat" if self.election.primary else "no primary known"
@@ -514,8 +516,8 @@ class PaxosLeader(Role):
         snapshot = self.learner.snapshot_applied
         effects.send(sender, HeartbeatReply(heartbeat.number, heartbeat.number, snapshot))
         if self.state is not FOLLOWING:
-            unanswered = self._phase_one is not None and self._phase_one.is_unanswered
-            if not (unanswered or self.election.yields_to(heartbeat.number, self.number)):
+            is_weak = self._is_claim_weak(now)
+            if not (is_weak or self.election.yields_to(heartbeat.number, self.number)):
                 return
             is_higher = heartbeat.number > self.number
             reason = f"a heartbeat of a {'higher number' if is_higher else 'leader that is heard'}"
@@ -548,11 +550,23 @@ class PaxosLeader(Role):
         if self.state is PREPARING and phase is not None and not phase.has_promise:
             result = self._pre_vote.recheck(acceptor, reply, now)
             if result is Recheck.CONFIRMED:
-                self._send_prepares(phase, now, effects)
+                self._resume_claim(phase, now, effects)
             elif result is Recheck.VETOED:
                 self._step_down(Yielded(reply.number, f"{acceptor} hears it"), now, effects)
         if self.state is FOLLOWING and self._pre_vote.on_reply(acceptor, reply, now):
             self._request_handler.on_primary(reply.number.leader, reply.number, effects)
+
+    def _resume_claim(self, phase: PhaseOne, now: float, effects: Effects) -> None:
+        """Prepare after a pause: the replies may have waited for the sync of a rival's promise."""
+        phase.attempts = 0
+        phase.retransmit_at = self._pre_vote.listen(now)
+
+    def _is_claim_weak(self, now: float) -> bool:
+        """Return whether our phase 1 gives way even to a primary with a lower number."""
+        phase = self._phase_one
+        if phase is None or phase.has_promise:
+            return False
+        return phase.is_unanswered or self._pre_vote.is_listening(now)
 
     def _send_heartbeat(self, now: float, effects: Effects) -> None:
         """Send a regular heartbeat. Only such a one ends the count of a `QuorumProbe`."""

@@ -226,3 +226,30 @@ def test_the_client_opens_its_session_early_once_at_the_preferred_leader() -> No
     assert requests_sent(client.submit("x", 0.0)[1]) == [("L1", 1)]
     with pytest.raises(ValueError, match="there is no leader 'L9': choose from L1, L2, L3"):
         client.prefer_leader("L9")
+
+
+@pytest.mark.parametrize(("round_trip", "is_repeated"), [(0.1, True), (0.4, False)])
+def test_a_reply_ends_the_backoff_unless_the_initial_timeout_is_too_short(
+    round_trip: float, is_repeated: bool
+) -> None:
+    client = PaxosClient("C1", LEADERS, NoJitter(), retry_after=0.3, session=1)
+    client.submit("lost", 0.0)
+    client.tick(0.3)
+    client.tick(1.0)  # the next retry is due at 2.0
+    client.submit("answered", 1.0)
+    deliver(client, "L3", Reply("C1", 2, 5, "ok"), 1.0 + round_trip)
+    assert bool(requests_sent(client.tick(1.5))) is is_repeated
+
+
+@pytest.mark.parametrize(("other_replier", "repeats"), [("L1", [("L1", 1)]), ("L3", [])])
+def test_commands_follow_to_a_new_leader_only_if_the_old_one_is_silent(
+    other_replier: str, repeats: list[tuple[str, int]]
+) -> None:
+    client = PaxosClient("C1", LEADERS, NoJitter(), retry_after=2.0, session=1)
+    client.submit_all(["left with L3", "answered by L1"], 0.0)
+    deliver(client, "L1", Reply("C1", 2, 5, "ok"), 0.1)
+    client.submit("sent to L1", 0.2)
+    assert requests_sent(client.tick(0.2)) == []
+    deliver(client, other_replier, Reply("C1", 2, 5, "ok"), 0.25)
+    deliver(client, "L1", Reply("C1", 3, 6, "ok"), 0.3)
+    assert requests_sent(client.tick(0.4))[:1] == repeats

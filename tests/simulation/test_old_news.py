@@ -256,10 +256,11 @@ def test_leaders_that_could_choose_nothing_do_not_claim(strict) -> None:
 # --- an upgrade ------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("old", [("L1", "A1"), ("L2", "L3", "A2", "A3"), ("A1", "A2", "A3")])
-def test_nodes_of_revision_4_work_with_the_others_through_loss_and_two_failovers(old) -> None:
+@pytest.mark.parametrize("old", [("L1", "A1", "C1"), ("L2", "L3", "A2", "A3"), ("A1", "A2", "A3")])
+@pytest.mark.parametrize("revision", [4, 5])
+def test_earlier_nodes_work_with_the_others_through_loss_and_two_failovers(revision, old) -> None:
     today = ProtocolConfig(leaders=3, acceptors=3)
-    earlier = replace(today, strict_elections=False)
+    earlier = replace(today, revision=revision)
 
     class Mixed(ProtocolConfig):
         def make(self, name, *arguments):

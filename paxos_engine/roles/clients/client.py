@@ -6,6 +6,7 @@ A client never reports a command as failed: an unanswered command may still be c
 from __future__ import annotations
 
 import heapq
+import math
 import random
 from collections import deque
 from collections.abc import Iterable, Sequence
@@ -53,6 +54,7 @@ class Outstanding(Struct, gc=False):  # never part of a reference cycle
     sent_to: str = ""  # the leader that it was last sent to
     sent_at: float = 0.0
     first_sent: float = 0.0
+    retry_at: float = 0.0
     acknowledged: bool = False  # the primary already had it at a retry: slow, not lost
     redirects: int = 0  # redirects followed since the last timeout
     cost: int = 0  # bytes counted against the in-flight limit
@@ -109,6 +111,9 @@ class PaxosClient(Role):
         self._probe_count = 0
         self._sent_count = 0
         self._has_unreviewed = False  # whether commands were held since `_review_held`
+        self._has_backed_off = False  # in a silence, whose timers may still run
+        self._has_switched = False  # to another leader, which has given no timely reply yet
+        self._replied_at = dict.fromkeys(self.leaders, -math.inf)
         self._sequence = 0
         self._session = session  # the instance of the command that opened it; 0 while there is none
         self._primary = self.leaders[-1]
@@ -240,6 +245,8 @@ class PaxosClient(Role):
         selection = self._losses.select(sequences, under_way, unsent, wait, now)
         if selection.reason is Reason.FEW_BYTES:
             self.flow.back_off()
+            if max(self._replied_at.values()) <= late[0].sent_at:
+                self._has_backed_off = True
             for pending in late:
                 self._retry_with_others(pending, now, effects)
             return
@@ -268,8 +275,7 @@ class PaxosClient(Role):
         for pending in commands:
             if pending.is_held:
                 pending.transmissions += 1  # cancels its timer
-                timer = (due, pending.command.sequence, pending.transmissions)
-                heapq.heappush(self._retry_heap, timer)
+                self._set_timer(pending, due)
 
     def _retry(self, pending: Outstanding, now: float, effects: Effects) -> None:
         pending.timeouts += 1
@@ -288,6 +294,7 @@ class PaxosClient(Role):
         """Send the next requests to `leader`, and soon those held for another."""
         if leader != self._primary:
             self._primary = leader
+            self._has_switched = True
             self._review_held(now)
 
     def _review_held(self, now: float) -> None:
@@ -322,6 +329,7 @@ class PaxosClient(Role):
         return sorted(late, key=lambda pending: pending.command.sequence)
 
     def _reply(self, sender: str, reply: Reply, now: float, effects: Effects) -> None:
+        self._replied_at[sender] = now
         pending = self._in_flight.pop(reply.sequence, None)
         if pending is None:
             self._on_duplicate_reply(sender, now)
@@ -330,6 +338,7 @@ class PaxosClient(Role):
         self._in_flight_bytes -= pending.cost
         self.flow.on_reply(self._round_trip(pending, now), utf8_size(reply.result))
         self._note_answer(pending, now)
+        self._review_timers(pending, now)
         if pending.command.opens_session:
             self._session = reply.instance
             effects.emit(SessionOpened(self.client, reply.instance))
@@ -337,6 +346,36 @@ class PaxosClient(Role):
             effects.emit(self._answered(pending, reply.instance, reply.result, reply.outcome, now))
             if reply.outcome == "unknown" and pending.command.session == self._session:
                 self._session = 0  # expired: queued commands will use a new session
+
+    def _review_timers(self, answered: Outstanding, now: float) -> None:
+        """Let other commands time out sooner, if a reply shows that an outage is over."""
+        is_timely = now - answered.first_sent <= self.flow.timeout
+        # The backoff stays for as long as the usual timeout may be too short for this network.
+        if self._has_backed_off and (is_timely or self.flow.knows_rtt):
+            self._has_backed_off = False
+            self._shorten_timers(self._in_flight.values(), self.flow.timeout, now)
+        if self._has_switched and is_timely and answered.sent_to == self._primary:
+            self._has_switched = False
+            self._shorten_timers(self._stranded_since(answered.sent_at), 0.0, now)
+
+    def _stranded_since(self, since: float) -> list[Outstanding]:
+        """Return the commands that went to a leader before `since`, if it has been silent since.
+
+        Followers answer too, so another leader's reply alone does not show that it has failed.
+        """
+        return [
+            pending
+            for pending in self._in_flight.values()
+            if max(pending.sent_at, self._replied_at[pending.sent_to]) < since
+        ]
+
+    def _shorten_timers(self, commands: Iterable[Outstanding], timeout: float, now: float) -> None:
+        """Retry `commands` within `timeout` of their last copies, unless they are held."""
+        for pending in commands:
+            due = max(pending.sent_at + timeout, now + REORDER_DELAY)
+            if due < pending.retry_at and not pending.is_held:
+                pending.transmissions += 1  # cancels its timer
+                self._set_timer(pending, due)
 
     def _round_trip(self, answered: Outstanding, now: float) -> float | None:
         """Return the RTT that a reply shows; None if it shows none."""
@@ -449,7 +488,10 @@ class PaxosClient(Role):
         self._schedule_retry(pending, now, timeout)
 
     def _schedule_retry(self, pending: Outstanding, now: float, timeout: float) -> None:
-        due = now + jittered(timeout, self._rng)
+        self._set_timer(pending, now + jittered(timeout, self._rng))
+
+    def _set_timer(self, pending: Outstanding, due: float) -> None:
+        pending.retry_at = due
         heapq.heappush(self._retry_heap, (due, pending.command.sequence, pending.transmissions))
 
     def _prune_timers(self) -> None:

@@ -121,6 +121,11 @@ class FlowControl:
         """The current retry timeout, in seconds."""
         return self._rtt.timeout
 
+    @property
+    def knows_rtt(self) -> bool:
+        """Whether the timeout is measured. The initial one may be shorter than a round trip."""
+        return self._rtt.is_measured
+
     def back_off(self) -> None:
         """Double the timeout after a retransmission."""
         self._rtt.back_off()

@@ -46,6 +46,11 @@ class LastHeartbeat:
             self._heard_at = now
         self._number = number
 
+    def on_heartbeat_without_quorum(self, number: ProposalNumber, now: float) -> None:
+        """Count a heartbeat that does not say "I lead" only if our own stall may be the reason."""
+        if number == self._number and self._may_be_queued(number, now, self._timing):
+            self.on_heartbeat(number, now)
+
     def _may_be_queued(self, number: ProposalNumber, now: float, timing: Timing) -> bool:
         if number != self._number:  # a takeover ends a silence too, but it takes several turns
             return now == self._woke_at

@@ -7,6 +7,9 @@ its higher number would only disrupt a leader that does reach a quorum. (Raft do
 
 Old news is no evidence. A reply counts only if it reports a silence, only for the poll that is
 open, and only for a while. The result of a poll lapses too, if the prepares cannot leave in time.
+
+A stall that has held up a poll may have held up the primary, or a rival's promises, too. So a poll
+that begins late still lasts its usual time, and a candidate listens briefly after a repeated one.
 """
 
 from __future__ import annotations
@@ -26,6 +29,12 @@ LEAD_FRACTION: Final = 0.4
 
 Replies then arrive in time, even if one is lost, and do not delay a takeover.
 """
+
+STALLED_ATTEMPTS: Final = 2
+"""After so many repeats of a poll, its replies are taken to have waited for a stall."""
+
+LISTEN_FRACTION: Final = 0.25
+"""How long a candidate listens for a rival after a repeated poll, in heartbeat intervals."""
 
 
 class Recheck(Enum):
@@ -54,6 +63,8 @@ class PreVotePoll:
         self._silences: dict[str, float] = {}  # acceptor -> when its report of a silence came
         self._has_history = False
         self.lapses_at = math.inf  # from then on, a claim needs another poll for its prepares
+        self._listens_until = -math.inf
+        self._vetoed_at = -math.inf  # the next poll could not have begun before then
 
     @property
     def ask_at(self) -> float:
@@ -78,6 +89,14 @@ class PreVotePoll:
 
     # --- before a claim ------------------------------------------------------------------
 
+    def start_if_late(self, now: float, effects: Effects) -> None:
+        """Start an overdue pre-vote, and move the election timer by the time that it has lost."""
+        election = self._election
+        if now > self.ask_at and not election.is_forced:
+            lost = max(0.0, now - max(self.ask_at, self._vetoed_at))
+            election.set_timer(election.suspect_at + lost)
+            self.start(effects)
+
     def start(self, effects: Effects) -> None:
         """Start a new pre-vote with all acceptors."""
         self._forget_replies()
@@ -95,14 +114,10 @@ class PreVotePoll:
     def defers_claim(self, now: float, effects: Effects) -> bool:
         """Return whether a claim must wait for a quorum of replies, and if so ask again.
 
-        A claim that the user forces does not wait, nor does the first in a new cluster.
+        A claim that the user forces has no poll to wait for, nor has the first in a new cluster.
         """
         election = self._election
-        if not self._is_open:
-            if election.is_forced or self._is_new_cluster:
-                return False
-            self._forget_replies()  # the leader has slept through the time for its poll
-        if self._has_quorum(now):
+        if not self._is_open or self._has_quorum(now):
             return False
         self._defer_to(now + election.timing.retransmit_timeout(self._attempts, self._rng))
         self._attempts += 1
@@ -120,14 +135,29 @@ class PreVotePoll:
         One such reply is enough, because a primary announces itself only while a quorum responds.
         """
         election = self._election
+        old_deadline = election.suspect_at
         if election.on_indirect_heartbeat(reply.number, now - reply.ago / 1000):
-            election.set_timer(max(now, election.suspect_at))  # overdue, it would mean a stall
+            self._end_by_veto(old_deadline, now)
             return True
         if self._is_open and self._reports_silence(reply):
             self._silences[acceptor] = now
             if self._attempts and self._has_quorum(now):
                 self._defer_to(min(now, election.suspect_at))  # the claim has waited for this
         return False
+
+    def _end_by_veto(self, old_deadline: float, now: float) -> None:
+        """End the poll. If the reported heartbeat is old, the next one begins at once."""
+        election = self._election
+        after_whole_poll = now + LEAD_FRACTION * election.timing.election_timeout
+        if self._attempts >= STALLED_ATTEMPTS:
+            earliest_claim = after_whole_poll  # the primary gets its answers only now, too
+        elif self._attempts:
+            earliest_claim = now
+        else:
+            earliest_claim = min(old_deadline, after_whole_poll)  # a late poll keeps its time
+        election.set_timer(max(now, election.suspect_at, earliest_claim))
+        self._polled_deadline = -math.inf
+        self._vetoed_at = now
 
     def _reports_silence(self, reply: PreVoteReply) -> bool:
         """Return whether the acceptor had missed a heartbeat of every rival when it replied."""
@@ -166,3 +196,12 @@ class PreVotePoll:
             return Recheck.UNDECIDED
         self.on_claim(now)
         return Recheck.CONFIRMED
+
+    def listen(self, now: float) -> float:
+        """Begin the pause between a confirmed poll and the prepares; return when it ends."""
+        self._listens_until = now + LISTEN_FRACTION * self._election.timing.heartbeat_every
+        return self._listens_until
+
+    def is_listening(self, now: float) -> bool:
+        """Return whether the claim pauses, so that any primary's heartbeat calls it off."""
+        return now < self._listens_until

@@ -67,6 +67,11 @@ class RttEstimator:
         cap = max(base, self._max_backoff)  # a backoff never shortens the timeout
         return min(doubled, cap)
 
+    @property
+    def is_measured(self) -> bool:
+        """Whether the timeout comes from samples, and is no longer the initial guess."""
+        return self._samples_needed <= 0
+
     def add_sample(self, rtt: float) -> None:
         """Update the smoothed RTT and its deviation with a sample, in seconds."""
         if self._smoothed_rtt == 0.0:

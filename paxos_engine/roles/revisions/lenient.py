@@ -13,6 +13,7 @@ from paxos_engine.roles.leading.heartbeat import HeartbeatTracker
 from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.leading.pre_vote import PreVotePoll
 from paxos_engine.roles.messages import PreVoteReply
+from paxos_engine.roles.revisions.revision5 import Revision5Poll
 
 
 class LenientDetector(FailureDetector):
@@ -39,7 +40,7 @@ class LenientTracker(HeartbeatTracker):
         super().schedule_next(now, said_that_it_leads=True)
 
 
-class LenientPoll(PreVotePoll):
+class LenientPoll(Revision5Poll):
     """Counts every reply for ever, up to a quorum of phase 1, and its result never lapses."""
 
     def on_history_restored(self) -> None:

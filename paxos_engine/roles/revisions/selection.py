@@ -10,7 +10,14 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.network.resend import ALWAYS_EAGER
 from paxos_engine.roles.phase_one import PhaseOne
-from paxos_engine.roles.revisions import lenient, revision1, revision2, revision3, revision4
+from paxos_engine.roles.revisions import (
+    lenient,
+    revision1,
+    revision2,
+    revision3,
+    revision4,
+    revision5,
+)
 
 T = TypeVar("T")
 
@@ -20,7 +27,7 @@ FIRST_REVISION: Final = 1
 SCENARIO_REVISION: Final = 3
 """That of scenarios and lessons, whose saved steps name repeated messages and event numbers."""
 
-CURRENT_REVISION: Final = 5
+CURRENT_REVISION: Final = 6
 
 KEYWORDS: Final = {"polls_peers": 4, "final_veto": 4, "asks_all_leaders": 5, "strict_elections": 5}
 """The released arguments of `ProtocolConfig` that undo a change, and the revision that made it."""
@@ -54,6 +61,9 @@ BEHAVIOURS: Final = (
     EarlierBehaviour(PaxosLeader, lenient.LenientLeader, last=4, keyword="strict_elections"),
     EarlierBehaviour(PaxosClient, lenient.LenientClient, last=4, keyword="strict_elections"),
     EarlierBehaviour(LastHeartbeat, lenient.DatedByArrival, last=4, keyword="strict_elections"),
+    EarlierBehaviour(PaxosLeader, revision5.Revision5Leader, last=5),
+    EarlierBehaviour(PaxosClient, revision5.Revision5Client, last=5),
+    EarlierBehaviour(LastHeartbeat, revision5.Revision5LastHeartbeat, last=5),
 )
 """The oldest comes first, and overrides the others."""
 

@@ -47,7 +47,16 @@ TIMER_FIELDS: Final[dict[type, set[str]]] = {
         "_transmissions",
     },
     PhaseOne: {"attempts", "retransmit_at", "_page_timers"},
-    PaxosClient: {"_has_unreviewed", "_outages", "_losses", "_probe_count", "_sent_count"},
+    PaxosClient: {
+        "_has_backed_off",
+        "_has_switched",
+        "_has_unreviewed",
+        "_outages",
+        "_losses",
+        "_probe_count",
+        "_replied_at",
+        "_sent_count",
+    },
     RequestHandler: {"_under_way"},
 }
 """Timer state, ignored because the search lets any timer fire at any time."""

@@ -9,15 +9,8 @@ from tests.trace.causes.experiments import draw
 from tests.trace.causes.judge import holds, objections
 
 QUICK = (1, 4)
-SLOW = range(12)
-
-SLOW_RECOVERIES = (12, 123)
-"""A client leaves the commands that it sent to the old primary on their backed-off timers."""
-
-
-def soak_case(seed: int):
-    is_known = pytest.mark.xfail(seed in SLOW_RECOVERIES, reason="a slow recovery", strict=True)
-    return pytest.param(seed, marks=[pytest.mark.soak, is_known])
+SLOW = (*range(13), 123)
+"""In 12 and 123, commands that stayed on their timers after a failover would have no cause."""
 
 
 @pytest.mark.parametrize(
@@ -25,7 +18,7 @@ def soak_case(seed: int):
     [
         *QUICK,
         *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW if seed not in QUICK),
-        *map(soak_case, range(SLOW.stop, 200)),
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(200) if seed not in SLOW),
     ],
 )
 def test_causes_survive_a_run_without_them(seed: int) -> None:

@@ -1,0 +1,109 @@
+"""No situation costs more than under the two revisions before, unless its row says so and why."""
+
+from __future__ import annotations
+
+from statistics import mean
+from typing import NamedTuple
+
+import pytest
+
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION
+from tests.simulation import situations
+from tests.simulation.situations import DISTANT, Cost, Situation
+
+SEEDS = range(6)
+
+NOISE_FACTOR = 1.1
+NOISE = Cost(longest_wait=0.02, mean_wait=0.02, takeovers=0, retries=1)
+"""What chance may add to a mean: one other message changes the jitter of all that follow."""
+
+
+class Loss(NamedTuple):
+    """The figures in which a row is knowingly worse than under `revision`, with their limits."""
+
+    load: str
+    revision: int
+    limits: dict[str, float]
+    reason: str
+
+
+RACE = "When the acceptors resume, both followers claim at once, and the lower may lead briefly."
+
+TABLE = {
+    Situation(situations.failover): [],
+    Situation(situations.failover_with_slow_syncs): [
+        Loss("loaded", 4, {"retries": 320}, "The client takes the first slow sync for an outage."),
+    ],
+    Situation(situations.failover_during_a_stall): [
+        Loss("idle", 4, {"takeovers": 1.5}, RACE),
+        Loss("loaded", 4, {"takeovers": 1.5}, RACE),
+        Loss("loaded", 5, {"takeovers": 1.5}, RACE),
+        Loss("loaded", 5, {"retries": 52}, "Commands are repeated sooner, and so wait less."),
+    ],
+    Situation(situations.failover_late_in_a_stall): [
+        Loss("idle", 4, {"takeovers": 1.5}, RACE),
+        Loss("idle", 5, {"takeovers": 1.5}, RACE),
+        Loss("loaded", 4, {"takeovers": 1.5}, RACE),
+        Loss(
+            "idle",
+            5,
+            {"longest_wait": 0.3, "mean_wait": 0.3},
+            "The primary lived well into the stall, so it gets one poll to announce itself.",
+        ),
+    ],
+    Situation(situations.failover_after_a_stall): [
+        Loss(
+            "idle",
+            5,
+            {"longest_wait": 0.5, "mean_wait": 0.5},
+            "This is the usual failover. Revision 5 was already unseating the working primary.",
+        ),
+    ],
+    Situation(situations.acceptors_stall): [],
+    Situation(situations.most_acceptors_stall): [],
+    Situation(situations.everything_freezes): [],
+    Situation(situations.primary_stalls): [],
+    Situation(situations.quorum_is_lost): [],
+    Situation(situations.client_is_cut_off): [],
+    Situation(situations.follower_is_cut_off): [],
+    Situation(situations.client_loses_the_primary): [],
+    Situation(situations.messages_are_lost): [],
+    Situation(situations.nothing_happens, DISTANT, warm_up=0): [],
+    Situation(situations.failover, DISTANT, warm_up=5): [],
+    Situation(situations.acceptors_stall, DISTANT, warm_up=5): [],
+    Situation(situations.client_is_cut_off, DISTANT, warm_up=5): [],
+    Situation(situations.messages_are_lost, DISTANT, warm_up=5): [
+        Loss(
+            "idle",
+            4,
+            {"longest_wait": 0.95, "mean_wait": 0.95},
+            "As under revision 5. A run has one command, so a single lost message shows.",
+        ),
+    ],
+}
+
+
+def mean_cost(situation, revision, load):
+    costs = situation.costs(revision, load == "loaded", SEEDS)
+    return {name: mean(getattr(cost, name) for cost in costs) for name in Cost._fields}
+
+
+@pytest.mark.quick_one_in(100)
+@pytest.mark.parametrize("load", ["idle", "loaded"])
+@pytest.mark.parametrize("situation", TABLE, ids=lambda situation: situation.name)
+def test_a_situation_is_no_worse_than_under_the_two_revisions_before(situation, load) -> None:
+    today = mean_cost(situation, CURRENT_REVISION, load)
+    worse = {}
+    for revision in (CURRENT_REVISION - 1, CURRENT_REVISION - 2):
+        for name, earlier in mean_cost(situation, revision, load).items():
+            if today[name] > NOISE_FACTOR * earlier + getattr(NOISE, name):
+                worse[revision, name] = f"{today[name]:.2f}, was {earlier:.2f}"
+    accepted = {
+        (loss.revision, name): limit
+        for loss in TABLE[situation]
+        if loss.load == load
+        for name, limit in loss.limits.items()
+    }
+    assert worse.keys() == accepted.keys(), str(worse)
+    for (_, name), limit in accepted.items():
+        assert today[name] <= limit, name
