@@ -27,7 +27,7 @@ class Paragraph(NamedTuple):
         is_quoted: whether it may contain user-supplied text, which is not converted to ASCII.
     """
 
-    parts: Sequence[Part]
+    parts: list[Part]
     indent: int = 0
     is_quoted: bool = True
 

@@ -110,11 +110,11 @@ class WhyPane(VerticalScroll, can_focus=True):
     def on_click(self, event: events.Click) -> None:
         """Focus the pane, and seek to the last supporting event of the clicked sentence."""
         self.focus()
-        if event.screen_offset not in self.scrollable_content_region:
+        if not self.scrollable_content_region.contains_point(event.screen_offset):
             return
         clicked = event.screen_offset - self.body.region.offset
         for reason, region in zip(self._reasons, self.body.regions(), strict=False):
-            if reason.events and clicked in region:
+            if reason.events and region.contains_point(clicked):
                 self.post_message(Do("time.event", reason.events[-1]))
 
 
