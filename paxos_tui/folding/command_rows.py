@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from paxos_engine.ladder.rows import Row
 from paxos_tui.folding.importance import Importance, is_pre_vote
 from paxos_tui.folding.lines import Line
+
+PHASE_ONE: Final = ("prepare", "promise")
 
 
 class CommandRows(NamedTuple):
@@ -17,7 +19,7 @@ class CommandRows(NamedTuple):
         ends: its request, and the reply that reached the client.
         consensus: its accept, and the votes that chose it.
         examples: a retransmission and a late arrival, which show what the network did.
-        others: all rows between request and reply, except pre-votes and those of a load.
+        others: the rows between request and reply, except pre-votes and those of other instances.
     """
 
     ends: list[int]
@@ -49,11 +51,16 @@ def find_command_rows(lines: Sequence[Line], request: int) -> CommandRows:
         if line.row.what == "arrival" and line.row.instances in instances
     ]
     arrival = [at for at in arrivals if at < chosen_at][-1:] or arrivals[:1]
+    related = [
+        at
+        for at, line in later.items()
+        if at in own or line.row.instances in ((), *instances) or line.row.kind in PHASE_ONE
+    ]
     return CommandRows(
         ends=[request, *(received or replies[:1])],
         consensus=[*proposal, *choice],
         examples=[*(resent_accepts or retries)[-1:], *arrival],
-        others=[at for at, line in later.items() if at < answered_at and not is_pre_vote(line.row)],
+        others=[at for at in related if at < answered_at and not is_pre_vote(lines[at].row)],
     )
 
 

@@ -237,7 +237,7 @@ def _with_newest_command(
     if shows_network(lines[request].row) and not has_fault:
         groups[Rank.NEWEST_COMMAND] = rows.examples
         groups[Rank.UNDER_WAY] = rows.others
-        later = (at for at in ranks if at > request)
+        later = (at for at in ranks if at > rows.ends[-1])
         groups[Rank.AFTERMATH] = list(takewhile(lambda at: not is_pre_vote(lines[at].row), later))
     better = dict(ranks)
     for rank, positions in groups.items():
