@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from itertools import islice, takewhile
+from operator import attrgetter
 from typing import Final
 
 from paxos_engine import Ladder
@@ -125,6 +126,7 @@ class RunOutline:
         self._commands = commands
         self._settled = Outline()
         self._settled_rows = 0
+        self._routine_lines: dict[int, Line] = {}  # of open rows, by the row's `id`
         self._max_lines = MAX_LINES
         self._notices: deque[Line] = deque()  # those among the rows that are still open
         self._incidents_version = incidents.version
@@ -147,8 +149,7 @@ class RunOutline:
 
     def whole(self) -> Outline:
         """Return the outline of the run so far."""
-        newest = list(islice(reversed(self._ladder.rows), self._open_rows()))
-        open_lines = list(map(self.line_of, reversed(newest)))
+        open_lines = self._open_lines()
         for notice in self._notices:
             insort_left(open_lines, notice, key=SEQ)
         outline = self._settled.prefix(len(self._settled.lines))
@@ -184,6 +185,17 @@ class RunOutline:
         is_whole = narrowed is row or importance is Importance.VIOLATION
         commands = commands_in(narrowed, self._commands)
         return Line(row, importance, None if is_whole else narrowed, commands)
+
+    def _open_lines(self) -> list[Line]:
+        """Return the lines of the rows that may still change, oldest first."""
+        rows = list(islice(reversed(self._ladder.rows), self._open_rows()))[::-1]
+        # A routine row stays routine, unless a notable command or a second value joins it.
+        if self._commands.has_notable or any(map(attrgetter("second"), rows)):
+            return list(map(self.line_of, rows))
+        lines = [self._routine_lines.get(id(row)) or self.line_of(row) for row in rows]
+        routine = Importance.ROUTINE
+        self._routine_lines = {id(line.row): line for line in lines if line.importance is routine}
+        return lines
 
     def _open_rows(self) -> int:
         return self._ladder.dropped + len(self._ladder.rows) - self._settled_rows

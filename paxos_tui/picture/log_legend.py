@@ -33,7 +33,7 @@ def signs_in(lines: Iterable[Sequence[Part]], columns: Columns, glyphs: Glyphs) 
     alphabet = {" ", *glyphs}
     drawn: set[str] = set()
     for parts in lines:
-        cells = set(text_of(parts)[first : last + 1])
+        cells = set(text_of(list(parts))[first : last + 1])
         if cells <= alphabet:  # otherwise it is a sentence, whose letters may be ASCII glyphs
             drawn |= cells
     names = (*MEANINGS, "left", "flying_left")
