@@ -9,9 +9,10 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
-from paxos_engine import Place, Recording, TraceFile, TraceFormatError
+from paxos_engine import ClusterView, Place, Recording, TraceFile, TraceFormatError
 from paxos_engine.checks.proposals import DEMANDED
 from paxos_engine.distributed.events.process_logs import MergedRecording
+from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import DamagedFile
 from tests.checks.foreign_logs import judged, judged_file, judged_files
 from tests.checks.malformed_logs import everywhere, renamed, setting, without
@@ -212,6 +213,15 @@ def test_a_listed_name_may_be_one_of_ours_unless_the_verdict_rests_on_it():
         ("decided", [GC | {"event": "decided", "instance": 1, "value": "x"}], "not checked"),
     ):
         assert judged(listing([name], [*short(), *lines])).verdict == verdict, name
+
+
+def test_a_decision_is_shown_without_a_number_or_source_that_it_lacks():
+    claim = {"t": 0, "node": "L1", "event": "decided", "instance": 1, "value": None}
+    view = ClusterView()
+    for entry in entries([HEADER, claim]):
+        view.apply(entry)
+    assert tell(entry.event).endswith("is chosen for instance 1")
+    assert view.matrix.cell("L1", 1).number_text == ""
 
 
 def test_a_decision_in_other_words_gets_our_word():

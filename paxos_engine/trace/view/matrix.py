@@ -18,7 +18,7 @@ from msgspec import Struct
 from paxos_engine.roles.assembly.attributes import copy_attributes
 from paxos_engine.roles.events import AcceptedValue, Applied, Learned, Promised, Proposed
 from paxos_engine.roles.messages import AcceptedReport
-from paxos_engine.roles.values import MAX_INSTANCE, NOOP, Command, NoOp, ProposalNumber, Value
+from paxos_engine.roles.values import MAX_INSTANCE, NOOP, ZERO, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.view.coverage import Coverage
 from paxos_engine.trace.view.instance_sets import Span
 from paxos_engine.trace.view.pages import PagedMap
@@ -50,6 +50,11 @@ class Cell(NamedTuple):
     state: CellState
     number: ProposalNumber | None = None
     value: Value | None = None
+
+    @property
+    def number_text(self) -> str:
+        """The number; empty if there is none, or if another program has not logged it."""
+        return "" if self.number in (None, ZERO) else str(self.number)
 
 
 MIN_INSTANCES_KEPT = 25_000

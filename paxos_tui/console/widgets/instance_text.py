@@ -113,7 +113,7 @@ def _holder_line(holder: Holder, value: str) -> list[Part]:
     return [
         Part(f"  {holder.node:<4}", "strong"),
         Part(f"{holder.glyph} {_holder_label(holder):<26} ", holder.paint),
-        Part(f"{holder.cell.number or ''!s:<8} {value}".rstrip() + "\n"),
+        Part(f"{holder.cell.number_text:<8} {value}".rstrip() + "\n"),
     ]
 
 

@@ -440,7 +440,7 @@ class NodeTable(InstanceTable):
         return [
             name,
             column(f"{glyph} {cell.state.value}", 11, paint),
-            column(str(cell.number or ""), 8, "plain"),
+            column(cell.number_text, 8, "plain"),
             Part(fit(text, min(free, cell_len(text))), paint),
             Part(remark, "dim"),
         ]
