@@ -19,8 +19,9 @@ from tests.checks.log_builder import (
     vote,
     voted,
 )
-from tests.trace.other_program import LEADERS, by_process, encoded
+from tests.trace.other_program import HEADER, LEADERS, by_process, encoded
 
+OLD_X = X | {"client": "a client of an earlier run"}
 NOOP_AS_TEXT = {"client": "L1", "sequence": 1, "value": "no-op"}
 
 
@@ -57,6 +58,14 @@ def low_sync(log, mark=1):
 
 
 VIOLATIONS = [
+    (
+        "two values",
+        Log()
+        .restart("A1", NONE, mark=3)
+        .promise("A1", HIGH, vote(LOW, OLD_X, 5), first=9, last=9)
+        .choose(LOW, OLD_X, 5)
+        .choose(MID, Y, 5),
+    ),
     ("sent before sync", ack(unsynced(), [1, 1])),
     ("sent before sync", low_sync(ack(unsynced(), [1, 1]))),
     (
@@ -93,6 +102,16 @@ VIOLATIONS = [
 ]
 
 FORMAT_ERRORS = [
+    (
+        "would have two values",
+        chosen()
+        .propose(MID, Y, 2, voters="A3")
+        .without_last()
+        .propose(MID, Y, voters="A2 A3")
+        .without_last()
+        .add("A3", "synced", mark=1, records=1, bytes=0),
+    ),
+    ("a second header", with_header(Log(), ports={}).add(**HEADER)),
     ("A2 has no `synced`", chosen().without_last().learn()),
     ("no `synced` of A2 ever covers", low_sync(unsynced())),
     ("A2 has no record 2", ack(promised().propose(LOW, voters="A1"), [1, 1])),
@@ -177,6 +196,7 @@ def test_there_is_no_format_error(expected, log):
     ]
 )
 def test_a_clock_that_puts_a_vote_late_causes_no_violation(expected, log):
+    log.sync("A3")
     late = [line for line in log.lines if line["node"] == "A2"][3:]
     for line in late:
         line["t"] += 99
@@ -197,4 +217,4 @@ def test_a_command_of_a_client_without_a_file_is_no_violation():
 
 
 def test_files_without_messages_are_never_safe():
-    assert merged(chosen()).verdict == "not checked"
+    assert merged(Log()).verdict == "not checked"

@@ -100,6 +100,10 @@ def test_times_count_from_the_first_line_with_the_time_of_day(clock):
     assert entries(renamed("", "t", "timestamp")(timed)) == entries(lines)
 
 
+def test_a_time_beyond_any_clock_is_refused():
+    assert "'t' should be" in judged(setting("", "t", -1e308)(short())).why_unchecked
+
+
 def test_files_that_begin_at_different_times_keep_their_distance():
     files = {
         node: [
@@ -207,7 +211,7 @@ def test_an_unknown_name_hides_no_wrong_proposal(names):
 def test_a_listed_name_may_be_one_of_ours_unless_the_verdict_rests_on_it():
     for name, lines, verdict in (
         ("heartbeat", message("heartbeat"), "safe"),
-        ("timer", [{"event": "timer"}], "safe"),
+        ("timer", [{"event": "timer"}, {"event": "timer", "seq": "a"}], "safe"),
         ("promise", message("promise"), "not checked"),
         ("accepted", [{"event": "accepted"}], "not checked"),
         ("decided", [GC | {"event": "decided", "instance": 1, "value": "x"}], "not checked"),
@@ -268,7 +272,9 @@ def life(round_, kept=None, t=0, mark=None):
 
 @pytest.mark.parametrize(("kept", "verdict"), [(2, "safe"), (1, "violated")])
 def test_a_restarted_process_appends_or_begins_another_file(kept, verdict):
-    first, second, third = life(1), life(2, kept=1), life(3, kept)
+    first = life(1)
+    second = life(2, kept=1)
+    third = life(3, kept)
     assert judged_file([*first, *second, *third]).verdict == verdict
     assert judged_file([*first, *second[1:], *third[1:]]).verdict == verdict, "without headers"
     judgement = judged_files({"idle": first[:1], "a": third, "b": first, "c": second})

@@ -105,7 +105,7 @@ class MergedRecording(Recording):
             merge.lose_order(NO_MESSAGES)
         unread = {name: self._process_events(names) for name, names in self._processes.items()}
         unread = _on_one_clock(unread)
-        while True:
+        while unread:
             for name in [name for name in unread if not merge.queued(name)]:
                 batch = list(islice(unread[name], BATCH_LINES))
                 is_last = len(batch) < BATCH_LINES
@@ -113,8 +113,9 @@ class MergedRecording(Recording):
                 if is_last:
                     del unread[name]
             yield from self._drain()
-            if not (unread or any(map(merge.queued, self._processes))):
-                break
+        assert not any(map(merge.queued, self._processes)), (
+            "nothing waits once all files have ended"
+        )
         if reason := self._missing_end():
             merge.lose_order(reason)
             yield from self._drain()

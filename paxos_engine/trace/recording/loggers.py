@@ -75,6 +75,8 @@ def in_seconds(t: float) -> float:
 def _parse_time(raw: Any) -> Any:
     if type(raw) is int and 0 < raw < 2**64:  # nanoseconds are too large for `from_json`
         return in_seconds(raw)
+    if type(raw) is float and abs(raw) >= 2**64:
+        return repr(raw)  # to be refused: differences of such times may overflow
     if type(raw) is str:
         with suppress(ValueError):
             moment = datetime.fromisoformat(raw)
