@@ -43,4 +43,9 @@ def judged_as_a_file_for_each_life(lines):
     return judged_files(dict(sorted(files.items())))
 
 
-LAYOUTS = (judged, judged_without_messages, judged_as_appended_files, judged_as_a_file_for_each_life)
+LAYOUTS = (
+    judged,
+    judged_without_messages,
+    judged_as_appended_files,
+    judged_as_a_file_for_each_life,
+)
