@@ -18,7 +18,6 @@ from paxos_tui.commands.shared.cluster_dir import (
     timeout_option,
 )
 from paxos_tui.commands.shared.steps import steps_text
-from paxos_tui.wrapping import fit, output_width, wrap
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.control import NodeStatus
@@ -52,6 +51,7 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.status import cluster_status
     from paxos_engine.distributed.supervisor.preflight import retirement
+    from paxos_tui.wrapping import output_width
 
     with one_line_errors():
         spec = load_spec(directory)
@@ -94,6 +94,8 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
 
 
 def _echo(*lines: str) -> None:
+    from paxos_tui.wrapping import fit
+
     click.echo("\n".join(fit(lines)))
 
 
@@ -143,6 +145,8 @@ def _node_fields(spec: ClusterSpec, cluster: ClusterStatus, node: NodeStatus) ->
 
 def table_lines(nodes: list[dict[str, Any]], width: int) -> list[str]:
     """Return the table of nodes. Versions and notes that would wrap at `width` follow below it."""
+    from paxos_tui.wrapping import wrap
+
     nodes = [node | {"version": _shown_version(node)} for node in nodes]
     heading, *lines = _aligned(nodes, (*COLUMNS, "version"))
     below = []
