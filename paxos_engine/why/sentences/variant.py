@@ -1,6 +1,6 @@
 """The wording of sentences for a user's variant, which may be safe.
 
-A departure from a built-in rule is told as a fact, without the danger that the rule guards against.
+A departure from a built-in rule is reported as a fact, without the danger that the rule prevents.
 If harm came of it, the sentences about that harm say so.
 """
 
