@@ -59,8 +59,8 @@ EXCEPTIONS: Final = {
     ONE_PROPOSAL: "a leader proposes the same value again",
     NOT_BELOW: "the higher number was only accepted, and never promised",
     TRUE_REPORT: (
-        "the promise reports the chosen value of a decided instance in place of a vote, or calls"
-        " that instance compacted without a `compacted` line"
+        "the promise reports a value that a node has learned in place of a vote, or calls"
+        " a decided instance compacted without a `compacted` line"
     ),
     QUORUM_PROMISED: (
         "the lowest number of an instance, in round 0 or 1, skips phase 1, or the leader has"
@@ -257,7 +257,8 @@ class DesignChoices:
         assert isinstance(promise, Promise | ev.Promised)
         report = highest_reports(promise.reported)[int(fields["instance"])]
         is_chosen = self._agreement.is_chosen(report.instance, report.value)
-        if is_chosen is None:
+        is_known = any(report.instance in learned for learned in self._learned.values())
+        if is_chosen is None or not is_known:
             return not self.is_ordered
         if is_chosen and "highest" in fields:  # a lower number must still beat all other values
             return report.number >= (self._agreement.chosen_number(report.instance) or ZERO)

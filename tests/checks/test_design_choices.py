@@ -47,9 +47,12 @@ CLEAN = {
 
 WARNINGS = [
     ("answer unapplied", answered().choose(LOW, Y, 2).answer(Y, 2)),
-    ("vote invented", chosen().promise("A3", MID, vote(LOW))),
-    ("vote altered", Log().propose(LOW, Y, voters="A3").choose(MID).promise("A3", HIGH, vote(LOW))),
-    ("older vote reported", chosen().choose(MID).promise("A1", HIGH, vote(LOW))),
+    ("vote invented", chosen().learn().promise("A3", MID, vote(LOW))),
+    (
+        "vote altered",
+        Log().propose(LOW, Y, voters="A3").choose(MID).learn().promise("A3", HIGH, vote(LOW)),
+    ),
+    ("older vote reported", chosen().learn().choose(MID).promise("A1", HIGH, vote(LOW))),
     ("instance prepared twice", Log().prepare(LOW).prepare(LOW)),
     ("proposed twice", promised().propose(LOW).choose()),
     ("promised lower", Log().promise("A1", MID).promise("A1", LOW)),
@@ -90,10 +93,14 @@ WARNINGS = [
 ]
 
 VIOLATIONS = [
+    ("older vote reported", chosen().choose(MID).promise("A1", HIGH, vote(LOW))),
     ("vote invented", voted().promise("A3", MID, vote(LOW))),
-    ("vote invented", chosen().promise("A3", MID, vote(LOW, Y))),
-    ("vote hidden", chosen().propose(LOW, Y, 2, voters="A3").promise("A3", MID, vote(LOW), last=2)),
-    ("older vote reported", voted().choose(MID).promise("A1", HIGH, vote(LOW))),
+    ("vote invented", chosen().learn().promise("A3", MID, vote(LOW, Y))),
+    (
+        "vote hidden",
+        chosen().learn().propose(LOW, Y, 2, voters="A3").promise("A3", MID, vote(LOW), last=2),
+    ),
+    ("older vote reported", voted().choose(MID).learn().promise("A1", HIGH, vote(LOW))),
     ("older vote reported", twice_voted().promise("A1", HIGH, vote(LOW))),
     ("vote altered", twice_voted().promise("A1", HIGH, vote(LOW, Y), vote(MID, Y))),
     ("vote hidden", chosen().learn().restart("A1", LOW).promise("A1", MID)),
