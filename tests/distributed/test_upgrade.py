@@ -1,4 +1,4 @@
-"""Upgrades a running cluster from version 0.3.0, whose code comes from the git history."""
+"""Upgrades a running cluster from earlier versions, whose code comes from the git history."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ import pytest
 
 from paxos_engine import Connection, connect
 from paxos_engine.distributed.attach.attached import AttachedCluster
+from paxos_engine.distributed.control import GetStatus
+from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from tests.distributed.commands import run
 from tests.distributed.contact import lasting_contact
@@ -24,7 +26,7 @@ from tests.distributed.machines import Machine, Program
 
 pytestmark = pytest.mark.soak
 
-RELEASES = {"0.2.0": "985a6ea", "0.3.0": "4062804"}
+RELEASES = {"0.2.0": "985a6ea", "0.3.0": "4062804", "0.8.0": "4b1b5e8", "0.9.0": "a37b528"}
 REPOSITORY = Path(__file__).parents[2]
 
 OLD_PROGRAM = """
@@ -40,6 +42,7 @@ with connect(sys.argv[1], 30) as connection:
     print("ready", flush=True)
     while not select.select([sys.stdin], [], [], 0.02)[0]:
         futures += [connection.submit("incr old") for _ in range(3)]
+        futures[-3].result(60)  # commands must not pile up on a slow machine
         events += [entry.event for entry in reader.drain() if entry.event.name in sys.argv[2:]]
     counts = sorted(int(future.result(30).result) for future in futures)
     assert counts == [*range(1, len(counts) + 1)]
@@ -84,6 +87,16 @@ class Release:
         assert machine.process.stdout.readline().startswith("ready:")
 
 
+def init_three_machines(old: Release, root: Path) -> Path:
+    """Return the directory of a cluster with three nodes of each kind, and frequent snapshots."""
+    directory = root / "c"
+    assert old.run("init", directory, "--leaders", 3, "--clients", 3) == 0
+    settings = (directory / CLUSTER_FILE).read_text()
+    settings = re.sub(r"(?m)^snapshot_every = .*$", "snapshot_every = 100", settings)
+    (directory / CLUSTER_FILE).write_text(settings)
+    return directory
+
+
 def versions(directory: Path) -> list[bool]:
     """Return whether each leader reports its version, once the cluster can choose."""
     result = run("status", directory, "--json", "--timeout", TIMEOUT)
@@ -100,11 +113,7 @@ def outrun_absent_leaders(connection: Connection) -> None:
 @pytest.mark.timeout(900)
 def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) -> None:
     old = Release("0.3.0", tmp_path)
-    directory = tmp_path / "c"
-    assert old.run("init", directory, "--leaders", 3, "--clients", 3) == 0
-    settings = (directory / CLUSTER_FILE).read_text()
-    settings = re.sub(r"(?m)^snapshot_every = .*$", "snapshot_every = 100", settings)
-    (directory / CLUSTER_FILE).write_text(settings)
+    directory = init_three_machines(old, tmp_path)
     with ExitStack() as stack:
         machines = [stack.push(Machine(directory, [f"L{n}", f"A{n}", f"C{n}"])) for n in (1, 2, 3)]
         for machine in machines:
@@ -147,6 +156,64 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
         assert console.violation is None
         wait_for(lambda: all(machines[0].status(f"L{n}").applied == applied for n in (1, 2, 3)))
         assert len({machines[0].status(f"L{n}").state_hash for n in (1, 2, 3)}) == 1
+
+
+def runs_this_code(machine: Machine) -> bool:
+    """Go by a new field, because a `Release` reports the version that is installed."""
+    with RpcClient(machine.spec, machine.key, machine.names[0]) as client:
+        return "wrong_node" in client.call(GetStatus(), dict, TIMEOUT)
+
+
+def wait_for_strict(directory: Path) -> None:
+    wait_for(lambda: run("status", directory, "--strict").exit_code == 0)
+
+
+def hand_lead_to(machine: Machine) -> None:
+    """Make the machine's leader take over, and the others follow it."""
+    leader = machine.names[0]
+    others = [name for name in machine.spec.leaders if name != leader]
+    # It is about to be the only leader, so it must have fetched the compacted history.
+    applied = max(machine.status(name).applied or 0 for name in others)
+    wait_for(lambda: (machine.status(leader).applied or 0) >= applied)
+    for name in others:
+        machine.control(name, "kill")
+    wait_for(lambda: machine.wait_until_ready() == leader)
+    for name in others:
+        machine.control(name, "recover")
+    wait_for_strict(machine.directory)
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize("version", ["0.8.0", "0.9.0"])
+def test_a_rolling_upgrade_answers_every_command_once(tmp_path: Path, version: str) -> None:
+    old = Release(version, tmp_path)
+    directory = init_three_machines(old, tmp_path)
+    with ExitStack() as stack:
+        machines = [stack.push(Machine(directory, [f"L{n}", f"A{n}", f"C{n}"])) for n in (1, 2, 3)]
+        for machine in machines:
+            old.up(machine)
+        wait_for_strict(directory)
+        connection = stack.enter_context(connect(directory, TIMEOUT))
+        program = stack.enter_context(closing(Program(connection)))
+        old_program = stack.enter_context(old.start("-c", OLD_PROGRAM, directory))
+        assert old_program.stdout.readline() == "ready\n"
+
+        for machine in machines:
+            assert not runs_this_code(machine)
+            machine.stop()
+            outrun_absent_leaders(connection)
+            machine.up()
+            assert runs_this_code(machine)
+            wait_for_strict(directory)
+            for leading in (machine, machines[-1]):  # the last is old until the last round
+                hand_lead_to(leading)
+                program.wait_for_answers()
+            assert old.run("status", directory, "--timeout", TIMEOUT) == 0
+        old_program.communicate("\n", 2 * TIMEOUT)
+        assert old_program.returncode == 0
+        program.check()
+        assert not program.unknown
+        wait_for(lambda: len({machines[0].status(f"L{n}").state_hash for n in (1, 2, 3)}) == 1)
 
 
 def test_a_program_and_a_console_of_0_3_0_work_with_these_nodes(tmp_path: Path) -> None:
