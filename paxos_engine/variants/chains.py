@@ -7,7 +7,10 @@ there, and the exhaustive search has only one instance, and so no gaps.
 from __future__ import annotations
 
 import random
+from collections.abc import Iterator
+from concurrent.futures import Executor
 from dataclasses import replace
+from functools import partial
 from typing import Final, NamedTuple
 
 from paxos_engine.lab.lab import Lab, VariantLab
@@ -28,6 +31,8 @@ RUNS_PER_CONTENDED_CHAIN: Final = 8
 RUNS_PER_ORDINARY_CHAIN: Final = 2
 RUNS_PER_ORDINARY_CHAIN_IF_STATEFUL: Final = 20
 """Five acceptors matter most for the rules of one instance, so other variants get fewer chains."""
+
+CHAINS_PER_TASK: Final = 10
 
 _STATEFUL_FIELDS: Final = ("acceptor", "leader", "client", "log", "election")
 
@@ -54,6 +59,29 @@ class ChainSearch(NamedTuple):
         play_random_branch(lab, rng, violation_of, contended=self.is_contended)
         violation = violation_of(lab) or client_violation(lab)
         return Finding(lab.moves, violation) if violation else None
+
+    def play(self, variant: RuleSet, seed: int, executor: Executor) -> Iterator[Finding | None]:
+        """Yield the result of each chain in order, up to the first finding.
+
+        Raises:
+            VariantRaised: the variant raised an exception.
+        """
+        indexes = range(self.chains)
+        batches = (indexes[first:][:CHAINS_PER_TASK] for first in indexes[::CHAINS_PER_TASK])
+        for results in executor.map(partial(self._play_batch, variant, seed), batches):
+            yield from results
+            if results[-1] is not None:
+                return
+
+    def _play_batch(self, variant: RuleSet, seed: int, indexes: range) -> list[Finding | None]:
+        start = self.open_lab(variant)
+        results = []
+        for index in indexes:
+            found = self.try_chain(start, seed, index)
+            results.append(found)
+            if found is not None:
+                break  # an exception in a later chain must not hide it
+        return results
 
 
 def chain_searches(rules: Rules, runs: int, quorums: Quorums | None = None) -> list[ChainSearch]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from functools import partial
 
 import pytest
 
@@ -10,6 +11,7 @@ from paxos_engine import RIGHT, Lab
 from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios.variant_file import load_variant
+from paxos_engine.simulation import local_players
 from paxos_engine.variants.chains import chain_searches, savable_branch
 from tests.variant_files import OWN_VALUE, write_variant
 from tests.variants.samples import PrefersCommands, RestoresFirstVote, write_sample
@@ -65,6 +67,20 @@ def test_chains_use_the_given_quorums_which_no_saved_branch_has(tmp_path):
     lab, finding = first_finding(write_variant(tmp_path, "leader_protocol", OWN_VALUE), quorums)
     assert lab.config.quorums == quorums
     assert savable_branch(lab, finding) is None
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_workers_find_the_chain_that_one_process_finds_first(tmp_path):
+    file = write_sample(tmp_path, PrefersCommands)
+    _, expected = first_finding(file)
+    variant = load_variant(file)
+    search = chain_searches(variant.classes, 1000)[0]
+    with local_players(2, partial(load_variant, file)) as workers:
+        *harmless, found = search.play(variant, 0, workers.executor)
+    assert not any(harmless)
+    assert found == expected
+    assert search.try_chain(search.open_lab(variant), 0, len(harmless)) == found
 
 
 def test_a_single_run_has_no_chains():

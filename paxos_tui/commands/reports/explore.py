@@ -99,14 +99,17 @@ def open_workers(
         with player_here() as workers:  # in this process, so Ctrl-C interrupts it directly
             yield workers, StopSignal()
         return
-    variant_file = request.variant.path if isinstance(request.variant, Variant) else ""
-    pool = (
-        dask_players(scheduler)
-        if scheduler
-        else local_players(min(jobs, request.runs), partial(_prepare_worker, variant_file))
-    )
+    pool = dask_players(scheduler) if scheduler else local_workers(request, min(jobs, request.runs))
     with pool as workers, _stopping() as stop:
         yield workers, stop
+
+
+def local_workers(
+    request: CampaignRequest, jobs: int
+) -> contextlib.AbstractContextManager[Players]:
+    """Provide `jobs` processes that have loaded the variant of `request`, if it has one."""
+    variant_file = request.variant.path if isinstance(request.variant, Variant) else ""
+    return local_players(jobs, partial(_prepare_worker, variant_file))
 
 
 def _prepare_worker(variant_file: str) -> None:

@@ -40,6 +40,7 @@ from paxos_engine.simulation import (
     Tally,
     play_campaign,
     play_path,
+    player_here,
     tell_path,
 )
 from paxos_engine.simulation.exhaustive.counterexample import Counterexample, check_entries
@@ -49,7 +50,12 @@ from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.variant_errors import VariantError, describe_error
 from paxos_engine.simulation.variant_quorums import quorum_sizes
-from paxos_engine.variants.chains import ChainSearch, chain_searches, savable_branch
+from paxos_engine.variants.chains import (
+    CHAINS_PER_TASK,
+    ChainSearch,
+    chain_searches,
+    savable_branch,
+)
 from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
 from paxos_engine.variants.mistakes import find_mistakes
 from paxos_engine.variants.scripts import ScriptResult, built_in_scripts, play_script
@@ -135,7 +141,9 @@ class VariantJudge:
         self._save = save
         self._stuck_scripts: list[ScriptResult] = []
 
-    def search_before_runs(self, searches: Sequence[Bounds], max_states: int, command: str) -> None:
+    def search_before_runs(
+        self, searches: Sequence[Bounds], max_states: int, command: str, jobs: int
+    ) -> None:
         """Go through the stages that precede the random runs, until one finds harm."""
         if self._request.runs:
             self.check_premises()
@@ -144,7 +152,7 @@ class VariantJudge:
         if self.report.finding is None:
             self.search(searches, max_states, command)
         if self.report.finding is None:
-            self.try_takeovers()
+            self.try_takeovers(jobs)
 
     # --- what can be judged --------------------------------------------------------------
 
@@ -287,29 +295,39 @@ class VariantJudge:
 
     # --- chains of takeovers -------------------------------------------------------------
 
-    def try_takeovers(self) -> None:
-        """Play contended and then ordinary chains of takeovers, until one ends in harm."""
+    def try_takeovers(self, jobs: int) -> None:
+        """Play contended and then ordinary chains on `jobs` processes, until one ends in harm."""
         request = self._request
-        report = self.report
-        for search in chain_searches(request.rules, request.runs, request.quorums):
-            try:
-                lab = search.open_lab(RuleSet(report.name, classes=request.rules))
-            except LabError:
-                continue  # nobody came to lead; the random runs judge progress
-            try:
-                found = self._first_harmful_chain(search, lab)
-            except VariantRaised as error:
-                report.error = report.error or str(error)
-                continue
-            if found is not None:
-                self._report_chain(lab, _shrink_chain(lab, found))
-                return
+        searches = chain_searches(request.rules, request.runs, request.quorums)
+        is_small = all(search.chains <= CHAINS_PER_TASK for search in searches)
+        pool = player_here() if is_small else explore.local_workers(request, jobs)
+        with pool as workers:
+            for search in searches:
+                if self.report.finding is None:
+                    self._try_chains(search, workers)
 
-    def _first_harmful_chain(self, search: ChainSearch, lab: Lab) -> branches.Finding | None:
+    def _try_chains(self, search: ChainSearch, workers: Players) -> None:
+        report = self.report
+        variant = RuleSet(report.name, classes=self._request.rules)
+        try:
+            lab = search.open_lab(variant)
+        except LabError:
+            return  # nobody came to lead; the random runs judge progress
+        try:
+            found = self._first_harmful_chain(search, lab, variant, workers)
+        except VariantRaised as error:
+            report.error = report.error or str(error)
+            return
+        if found is not None:
+            self._report_chain(lab, _shrink_chain(lab, found))
+
+    def _first_harmful_chain(
+        self, search: ChainSearch, lab: Lab, variant: RuleSet, workers: Players
+    ) -> branches.Finding | None:
         stage = "contended chains of takeovers" if search.is_contended else "chains of takeovers"
+        results = search.play(variant, self._request.seed, workers.executor)
         with stage_bar(stage, search.chains) as bar:
-            for index in range(search.chains):
-                found = search.try_chain(lab, self._request.seed, index)
+            for index, found in enumerate(results):
                 tried = Takeovers(lab.config.acceptors, lab.config.leaders, index + 1)
                 if search.is_contended:
                     self.report.contended = tried
@@ -474,7 +492,7 @@ def variant_command(
             save.mkdir(parents=True, exist_ok=True)
         judge.check_file()
         with stopping_loops(source_files(report.variant)):
-            judge.search_before_runs(searches, max_states, command)
+            judge.search_before_runs(searches, max_states, command, jobs)
             if request.runs == 1 and record and not (shrunk or searches):
                 judge.play_one()
             elif request.runs and report.finding is None:
