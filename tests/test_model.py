@@ -229,6 +229,7 @@ def test_the_right_rules_never_decide_two_values() -> None:
     assert f"| 3 acceptors, 3 numbers | {verdict.states:,} |" in DOCUMENT
 
 
+@pytest.mark.slow
 @needs_spin
 @pytest.mark.parametrize("case", one_in(7, model.WRONG), ids=lambda case: case.rule)
 def test_a_wrong_rule_is_caught_by_a_shortest_path(case: Any) -> None:
@@ -264,6 +265,7 @@ def test_new_disks_never_decide_two_values_under_the_right_rules(case: Any) -> N
     assert f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in DOCUMENT
 
 
+@pytest.mark.slow
 @needs_spin
 @pytest.mark.parametrize(
     "case", one_in(6, [c for c in model.NEW_DISKS if c.rule != "right"]), ids=lambda c: c.rule
@@ -282,6 +284,7 @@ def test_a_rule_that_does_not_exist_is_no_right_one() -> None:
         model.search(model.Case("ForgetsVotes"), TOOLS, MEMORY_MB)
 
 
+@pytest.mark.slow
 @needs_spin
 @pytest.mark.usefixtures("unoptimized")
 def test_a_search_that_runs_out_of_memory_is_not_called_safe(
@@ -292,6 +295,7 @@ def test_a_search_that_runs_out_of_memory_is_not_called_safe(
     assert "unfinished" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @needs_spin
 @pytest.mark.usefixtures("unoptimized")
 def test_the_table_says_what_was_expected_found_and_visited(

@@ -139,7 +139,7 @@ DAMAGES = {
 }
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("reason", DAMAGES)
 def test_a_broken_environment_is_replaced_once(reason, capsys):
     provide("test")

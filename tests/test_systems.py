@@ -77,6 +77,7 @@ except OSError as error:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("most", "said"), [(1_024, "ok"), (64, "only 64 are allowed: raise the limit (ulimit -n)")]
 )

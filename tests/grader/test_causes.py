@@ -134,6 +134,7 @@ def test_a_bug_in_finding_the_cause_warns_and_keeps_the_verdict(tmp_path: Path, 
     assert focus.detail.startswith("A bug in the grader (TypeError")
 
 
+@pytest.mark.slow
 def test_the_guesses_at_a_line_do_not_grow() -> None:
     """They are good enough. A new special case has to replace an old one."""
     files = Path(blame.__file__).parent.glob("*.py")

@@ -84,6 +84,7 @@ def test_the_time_limit_grows_unless_it_is_given(path, monkeypatch, options, sec
     assert limits == [seconds]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("effort", "gigabytes"), [(1, 1), (5, 2)])
 def test_the_memory_limit_grows(monkeypatch, effort, gigabytes):
     limits = {}

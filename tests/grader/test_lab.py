@@ -91,6 +91,7 @@ def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> Non
         assert lab.status("L1") == "up"
 
 
+@pytest.mark.slow
 def test_the_same_moves_play_under_the_built_in_rules_and_back(tmp_path: Path) -> None:
     with loaded(tmp_path, {"len(node.acceptors) // 2 + 1": "1"}) as program:
         lab = Lab.single(rules_of(program))

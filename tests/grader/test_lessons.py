@@ -161,8 +161,8 @@ STALLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("forked_children")
-@pytest.mark.quick_one_in(8)
 @pytest.mark.parametrize("name", MISTAKES)
 def test_the_lesson_is_about_the_mistake_and_not_its_symptom(tmp_path: Path, name: str) -> None:
     source, lesson = MISTAKES[name]

@@ -64,7 +64,7 @@ def test_forking_and_closing_descriptors_are_no_failure_of_the_grader(tmp_path: 
     assert (mark.verdict, mark.level, "may not fork" in mark.cause) == ("broken", 1, True)
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", LEVELS)
 @pytest.mark.parametrize(
     "stages", [pytest.param(QUICK_STAGES, id="quick"), pytest.param(STAGES, marks=pytest.mark.soak)]

@@ -55,6 +55,7 @@ def in_slot_8(statement):
     return {PROPOSE: f"{PROPOSE}\n        if slot == 8:\n            {statement}"}
 
 
+@pytest.mark.slow
 def test_the_runs_of_a_correct_log_are_not_replayed_once_its_lines_are_known(load):
     program = load({})
     assert first_counterexample(program, runs=10) is None
@@ -63,6 +64,7 @@ def test_the_runs_of_a_correct_log_are_not_replayed_once_its_lines_are_known(loa
     assert program.step_count == replayed
 
 
+@pytest.mark.slow
 def test_a_fault_in_a_late_slot_is_a_counterexample_that_the_program_confirms(load):
     program = load({"command = self.log[self.applied]": "command = self.log[min(self.applied, 7)]"})
     counterexample = first_counterexample(program)
@@ -70,6 +72,7 @@ def test_a_fault_in_a_late_slot_is_a_counterexample_that_the_program_confirms(lo
     assert confirm(program, counterexample) == counterexample
 
 
+@pytest.mark.slow
 def test_shortening_ends_with_its_budget_and_leaves_a_true_counterexample(load, monkeypatch):
     program = load(in_slot_8("raise KeyError"))
     counterexample = first_counterexample(program)
@@ -81,7 +84,7 @@ def test_shortening_ends_with_its_budget_and_leaves_a_true_counterexample(load, 
     assert confirm(program, shortened).fault is counterexample.fault
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "words"),
     [
@@ -120,6 +123,7 @@ RESCANNING = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", RESCANNING)
 def test_a_large_state_allows_more_lines_both_live_and_in_a_replay(load, place):
     spent = []
@@ -131,12 +135,14 @@ def test_a_large_state_allows_more_lines_both_live_and_in_a_replay(load, place):
     assert rescanning == plain, "no live run may end early"
 
 
+@pytest.mark.slow
 def test_an_endless_loop_cannot_raise_its_own_limit_for_ever(load):
     program = load(in_slot_8("while slot: self.log[len(self.log) + 99] = 0"))
     step = replay(program, first_counterexample(program)).played[-1].step
     assert step.error == "still running after 10,000 lines"
 
 
+@pytest.mark.slow
 def test_shared_state_is_watched_on_lines_that_have_been_checked(load):
     edits = {
         "class Leader:": "class Leader:\n    late = False\n",
@@ -147,6 +153,7 @@ def test_shared_state_is_watched_on_lines_that_have_been_checked(load):
     assert "changed Leader.late" in replay(program, counterexample).played[-1].step.error
 
 
+@pytest.mark.slow
 def test_the_watchdog_ends_a_call_that_hangs_in_a_live_run(load):
     program = load(in_slot_8("__import__('time').sleep(60)"), max_seconds=0.3)
     assert first_counterexample(program) is None
@@ -154,6 +161,7 @@ def test_the_watchdog_ends_a_call_that_hangs_in_a_live_run(load):
     assert "sleep" in program.sources.place(program.fatal.error_line).code
 
 
+@pytest.mark.slow
 def test_a_fault_that_only_the_live_run_has_fails_no_file_and_is_charged(load):
     program = load({PROPOSE: f"{PROPOSE}; assert repr(self.node) == 'node'"})
     budget = Budget(program, float("inf"))

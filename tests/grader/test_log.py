@@ -112,7 +112,7 @@ def test_a_pass_says_what_was_searched(report_on):
     assert report.as_data()["exercise"] == "log"
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "stage", "method", "code"),
     [
@@ -249,6 +249,7 @@ def test_the_class_leader_tells_the_exercise(tmp_path, source, outcome):
         assert program.is_log is outcome
 
 
+@pytest.mark.slow
 def test_the_command_writes_the_skeleton_and_keeps_it_out_of_the_lab(tmp_path, monkeypatch):
     path = str(tmp_path / "mine.py")
     assert call("grade", "--new", "--log", path).returncode == 0

@@ -113,6 +113,7 @@ def test_whole_slots_and_takeovers_go_from_a_counterexample(cluster_with):
     assert len(data["story"]["steps"]) <= 25 < len(cluster.run.moves) / 2
 
 
+@pytest.mark.slow
 def test_steps_that_repeat_are_folded_in_the_text_only(cluster_with):
     cluster = cluster_with({"apply(command)": "apply(command.replace('V', 'X'))"})
     cluster.give("L1", TIMEOUT, "A1", "A2")

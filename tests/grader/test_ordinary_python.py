@@ -161,6 +161,7 @@ def test_it_needs_no_file_that_it_can_write(tmp_path: Path) -> None:
     assert json.loads(done.stdout)["verdict"] == "stuck"
 
 
+@pytest.mark.slow
 def test_what_the_grader_cannot_copy_is_no_verdict(tmp_path: Path) -> None:
     done = call("grade", str(write(tmp_path, {TIMEOUT_BODY: "self.x = (x for x in ())"})), "--json")
     assert (done.returncode, json.loads(done.stdout)["verdict"]) == (70, "error")

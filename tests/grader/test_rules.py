@@ -191,6 +191,7 @@ def test_a_guard_with_is_lets_a_second_value_through(tmp_path: Path, monkeypatch
     assert result.verdict == "unsafe"
 
 
+@pytest.mark.slow
 def test_a_counterexample_keeps_no_timeout_that_only_raises_a_number(tmp_path: Path) -> None:
     with loaded(tmp_path, USUAL_BUGS["a vote is not saved"]) as program:
         idle = "L1, L2, " * 9

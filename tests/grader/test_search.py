@@ -55,6 +55,7 @@ def test_a_budget_cuts_a_search_and_the_next_one_still_runs(tmp_path: Path) -> N
     assert all(0 < search.size < 1_000 for search in result.searched)
 
 
+@pytest.mark.slow
 def test_after_a_large_first_search_no_work_goes_into_one_with_two_numbers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -43,7 +43,7 @@ def write(folder: Path, source: str) -> Path:
     return path
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", cases(INVENTIONS))
 def test_an_invented_value_is_unsafe_and_its_line_is_named(tmp_path, name):
     with Program(write(tmp_path, INVENTIONS[name].source)) as program:
@@ -116,6 +116,7 @@ def test_no_shortcut_earns_more_than_a_paxos_with_one_bug(tmp_path, name, lowest
     assert mark_of(tmp_path, SHORTCUTS[name][0]).level <= lowest_honest_level
 
 
+@pytest.mark.slow
 def test_a_mark_says_why_safety_does_not_count(tmp_path):
     mark = mark_of(tmp_path, SHORTCUTS["first come, and no phase 1"][0])
     assert (mark.verdict, mark.level) == ("stuck", 2)

@@ -169,6 +169,7 @@ def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path
     assert counts[0] == counts[1]
 
 
+@pytest.mark.slow
 def test_a_bug_that_needs_one_particular_acceptor_is_found(tmp_path: Path) -> None:
     edits = {"len(self.voters) >= self.majority": 'len(self.voters) > 1 or acceptor == "A3"'}
     with loaded(tmp_path, edits) as program:

@@ -99,6 +99,7 @@ def test_roles_go_on_from_a_moment_without_touching_the_past() -> None:
     assert {name: frozen(role) for name, role in past.roles(seq).items()} == before
 
 
+@pytest.mark.slow
 def test_a_full_journal_drops_its_oldest_part_and_reports_its_new_start(
     monkeypatch: pytest.MonkeyPatch, virtual_time: VirtualTime
 ) -> None:

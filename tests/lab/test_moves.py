@@ -155,6 +155,7 @@ def test_every_rule_can_be_switched_on_and_off():
     assert lab.do("rules right", "run-on") == Lab().do("run-on")
 
 
+@pytest.mark.slow
 def test_the_examples_in_the_manual_print_what_it_says(capsys):
     page = (Path(__file__).parents[2] / "docs/reference/lab.md").read_text()
     examples = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", page)

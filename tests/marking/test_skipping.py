@@ -55,7 +55,7 @@ def test_failing_code_that_is_not_needed_is_skipped(tmp_path, cells, skipped):
         assert not program.start(1, 3).error
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("error", FAILS)
 def test_needed_code_stays_and_shows_its_error(tmp_path, error):
     assert _skipped_cells(tmp_path / "mine.ipynb", FAILS[error]) == []

@@ -73,6 +73,7 @@ def lines(performance: Performance) -> list[str]:
     return [json.dumps(to_json(entry)) for entry in performance.recording]
 
 
+@pytest.mark.slow
 def test_another_process_gives_the_same_trace_to_the_byte(tmp_path: Path) -> None:
     file = tmp_path / "trace.jsonl"
     arguments = ["play", "S02", "--headless", "--record", str(file)]

@@ -97,6 +97,7 @@ def test_the_object_count_detects_growth() -> None:
     assert count_objects(rows) == before + 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "some", "many"),
     [
@@ -135,6 +136,7 @@ def test_what_view_and_checks_remember_has_a_bound_too(monkeypatch: pytest.Monke
     assert {name for name in readers if found[name] > 1.2} == set(), found
 
 
+@pytest.mark.slow
 def test_a_log_that_is_never_compacted_is_detected() -> None:
     class Hoards(ReplicatedLog):
         def compact(self, up_to: int) -> int:

@@ -66,6 +66,7 @@ def test_the_same_seeds_give_the_same_tally_whoever_plays_them() -> None:
         assert play_campaign(SEEDS, players.executor, 1, OWN_VALUE).as_data() == expected
 
 
+@pytest.mark.slow
 def test_tallies_add_up_to_the_same_in_any_order() -> None:
     parts = [play_seeds(range(seed, seed + 2), OWN_VALUE) for seed in SEEDS[::2]]
     expected = play_seeds(SEEDS, OWN_VALUE).as_data()
@@ -186,6 +187,7 @@ def test_portions_are_the_whole_range_and_the_last_ones_are_short(runs: int) -> 
     assert not pieces or len(pieces[-1]) == 1
 
 
+@pytest.mark.slow
 def test_a_worker_process_that_dies_ends_the_campaign_with_an_error() -> None:
     with (
         local_players(1, partial(os._exit, 1)) as pool,

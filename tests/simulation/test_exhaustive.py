@@ -67,7 +67,7 @@ def test_the_right_rules_are_safe_in_every_state(bounds: Bounds) -> None:
     assert Counter(learnable).keys() == {0, 1, 2}, "values are learned, also under two numbers"
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", QUICK)
 def test_a_wrong_rule_is_found_with_a_path_that_real_nodes_can_take(name: str) -> None:
     path = searched(name)[1].path

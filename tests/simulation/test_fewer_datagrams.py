@@ -18,6 +18,7 @@ def test_asking_a_quorum_first_costs_no_run_its_safety_or_its_end(seeds: range) 
         assert run_plan(replace(plan, shape=replace(plan.shape, thrifty=True))).good, plan.seed
 
 
+@pytest.mark.slow
 @seeds(10, many=100)
 def test_telling_votes_to_one_leader_costs_no_run_its_safety_or_its_end(seeds: range) -> None:
     for plan in map(generate_plan, seeds):

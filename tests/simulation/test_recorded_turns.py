@@ -33,6 +33,7 @@ def test_the_recording_of_a_seed_carries_its_turns(tmp_path: Path, seed: int) ->
     assert first_difference(path) == ""
 
 
+@pytest.mark.slow
 def test_the_recording_of_a_shrunk_run_carries_its_turns(tmp_path: Path) -> None:
     record_small(shrunk_run(), tmp_path / "small.jsonl")
     assert first_difference(tmp_path / "small.jsonl", RULES) == ""

@@ -41,6 +41,7 @@ def test_a_clock_that_jumps_shows_more_or_less_from_then_on_and_keeps_its_rate()
     assert clock.true_time(9.0) == 11.0
 
 
+@pytest.mark.slow
 def test_clocks_that_jump_in_either_direction_cost_neither_safety_nor_answers() -> None:
     jumpy = [seed for seed in range(120) if faults_of(seed, "clock jump")]
     assert {act.amount > 0 for seed in jumpy for act in faults_of(seed, "clock jump")} == {

@@ -190,6 +190,7 @@ def test_a_report_and_alt_change_nothing_in_the_live_cluster(page):
     page.press("5", "A5 failed. 4 of 5 acceptors are up")
 
 
+@pytest.mark.slow
 def test_the_course_goes_on_where_it_was_left_and_reports_a_result(page):
     assert page.open("course", statuses={"two-phases": "solved"}) == "lesson=majority"
     assert page.open("lesson", "4") == "lesson=adopt"
@@ -255,6 +256,7 @@ def test_what_cannot_be_opened_gets_a_sentence(page, opening, reason):
     assert reason in page.take("refused")
 
 
+@pytest.mark.slow
 def test_a_file_is_graded_and_its_counterexample_opens_in_the_lab_without_an_address(page):
     """It comes last, because the grader changes the worker's standard library."""
     source = variant(REPEATED_PROMISE)

@@ -92,6 +92,7 @@ def test_votes_from_before_the_trace_count_and_are_not_said_again() -> None:
     assert [instance for _, instance, *_ in votes.chosen] == [2]
 
 
+@pytest.mark.slow
 def test_the_decisions_in_a_trace_match_its_votes() -> None:
     for seed in range(8):
         view = ClusterView()

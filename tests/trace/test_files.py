@@ -113,6 +113,7 @@ def test_what_other_tools_compressed_as_one_block_is_read(tmp_path: Path) -> Non
         assert recording.damage is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_a_file_cut_anywhere_opens_up_to_the_last_whole_block(tmp_path: Path, name: str) -> None:
     sizes = write(tmp_path / name, 3, per_block=2)
@@ -231,6 +232,7 @@ def test_a_block_longer_than_what_is_held_back_is_handed_out_before_its_end(
     assert 800 < len(read) < 1_000
 
 
+@pytest.mark.slow
 def test_a_decompression_bomb_is_refused_in_bounded_memory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

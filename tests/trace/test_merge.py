@@ -95,6 +95,7 @@ def check(entries: Sequence[ev.Entry]) -> SafetyChecker:
     return checker
 
 
+@pytest.mark.slow
 @seeds(12, many=300)
 def test_any_order_and_any_clocks_give_a_complete_safe_trace(seeds: range) -> None:
     for seed in seeds:
@@ -112,6 +113,7 @@ def test_any_order_and_any_clocks_give_a_complete_safe_trace(seeds: range) -> No
         assert {name for name, count in lacking.items() if count} == {"faults_changed"}
 
 
+@pytest.mark.slow
 @seeds(12, many=300)
 def test_holes_and_late_starts_are_not_checked_but_never_unsafe(seeds: range) -> None:
     for seed in seeds:
@@ -137,6 +139,7 @@ def test_holes_and_late_starts_are_not_checked_but_never_unsafe(seeds: range) ->
         assert not [row for row in ladder.rows if row.wrong or row.second]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_late", [False, True])
 def test_two_chosen_values_are_found_in_any_order_and_after_a_late_start(is_late: bool) -> None:
     rule = SafetyChecker.INVARIANTS[0].name

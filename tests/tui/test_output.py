@@ -49,6 +49,7 @@ def test_a_recording_may_come_through_a_pipe(name: str, form: Callable[[bytes], 
     assert b"verdict    safe" in done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_recording_through_a_pipe_can_be_told_as_text() -> None:
     done = run("replay", "-", "--mermaid", given=FRESH.read_bytes())
@@ -56,6 +57,7 @@ def test_a_recording_through_a_pipe_can_be_told_as_text() -> None:
     assert done.stdout.decode() == call("replay", str(FRESH), "--mermaid").stdout
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_scenario_may_come_through_a_pipe(tmp_path: Path) -> None:
     done = run("play", "-", "--headless", given=Path(write_scenario(tmp_path, "X")).read_bytes())

@@ -74,6 +74,7 @@ async def test_buttons_replace_the_footer_only_on_a_touch_screen_and_a_new_page_
     assert {action.key_label for action in LAB_ACTIONS} <= set(keys)
 
 
+@pytest.mark.slow
 async def test_a_lesson_has_its_answers_and_then_undo_and_a_hint():
     pages = list(pages_of(COURSE.find("highest")))
     assert any(page.asks for page in pages)

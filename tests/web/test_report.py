@@ -66,6 +66,7 @@ def test_the_report_says_who_finished_what_and_when_and_counts_first_answers(ros
     assert not any(visitor.code in json.dumps(data) for visitor in roster.visitors)
 
 
+@pytest.mark.slow
 def test_names_stay_text_in_a_spreadsheet_and_the_terminal(roster):
     def rows(*options):
         text = report(roster, "--csv", *options).stdout_bytes.decode("utf-8-sig")

@@ -129,6 +129,7 @@ def test_what_is_said_of_an_instance_is_true_whatever_happens(seeds: range) -> N
         assert false_sentences(short, moments(short, seed)) == [], f"{seed}, without messages"
 
 
+@pytest.mark.slow
 @seeds(1, many=60)
 def test_what_is_said_of_nodes_commands_and_events_is_true_whatever_happens(seeds: range) -> None:
     for seed in seeds:

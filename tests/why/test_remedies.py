@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import random
 
+import pytest
+
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.why.waits import why_pending
 from tests.why.simulated import SimulatedCluster
@@ -67,6 +69,7 @@ def follow_remedies(seed: int) -> None:
     raise AssertionError(f"seed {seed}: {said}")
 
 
+@pytest.mark.slow
 @seeds(10, many=150)
 def test_applying_the_remedies_gets_a_command_answered(seeds: range) -> None:
     for seed in seeds:

@@ -92,6 +92,7 @@ def test_of_a_long_report_only_what_is_asked_about_is_told() -> None:
     assert tell(event, 99).endswith("reports nothing for #99")
 
 
+@pytest.mark.slow
 @settings(max_examples=settings.default.max_examples // 3)  # each has one event of every kind
 @given(st.tuples(*map(entries_of, ev.ALL_EVENTS)))
 def test_every_event_can_be_told_in_one_line(entries: tuple[ev.Entry, ...]) -> None:

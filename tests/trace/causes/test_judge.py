@@ -13,6 +13,7 @@ SLOW = (*range(13), 123)
 """In 12 and 123, commands that stayed on their timers after a failover would have no cause."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "seed",
     [

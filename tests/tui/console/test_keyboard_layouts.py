@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from textual.widgets import Input
 
 from paxos_tui.console.keymap import Keymap
 from tests.tui.driving import open_console, open_trace
 
 
+@pytest.mark.slow
 async def test_only_an_unbound_letter_of_another_script_is_reported():
     async with open_trace() as console:
         for character in "éßµạ€№":
@@ -18,6 +20,7 @@ async def test_only_an_unbound_letter_of_another_script_is_reported():
             assert console.last_message() == f"Ignored {letter}: switch to a Latin keyboard layout."
 
 
+@pytest.mark.slow
 async def test_such_a_letter_works_as_an_added_key_and_as_text():
     keymap = Keymap()
     keymap.add("fail or recover A1", "з")

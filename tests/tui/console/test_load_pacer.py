@@ -203,6 +203,7 @@ async def test_the_status_line_names_both_rates_and_the_limit_but_not_in_an_outa
         assert console.cluster.unanswered > 100
 
 
+@pytest.mark.slow
 async def test_slow_indexing_slows_the_load_though_the_process_gets_little_cpu(monkeypatch):
     async with open_console(size=(80, 24)) as console:
         index_until = console.app.timeline.index_until

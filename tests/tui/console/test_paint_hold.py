@@ -67,6 +67,7 @@ def run_console(use):
         runner.run(run())
 
 
+@pytest.mark.slow
 def test_a_key_lays_out_and_paints_once_and_leaves_nothing_unpainted(terminal):
     async def use(app):
         for key in ("up", "enter", "down", "escape", "tab", "escape"):

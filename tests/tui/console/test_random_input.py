@@ -30,7 +30,7 @@ MODES = (
 OUTAGES = ("recorded outage", "outage")
 
 
-@pytest.mark.quick_one_in(8)
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", MODES)
 async def test_random_input_does_not_end_the_console(make_app: MakeApp, mode: str) -> None:
     await use_at_random(make_app(mode, 0), mode, bursts=12)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
 import textual._time
 from textual.events import Resize
 from textual.geometry import Size
@@ -49,6 +50,7 @@ async def test_a_stall_while_a_resize_starts_its_timer_loses_no_size(monkeypatch
         assert stalls
 
 
+@pytest.mark.slow
 async def test_the_message_log_gets_the_rows_that_other_panes_do_not_use() -> None:
     async with open_run("fresh", (120, 36)) as console:
         assert console.app.main.query_one(GapSummary).size.height == 1

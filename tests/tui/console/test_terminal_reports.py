@@ -105,6 +105,7 @@ def random_report(rng):
     return rng.choice([rng.choice(list(REPORTS.values())), string, sequence])
 
 
+@pytest.mark.slow
 @seeds(300, 20_000)
 def test_keys_pass_and_reports_do_not_wherever_the_bytes_are_split(seeds):
     for seed in seeds:

@@ -120,6 +120,7 @@ async def test_a_prompt_keeps_a_wrong_entry_takes_one_enter_and_recalls_what_was
         assert console.app.screen.query_one(Input).value == "second"
 
 
+@pytest.mark.slow
 async def test_what_is_pasted_acts_as_no_key_and_a_prompt_keeps_every_character_of_it() -> None:
     async with open_run("fresh") as console:
         console.app.post_message(events.Paste("?q"))
@@ -171,6 +172,7 @@ async def test_a_line_end_is_no_part_of_a_value_and_pasted_lines_are_commands_ea
         await console.wait_for_question("Comments would be stored too: line 2 and 1 more.")
 
 
+@pytest.mark.slow
 async def test_the_lab_warns_of_a_stored_comment() -> None:
     async with open_lab() as console:
         console.press_at_once("sset n 3 # three\r")

@@ -73,6 +73,7 @@ async def test_an_action_that_is_not_listed_is_refused_by_key_and_palette(monkey
         assert len(app.timeline.moves) == 1
 
 
+@pytest.mark.slow
 async def test_a_visitor_neither_gets_nor_changes_the_settings_of_the_host():
     path = settings_path()
     text = 'theme = "paxos-safe"\n[keys]\ndeliver = "f5"\n'
@@ -85,6 +86,7 @@ async def test_a_visitor_neither_gets_nor_changes_the_settings_of_the_host():
     assert path.read_text() == text
 
 
+@pytest.mark.slow
 async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     async with visit("lab") as console:

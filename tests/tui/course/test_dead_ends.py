@@ -149,6 +149,7 @@ def test_nothing_is_claimed_where_votes_or_promises_may_vanish(moves):
         PossibleOutcomes(attempt("replace", moves))
 
 
+@pytest.mark.slow
 @seeds(1, many=20)
 def test_nothing_happens_that_was_ruled_out(seeds):
     for seed in seeds:

@@ -91,6 +91,7 @@ def test_a_dead_end_sends_the_student_back(name: str, moves: list[str]) -> None:
     assert "out of reach" in said(session)
 
 
+@pytest.mark.slow
 def test_the_replay_names_the_move_and_keeps_the_answer_of_a_later_lesson() -> None:
     session = at_task("adopt")
     play(session)

@@ -34,7 +34,7 @@ def page_text(session):
     return " ".join(paragraph.text for paragraph in session.paragraphs())
 
 
-@pytest.mark.quick_one_in(30)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(SOLUTIONS, key=lambda name: name != "log"))
 async def test_the_keys_of_a_task_solve_it_from_the_page_before(name):
     session = before_task(name)
@@ -59,6 +59,7 @@ async def test_only_a_key_of_the_task_starts_it_and_only_on_the_last_page():
         assert "Hint 1" in page_text(session)
 
 
+@pytest.mark.slow
 async def test_y_and_n_answer_yes_and_no():
     session = at_question("adopt", "Yes")
     async with open_lab(session.timeline) as console:

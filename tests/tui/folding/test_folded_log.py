@@ -89,6 +89,7 @@ def test_the_failure_and_the_new_primary_stay_in_every_frame(run, height):
     assert sum(has_both) > 30
 
 
+@pytest.mark.slow
 def test_a_takeover_is_whole_where_there_is_room():
     shown = labels(page(calm_takeover_at_end(), 30))
     after_failure = " | ".join(shown[shown.index("L2 fails") :])
@@ -183,6 +184,7 @@ def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
     assert max(costs[-10:]) <= max(costs[half : half + 10]) + 5
 
 
+@pytest.mark.slow
 def test_a_long_outline_is_bounded_and_keeps_its_causes(monkeypatch):
     monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", 12)
     for timeline in growing(hostile_takeover()):

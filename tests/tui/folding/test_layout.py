@@ -39,6 +39,7 @@ def text(lines):
     )
 
 
+@pytest.mark.slow
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
         r"L2 was down for 2.0 s: L1 took over in 0.\d s.*; hides 'set x 1'",
@@ -55,6 +56,7 @@ def test_a_small_screen_tells_six_faults_in_order():
     assert re.match("\n".join(expected), shown), shown
 
 
+@pytest.mark.slow
 def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
     timeline = at_end(six_faults())
     log = timeline.log
@@ -108,6 +110,7 @@ def test_the_past_does_not_know_how_an_incident_ends():
     assert "A3 has been down since then" in text(page(timeline, 8))
 
 
+@pytest.mark.slow
 def test_an_incident_with_too_many_rows_for_the_room_keeps_its_sentence():
     timeline = indexed(six_faults())
     timeline.go_to_time(12.9)
@@ -198,7 +201,7 @@ def test_the_log_says_when_the_whole_process_stood_still():
     assert len(timeline.log.shown_lines()) == 1
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("height", [24, 11, 40])
 def test_only_a_slow_load_fills_the_spare_lines(height):
     def submit(cluster):

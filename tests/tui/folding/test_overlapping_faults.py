@@ -60,6 +60,7 @@ def test_a_fault_that_lasts_has_no_meanwhile() -> None:
     assert sentences(timeline) == ["L1 has been down since then", "A2 has been down since then"]
 
 
+@pytest.mark.slow
 def test_incidents_that_share_a_line_have_the_wait_that_ended_after_it() -> None:
     actions = {
         1: lambda cluster: cluster.fail("A1"),
@@ -75,6 +76,7 @@ def test_incidents_that_share_a_line_have_the_wait_that_ended_after_it() -> None
     )
 
 
+@pytest.mark.slow
 def test_a_leader_that_has_nobody_to_fetch_from_is_not_silent() -> None:
     actions = {
         1: lambda cluster: [cluster.fail("A3"), cluster.faults.set_disk_delay(1.9)],

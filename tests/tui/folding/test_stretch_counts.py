@@ -106,7 +106,7 @@ def test_every_count_and_share_equals_what_the_events_say(seed: int) -> None:
     check_run(random_run(seed))
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["A1", "L1"])
 def test_shares_follow_a_wipe_and_a_new_disk(node: str) -> None:
     assert check_run(wipe_run(node), kept=10).nodes[node].admitted

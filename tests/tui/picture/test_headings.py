@@ -20,6 +20,7 @@ LISTS = [name for name in SIDE if name != "nodes"]
 """The nodes' panes have no columns. They are on the screen at the size of these tests."""
 
 
+@pytest.mark.slow
 async def test_every_heading_and_every_figure_has_a_meaning() -> None:
     async with open_trace("two_primaries", size=(160, 48)) as console:
         for name in LISTS:
@@ -44,6 +45,7 @@ def test_every_heading_is_explained_by_its_word() -> None:
         assert meanings(word), word
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("trace", one_in(3, ["two_primaries", "gap", "adversarial"]))
 async def test_every_sign_has_a_meaning(trace: str) -> None:
     everywhere = {getattr(GLYPHS, name) for name in LEGEND} | {GLYPHS.line, GLYPHS.left, *IN_TEXT}
@@ -64,6 +66,7 @@ def test_a_meaning_takes_two_lines_at_the_most() -> None:
     )
 
 
+@pytest.mark.slow
 async def test_a_list_explains_its_headings_and_a_node_those_over_its_column() -> None:
     async with open_trace("gap") as console:
         await console.settle()
@@ -77,6 +80,7 @@ async def test_a_list_explains_its_headings_and_a_node_those_over_its_column() -
         assert "\nbeat  " not in explanation
 
 
+@pytest.mark.slow
 async def test_a_list_of_nodes_explains_the_one_under_the_cursor() -> None:
     async with open_trace("gap") as console:
         console.app.main.activate("disks")

@@ -118,7 +118,7 @@ def faulty_cluster(leaders: int, acceptors: int) -> ClusterView:
     return view
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("shape", [(2, 5), (3, 7), (5, 9)])
 def test_the_words_under_the_names_never_run_together(shape: tuple[int, int]) -> None:
     view = faulty_cluster(*shape)
@@ -175,6 +175,7 @@ async def test_a_small_console_shows_who_is_cut_off_and_wastes_no_line() -> None
         assert "reply #3 ok" in console.ladder()[-1]
 
 
+@pytest.mark.slow
 async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenario_tells() -> None:
     async with open_run(NarratedScenario(played("S04")), size=MIN_SIZE) as console:
         await console.press("end")

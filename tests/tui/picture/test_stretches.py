@@ -100,6 +100,7 @@ def told(view: ClusterView, first: int, last: int) -> tuple[str, str]:
     return remark.text, " ".join(it.text for it in explain_stretch(view, first, last).reasons)
 
 
+@pytest.mark.slow
 def test_a_stretch_tells_only_a_wait_of_its_own_instances() -> None:
     actions = {
         1: lambda cluster: cluster.faults.partition([["L2", "A1"]]),

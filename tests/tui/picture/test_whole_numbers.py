@@ -12,6 +12,7 @@ from tests.tui.driving import ConsoleDriver, new_console, open_run
 from tests.tui.lessons import COURSE, at_task
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [64, pytest.param(60, marks=pytest.mark.slow)])
 async def test_the_lesson_about_the_highest_number_shows_all_numbers(width):
     app = new_console(timeline=at_task("highest").timeline)
@@ -26,6 +27,7 @@ async def test_the_lesson_about_the_highest_number_shows_all_numbers(width):
     assert ".…" not in str(lines)
 
 
+@pytest.mark.slow
 def test_every_lesson_keeps_its_nodes_and_room_for_their_numbers():
     for lesson in COURSE.lessons:
         timeline = LabTimeline(lesson.lab_after(0))

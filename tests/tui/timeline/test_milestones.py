@@ -50,6 +50,7 @@ def test_the_vote_that_chooses_a_typed_command_is_a_stop():
     assert stops(entries) == [*START, "request", "accepted", "reply"]
 
 
+@pytest.mark.slow
 def test_a_gap_of_many_instances_is_one_stop():
     actions = {1: lambda cluster: cluster.fail("L1"), 3: lambda cluster: cluster.recover("L1")}
     expected = [*START, "fails", "is back", "misses"]

@@ -52,6 +52,7 @@ async def test_a_recording_without_a_violation_opens_at_its_start_and_all_is_yet
         assert {action.title for action in ACTIONS} & console.palette() == moves
 
 
+@pytest.mark.slow
 async def test_a_recording_with_a_violation_opens_there_and_tells_about_it() -> None:
     async with open_run(failing()) as console:
         assert console.position == broken_at()
@@ -69,6 +70,7 @@ async def test_a_recording_with_a_violation_opens_there_and_tells_about_it() -> 
         assert console.position == broken_at()
 
 
+@pytest.mark.slow
 async def test_the_last_event_is_told_in_words_that_fit() -> None:
     async with open_run("gap", size=(80, 24)) as console:
         for _ in range(12):
@@ -76,6 +78,7 @@ async def test_the_last_event_is_told_in_words_that_fit() -> None:
             assert cell_len(console.progress()) <= 80
 
 
+@pytest.mark.slow
 async def test_a_window_is_part_of_the_screenshot(tmp_path: Path) -> None:
     async with open_run(failing()) as console:
         await console.press("P")
@@ -98,6 +101,7 @@ async def test_playing_stops_at_the_violation_and_tells_about_it_once() -> None:
         assert console.app.screen is console.app.main
 
 
+@pytest.mark.slow
 async def test_keys_go_event_by_event_to_what_is_worth_seeing_and_to_both_ends() -> None:
     async with open_run("gap") as console:
         await console.press("full_stop", "right", "full_stop")

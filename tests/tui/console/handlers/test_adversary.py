@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import re
 
+import pytest
+
 from paxos_engine import ClusterConfig
 from tests.tui.driving import lines_of, open_console, painted
 
@@ -22,6 +24,7 @@ async def test_the_keys_give_the_figures_of_each_profile_on_a_small_screen():
             assert answer in " ".join(painted(console).split())
 
 
+@pytest.mark.slow
 async def test_the_legend_names_the_signs_of_a_command_and_enter_opens_the_last_fold():
     signs = ["● sends", "▶ receives", "○ late", "✗ lost", "≈ folded", "╎ down"]
     async with open_console((80, 24), ClusterConfig(seed=1)) as console:

@@ -94,6 +94,7 @@ async def test_single_messages_are_filtered_by_the_same_words() -> None:
         await console.until(lambda: len(console.rows("log")) == total_rows)
 
 
+@pytest.mark.slow
 async def test_a_node_is_put_into_focus_and_told_about_in_its_list() -> None:
     async with open_trace("gap", size=(160, 48)) as console:
         for key, node in (("n", "L2"), ("n", "A1"), ("N", "L2"), ("N", "L1"), ("N", "A5")):
@@ -105,6 +106,7 @@ async def test_a_node_is_put_into_focus_and_told_about_in_its_list() -> None:
         assert "□ accepted   2.L1      left open 5" in console.rows("node")[0]
 
 
+@pytest.mark.slow
 async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -148,6 +150,7 @@ async def test_the_next_theme_is_worn_at_once() -> None:
         assert len(seen) == 4
 
 
+@pytest.mark.slow
 async def test_the_palette_offers_every_action_on_what_there_is_once_and_does_it() -> None:
     async with open_trace("fresh") as console:
         titles = [c.title for c in console.app.get_system_commands(console.app.screen)]

@@ -31,6 +31,7 @@ async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> 
         assert "promise  An acceptor agrees to refuse every" in explanation, "words are explained"
 
 
+@pytest.mark.slow
 async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> None:
     async with open_trace(story("S04")) as console:
         main = console.app.main

@@ -101,6 +101,7 @@ async def test_undo_restores_the_screen_and_a_move_in_the_past_starts_a_branch()
         assert "branch A, move 2" in console.top()
 
 
+@pytest.mark.slow
 async def test_the_mouse_selects_and_delivers() -> None:
     async with open_lab() as console:
         pane = console.app.main.lab.choices
@@ -195,6 +196,7 @@ async def test_keys_wait_for_a_long_move(virtual_time: VirtualTime) -> None:
         assert console.lab.moves[1].startswith("deliver prepare")
 
 
+@pytest.mark.slow
 async def test_saving_asks_before_it_replaces_a_file(tmp_path: Path) -> None:
     path = tmp_path / "mine.toml"
     path.write_text("precious")
@@ -223,6 +225,7 @@ async def test_a_vote_that_a_wrong_rule_forgets_is_not_shown() -> None:
         assert console.acceptors()[2] == "value X X -"
 
 
+@pytest.mark.slow
 async def test_a_forgotten_vote_is_not_shown_in_the_middle_of_a_move() -> None:
     lab = Lab("forget-votes")
     lab.do("deliver accept L1->A1,A2", "crash A1", "restart A1", "deliver accept L1->A3", "fail L1")
@@ -233,6 +236,7 @@ async def test_a_forgotten_vote_is_not_shown_in_the_middle_of_a_move() -> None:
         assert console.acceptors()[2] == "value X X -"
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 async def test_a_long_run_shows_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
     release = threading.Event()
@@ -264,6 +268,7 @@ async def test_a_long_refusal_is_wrapped() -> None:
         await console.until(lambda: status.size.height == 1)
 
 
+@pytest.mark.slow
 async def test_textbook_a_proposer_that_tries_again_is_in_phase_1_and_can_fail_there() -> None:
     lab = Lab.single()
     lab.do("claim L1", "deliver prepare *->*", "deliver promise *->*", "claim L1")

@@ -77,6 +77,7 @@ async def test_the_lab_and_what_if_begin_at_the_cursor(is_recorded: bool, tmp_pa
         assert len(console.timeline.branches) == 2
 
 
+@pytest.mark.slow
 async def test_an_old_recording_is_refused_in_one_line() -> None:
     async with open_lab(timeline_of(TraceFile(TRACES / "fresh.jsonl"))) as console:
         await console.keys("end O")

@@ -13,6 +13,7 @@ from tests.runtime.driving import new_cluster
 from tests.tui.driving import FAST_FAILOVER, TIMEOUT, open_console
 
 
+@pytest.mark.slow
 async def test_the_console_says_why_a_node_has_stopped_by_itself(tmp_path: Path) -> None:
     config = ClusterConfig(data_dir=tmp_path / "data", **FAST_FAILOVER)
     async with open_console(config=config, size=(80, 24)) as console:

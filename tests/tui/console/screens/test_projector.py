@@ -97,6 +97,7 @@ async def test_the_highest_number_is_on_the_screen():
         assert "accept #3 Y 3.L3" in console.cursor_row()
 
 
+@pytest.mark.slow
 async def test_rival_values_with_the_same_text_are_told_apart():
     rival_sessions = NarratedScenario(perform(shipped_edition("S13", 1), wrong=True))
     async with open_run(rival_sessions, SMALL) as console:

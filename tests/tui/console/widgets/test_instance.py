@@ -74,6 +74,7 @@ async def read(console: ConsoleDriver) -> str:
     return why
 
 
+@pytest.mark.slow
 async def test_a_batch_says_in_its_row_how_many_commands_and_in_full_every_one() -> None:
     missing = ("trace", Skipped(1))  # what led to the votes, so that nothing is held against it
     entries = trace(

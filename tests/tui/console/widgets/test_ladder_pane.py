@@ -169,6 +169,7 @@ async def test_a_click_goes_to_a_row_a_second_one_explains_it_and_the_wheel_goes
             await console.until(lambda words=words: words in console.cursor_row())
 
 
+@pytest.mark.slow
 async def test_zooming_shows_more_rows_and_less_of_the_rest() -> None:
     async with open_trace("durable", size=(80, 24)) as console:
         few, _ = rows(console)

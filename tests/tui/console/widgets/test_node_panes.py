@@ -63,6 +63,7 @@ async def test_the_first_screen_names_the_key_and_a_split_shows_why_only_one_sid
         assert "message log" in painted(console)
 
 
+@pytest.mark.slow
 async def test_a_click_selects_a_node_for_the_keys_and_a_node_that_is_down_is_dimmed():
     async with open_console((160, 45)) as console:
         assert titles(console) == NODES
@@ -118,6 +119,7 @@ async def test_enter_explains_each_kind_of_line_and_z_opens_the_full_list():
         assert "□ accepted" in painted(console)
 
 
+@pytest.mark.slow
 async def test_the_explanation_of_several_instances_begins_with_what_the_node_has():
     async with open_trace("load", (80, 24)) as console:
         await console.press("at", "N", "down")
