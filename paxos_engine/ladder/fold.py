@@ -43,7 +43,7 @@ class Ladder:
         self._messages = MessageRows(
             table, self._votes, self._reasons, self._clients, show_heartbeats=pulse
         )
-        self._leaders = LeaderRows(table)
+        self._leaders = LeaderRows(table, self._messages.promises)
         self._faults = FaultRows(table)
         self._violations = ViolationRows(table, self._votes, self._reasons)
         self._last_entry: ev.Entry | None = None
@@ -165,8 +165,8 @@ class Ladder:
             ev.Restarted: (*on_up, leaders.on_restarted),
             ev.NewDisk: (faults.on_new_disk,),
             ev.Admitted: (faults.on_admitted,),
-            ev.PromiseDropped: (faults.on_promise_dropped,),
+            ev.PromiseDropped: (faults.on_promise_dropped, messages.promises.forget),
             ev.FaultsChanged: (faults.on_faults_changed,),
             ev.Violation: (self._violations.on_violation,),
-            ev.Skipped: (*on_skipped, clients.on_skipped),
+            ev.Skipped: (*on_skipped, clients.on_skipped, messages.promises.forget),
         }

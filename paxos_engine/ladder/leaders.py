@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from itertools import islice
 
+from paxos_engine.ladder.label_parts import format_nodes
+from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.leading.election import Timing
@@ -15,8 +17,9 @@ from paxos_engine.trace.wording import counted
 class LeaderRows:
     """Adds a row when a leader changes its role, uses a snapshot or misses an instance."""
 
-    def __init__(self, table: RowTable) -> None:
+    def __init__(self, table: RowTable, promises: ReceivedPromises) -> None:
         self._table = table
+        self._promises = promises
         self._last_heartbeat: dict[str, tuple[float, str]] = {}  # node -> (time, sender)
         self._led: set[str] = set()  # leaders that have led
         self._holes = HoleTracker()
@@ -64,9 +67,19 @@ class LeaderRows:
             self._table.is_single = event.reason == "takeover" and event.from_instance == 1
 
     def on_primary(self, entry: ev.Entry, event: ev.BecamePrimary) -> None:
-        """Add a row for a new primary."""
+        """Add a row for a new primary. It names a quorum of which a fold could hide a part."""
         self._led.add(entry.node)
-        self._table.add_event_row(entry, "leads", number=event.number)
+        header = self._table.header
+        quorum: list[str] = []
+        if header is not None and not header.is_scripted:
+            quorum = self._promises.split_quorum(event.number, header.quorum[0])
+        self._table.add_event_row(
+            entry,
+            "leads",
+            number=event.number,
+            why=f"promised by {format_nodes(quorum, ' ')}" if quorum else "",
+            short_why=f"with {len(quorum)} promises" if quorum else "",
+        )
 
     def on_yielded(self, entry: ev.Entry, event: ev.Yielded) -> None:
         """Add a row for a leader that gives way."""

@@ -16,6 +16,7 @@ from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
 from paxos_engine.ladder.labels import DOWN_REASONS
 from paxos_engine.ladder.merging import RowMerger
 from paxos_engine.ladder.polls import PollFilter
+from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.reasons import ProposalReasons
 from paxos_engine.ladder.rounds import (
     MAX_MESSAGE_GAP,
@@ -85,6 +86,7 @@ class MessageRows:
         self._merger = RowMerger(table)
         self.nack_causes = NackCauses()
         self.polls = PollFilter()
+        self.promises = ReceivedPromises()
         self.senders: dict[str, None] = {}  # an ordered set of the nodes that have sent
         self._rounds: BoundedDict[Hashable, Round] = BoundedDict(MAX_TOPICS)  # the latest per topic
         # By message id: the message, and the first entry of the last row that shows it.
@@ -96,6 +98,7 @@ class MessageRows:
         self._merger.copy_from(source._merger)
         self.nack_causes.copy_from(source.nack_causes)
         self.polls.copy_from(source.polls)
+        self.promises.copy_from(source.promises)
         self.senders.update(source.senders)
         self._rounds = source._rounds.copy()
         self._finished = source._finished.copy()
@@ -287,6 +290,8 @@ class MessageRows:
         row.active.add(message.to)
         if type(message.body) in (Reply, Replies):
             self._clients.replies[message.to] = message
+        elif type(message.body) is Promise:
+            self.promises.add(row, message.sender, message.body)
 
     def on_delay_or_duplicate(self, entry: ev.Entry, event: ev.Duplicated | ev.Delayed) -> None:
         """Note on a message in flight that the network delayed or duplicated it."""
