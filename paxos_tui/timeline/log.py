@@ -16,6 +16,7 @@ from paxos_tui.folding.log import FoldedLog
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.row_search import RowSearch, fold_matches
 from paxos_tui.timeline.cursor import LOOKAHEAD_ENTRIES, Cursor
+from paxos_tui.timeline.event_rows import find_event_row
 from paxos_tui.timeline.selection import Selection, moment_of, stops
 
 MAX_SCROLLED_LINES: Final = 3
@@ -364,6 +365,14 @@ class TimelineLog:
             self._select(rows, at, earliest=seq)
             if self.is_folded:  # this is a jump, although it selects a row
                 self._move_anchor(rows[at].seq)
+
+    def go_to_row_of_event(self) -> None:
+        """Select the row of a folded log that shows the event at the cursor, if there is one."""
+        cursor = self._cursor
+        ladder = self.ladder()
+        if self.is_folded and (found := find_event_row(ladder.rows, cursor.place.entry)):
+            cursor.go_to_event(found.moment)
+            self._selection = Selection(found.row.seq, found.moment, ladder, cursor.moves)
 
     def open_fold(self, fold: Fold) -> None:
         """Open a fold by one level. Rows that have left the memory come with the cursor."""

@@ -51,6 +51,7 @@ class SeekHandler(Handler):
         self._violation_pending = False  # show the violation when the cursor reaches it
         self._violation_shown = False  # playback started after the violation
         self._seeking: int | None = None  # the instance that the cursor is on its way to
+        self._event_row_pending = False  # select the event's row when the cursor reaches it
         self._sought: tuple[Entry, int] | None = None  # where "go to" ended, and its instance
         self._reach_shown = False  # the user was told that the start of the run is gone
         self._rest_until = 0.0  # no seeking before this time
@@ -90,9 +91,10 @@ class SeekHandler(Handler):
             self.timeline.log.close_fold()
 
     def event(self, seq: int) -> None:
-        """Go to an event."""
+        """Go to an event, and to the row that shows it."""
         with self._moving_cursor():
             self.timeline.go_to_event(seq)
+            self._event_row_pending = True
 
     def moment(self, microseconds: int) -> None:
         """Go to the last event at or before a time."""
@@ -273,6 +275,7 @@ class SeekHandler(Handler):
         """Stop playback and automatic positioning for a move by the user, then seek and paint."""
         self._violation_pending = False
         self._seeking = None
+        self._event_row_pending = False
         self._sought = None
         self.forget_waiting_key()
         timeline = self.timeline
@@ -355,11 +358,16 @@ class SeekHandler(Handler):
     def _finish_seek(self) -> None:
         instance = self._seeking
         self._seeking = None
+        wants_event_row = self._event_row_pending
+        self._event_row_pending = False
         if missed := self.timeline.pop_missed_target():
             self.dialogs.warn(f"There is no {missed} here.")
             self._violation_pending = False
         elif instance is not None:
             self._find_row(instance)
+        elif wants_event_row:
+            self.timeline.log.go_to_row_of_event()
+            self.timeline.finish_seek()  # quick, because the row is near
         elif self._violation_pending:
             self.show_violation()
         if self._waiting_key is not None:

@@ -51,3 +51,19 @@ async def test_a_wait_is_explained_by_delays_and_duplicates_as_well_as_losses():
         explanation = await console.why("E")
         assert "delays messages by 10-380 ms, duplicates 10% and loses 18%" in explanation
         assert re.search(r"\d+ delays, \d+ duplicates? and \d+ lost", explanation), explanation
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(3))
+async def test_the_sentence_about_an_answer_leads_to_the_reply(seed):
+    async with open_console((80, 24), ClusterConfig(seed=seed)) as console:
+        await console.press("a")
+        await console.submit("set a 1")
+        await console.wait_for_answers(1)
+        await asyncio.sleep(1)
+        await console.press("less_than_sign")
+        assert "has its answer" in await console.why("enter"), console.cursor_row()
+        await console.press("enter")
+        assert "reply" in console.cursor_row(), painted(console)
+        await console.press("down", "enter")
+        assert "request" in console.cursor_row(), painted(console)
