@@ -10,10 +10,11 @@ from itertools import pairwise, takewhile
 from typing import Final
 
 from paxos_engine.ladder.rows import Row
-from paxos_tui.folding.command_rows import find_command_rows
+from paxos_tui.folding.command_rows import PHASE_ONE, find_command_rows
 from paxos_tui.folding.fold import Fold, NetworkFold, RowOrFold
 from paxos_tui.folding.importance import PRE_VOTES, Importance, is_catch_up, is_pre_vote
 from paxos_tui.folding.lines import SEQ, Line
+from paxos_tui.folding.outline import Outline
 
 RESERVED_FOLDS: Final = 2
 """Lines that even the best-ranked rows leave to folds: one for a wait, one for the time after."""
@@ -45,16 +46,14 @@ class Detail:
     Args:
         lines: its lines in the outline.
         following: the row after them.
-        shows_network: the outline's method of that name.
+        outline: the whole outline.
     """
 
-    def __init__(
-        self, lines: Sequence[Line], following: Row, shows_network: Callable[[Row], bool]
-    ) -> None:
+    def __init__(self, lines: Sequence[Line], following: Row, outline: Outline) -> None:
         self._lines = lines
         self._following = following
-        self._shows_network = shows_network
-        self._ranks = _with_newest_command(_ranks(lines), lines, shows_network)
+        self._outline = outline
+        self._ranks = _with_newest_command(_ranks(lines), lines, outline.shows_network)
         self._folds: dict[tuple[int, int], Fold | None] = {}
 
     def height(self, max_rank: Rank) -> int:
@@ -64,14 +63,15 @@ class Detail:
     def min_height(self) -> int:
         """Return the fewest lines that have room for every fault."""
         rows = sum(rank <= Rank.FAULT for rank in self._ranks.values())
-        return min(rows + RESERVED_FOLDS, self.height(Rank.FAULT))
+        folds = self._reserved_folds(self._up_to(Rank.FAULT))
+        return min(rows + folds, self.height(Rank.FAULT))
 
     def command_height(self) -> int:
         """Return the lines that the newest typed command needs; 0 if a fault has followed it."""
         consensus = [at for at, rank in self._ranks.items() if rank is Rank.CONSENSUS]
         if not consensus:
             return 0
-        if self._shows_network(self._lines[consensus[0]].row):
+        if self._outline.shows_network(self._lines[consensus[0]].row):
             return self.height(Rank.UNDER_WAY)
         return self.min_height()
 
@@ -105,7 +105,7 @@ class Detail:
                 continue
             fold_lines = max(1, folds + more_folds)
             if rank <= Rank.FAULT:
-                fold_lines = min(fold_lines, RESERVED_FOLDS)
+                fold_lines = min(fold_lines, self._reserved_folds(sorted([*kept, at])))
             if rows + more_rows + fold_lines > room:
                 if rank in (Rank.NEWEST_COMMAND, Rank.UNDER_WAY):
                     continue  # another may fit, if it splits no fold
@@ -127,6 +127,12 @@ class Detail:
         folds = (self._fold_between(*pair) for pair in pairwise(kept))
         return sum(fold is not None and fold.is_worth_a_line for fold in folds)
 
+    def _reserved_folds(self, kept: Sequence[int]) -> int:
+        """Return the lines that no row may take: also one for each fold with a typed command."""
+        folds = (self._fold_between(*pair) for pair in pairwise(kept))
+        with_command = sum(fold is not None and fold.hides_command for fold in folds)
+        return max(RESERVED_FOLDS, with_command + 1)
+
     def _fold_between(self, above: int, below: int) -> Fold | None:
         if (above, below) not in self._folds:
             self._folds[above, below] = self._make_fold(above, below)
@@ -141,11 +147,22 @@ class Detail:
         following = lines[below].row if below < len(lines) else self._following
         if following.totals.rows <= first.totals.rows or following.seq <= first.seq:
             return None
-        if self._shows_network(first):
-            return NetworkFold(first, following, counted_from=first)
-        while start > 0 and lines[start - 1].narrowed:
+        fold: Fold
+        if self._outline.shows_network(first):
+            fold = NetworkFold(first, following, counted_from=first)
+        else:
+            fold = Fold(first, following, counted_from=self._first_counted_row(start))
+        if following.seq > self._outline.unloaded_from:
+            hidden = lines[start:below]
+            fold.hides_command = any(line.importance is Importance.COMMAND for line in hidden)
+            fold.hides_election = any(line.row.kind in PHASE_ONE for line in hidden)
+        return fold
+
+    def _first_counted_row(self, start: int) -> Row:
+        """Return the `counted_from` of a fold that begins at position `start`."""
+        while start > 0 and self._lines[start - 1].narrowed:
             start -= 1
-        return Fold(first, following, counted_from=lines[start].row)
+        return self._lines[start].row
 
 
 def _as_shown(fold: Fold, rows: Sequence[Row]) -> RowOrFold:
@@ -165,12 +182,12 @@ def _as_shown(fold: Fold, rows: Sequence[Row]) -> RowOrFold:
 
 
 def _fit_folds(folds: Sequence[Fold], room: int) -> list[Fold]:
-    """Return up to `room` folds: the last one, and those with the longest waits and most values.
+    """Return up to `room` folds: the last one, and those with the highest `_weight`.
 
     Each other fold goes into `omitted` of a returned one, and appears when that is opened.
     """
     worthy = [fold for fold in folds if fold.is_worth_a_line] or folds[-1:]
-    by_weight = sorted(worthy, key=lambda it: (it is worthy[-1], it.stalled_seconds, it.chosen))
+    by_weight = sorted(worthy, key=lambda it: (it is worthy[-1], _weight(it)))
     shown = sorted(by_weight[-max(1, room) :], key=SEQ)
     omitted: dict[int, list[Fold]] = {fold.seq: [] for fold in shown}
     owner = shown[0].seq if shown else 0
@@ -180,6 +197,11 @@ def _fit_folds(folds: Sequence[Fold], room: int) -> list[Fold]:
         else:
             omitted[owner].append(fold)
     return [replace(fold, omitted=omitted[fold.seq]) for fold in shown]
+
+
+def _weight(fold: Fold) -> tuple[bool, bool, float, int]:
+    """Return a sort key that is higher for a fold that a reader would miss more."""
+    return fold.hides_command, fold.hides_election, fold.stalled_seconds, fold.chosen
 
 
 def _ranks(lines: Sequence[Line]) -> dict[int, Rank]:

@@ -63,12 +63,16 @@ class Fold:
         counted_from: the row at which its counts start. That is before `first` if the rows just
             above are narrowed to a typed command, so that their other commands count here.
         omitted: nearby folds that had no room. They appear when this one is opened.
+        hides_command: whether it has the request of a typed command, and no load runs.
+        hides_election: whether it has a prepare or a promise, and no load runs.
     """
 
     first: Row
     following: Row
     counted_from: Row
     omitted: Sequence[Fold] = ()
+    hides_command: bool = False
+    hides_election: bool = False
 
     @property
     def seq(self) -> int:
@@ -103,6 +107,8 @@ class Fold:
     @property
     def is_worth_a_line(self) -> bool:
         """Whether it hides more than a few routine messages."""
+        if self.hides_command or self.hides_election:
+            return True
         if self.chosen >= MIN_CHOSEN or self.stalled_seconds >= MIN_STALLED_SECONDS:
             return True
         before = self.first.totals

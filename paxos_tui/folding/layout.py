@@ -103,7 +103,7 @@ class Layout:
 
     def _detail(self, first: Row, following: Row, max_each: int = EXCERPT_LINES) -> Detail:
         lines = self._outline.excerpt(first, following, max_each)
-        return Detail(lines, following, self._outline.shows_network)
+        return Detail(lines, following, self._outline)
 
     def _sentences(self, starts: Sequence[Row], commands: Sequence[Row]) -> list[RowOrFold]:
         """Return an `IncidentFold` for each section, merged with `commands` and violations."""

@@ -9,12 +9,15 @@ import pytest
 
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.messages import Promise
 from paxos_tui.folding.fold import Fold
 from tests.tui.driving import timeline_of
 from tests.tui.folding.runs import indexed, page
-from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, typed_run
+from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, election_run, mixed_run, typed_run
 
 TWO_DOWN = ("A1", "A2")
+
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 8))]
 
 
 def watch(entries, commands):
@@ -124,3 +127,82 @@ def test_a_jump_to_a_folded_message_shows_its_row():
         timeline.finish_seek()
         selected = timeline.log.selected_line()
         assert (type(selected), selected.seq) == (Row, row.seq)
+
+
+def is_on_page(row, lines):
+    """Return whether a row has a line, or lies in a fold that has one."""
+    return any(it.covers(row.seq) if isinstance(it, Fold) else it.seq == row.seq for it in lines)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_every_earlier_command_has_a_row_or_a_visible_fold(seed):
+    entries, commands = mixed_run(seed)
+    values = {command.value for command in commands}
+    for command in commands[5:]:
+        timeline = at_end(entries[: command.seen_at])
+        rows = [row for row in timeline.latest_ladder.rows if row.subject in values]
+        requests = [row for row in rows if row.node == "C1" and row.what == "request"]
+        assert len(requests) > 5
+        for height in (SMALL_HEIGHT - 1, SMALL_HEIGHT, 18):
+            lines = page(timeline, height)
+            texts = drawn(lines, timeline.seq)
+            assert_readable(command, texts)
+            assert all(row.again or is_on_page(row, lines) for row in requests), "\n".join(texts)
+
+
+def promised_by(entries, election):
+    """Return the acceptors whose promise had been delivered when a leader won."""
+    events = [entry.event for entry in entries[: election.seq]]
+    sent = [it for it in events if type(it) is ev.Sent and type(it.body) is Promise]
+    promises = {it.message for it in sent if it.body.number == election.event.number}
+    return sorted(
+        {it.from_ for it in events if type(it) is ev.Delivered and it.message in promises}
+    )
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("then", ["calm", "hostile"])
+def test_an_election_never_seems_to_be_won_by_too_few_promises(seed, then):
+    entries = election_run(seed, then)
+    election = [entry for entry in entries if type(entry.event) is ev.BecamePrimary][-1]
+    quorum = " ".join(promised_by(entries, election))
+    timeline = at_end(entries)
+    rows = [row for row in timeline.latest_ladder.rows if row.number == election.event.number]
+    promises = [row for row in rows if row.kind == "promise" and row.seq < election.seq]
+    heard = [
+        sum(it.fate_in_row(election.seq) == "delivered" for it in row.links()) for row in promises
+    ]
+    for height in (7, SMALL_HEIGHT - 1, SMALL_HEIGHT, 18):
+        lines = page(timeline, height)
+        screen = "\n".join(drawn(lines, timeline.seq))
+        assert max(heard) == 3 or f"leads  promised by {quorum}" in screen, screen
+        assert all(is_on_page(row, lines) for row in promises), screen
+
+
+@pytest.mark.parametrize(
+    ("event", "kind"),
+    [
+        (ev.Submitted, "request"),
+        (ev.Proposed, "accept"),
+        (ev.AcceptedValue, "accept"),
+        (ev.ValueChosen, "accepted"),
+        (ev.Answered, "reply"),
+    ],
+)
+def test_a_jump_to_an_event_selects_the_row_of_its_message(event, kind):
+    entries = typed_run(count=5)[0]
+    timeline = at_end(entries)
+    found = [entry for entry in entries if type(entry.event) is event][-4:]
+    assert found
+    for entry in found:
+        timeline.go_to_event(entry.seq)
+        timeline.finish_seek()
+        timeline.log.go_to_row_of_event()
+        timeline.finish_seek()
+        row = timeline.log.selected_line()
+        assert row in timeline.log.page()
+        assert row.kind == kind
+        if event is ev.Submitted:
+            assert row.subject == entry.event.command.value
+        else:
+            assert any(low <= entry.event.instance <= high for low, high in row.instances)

@@ -6,6 +6,7 @@ from functools import cache
 from typing import NamedTuple
 
 from paxos_engine import ClusterConfig, Entry
+from paxos_engine.roles.events import Promised
 from paxos_tui.console.widgets.ladder_lines import RowRenderer
 from paxos_tui.picture.columns import lay_out_overview
 from paxos_tui.picture.parts import GLYPHS, text_of
@@ -48,6 +49,55 @@ def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, seed=1):
             entries += reader.drain(1_000_000)
             commands.append(Typed(value, instance, len(entries)))
     return entries, commands
+
+
+@cache
+def mixed_run(seed):
+    """Return a trace with commands before and after two failures, mostly on a hostile network."""
+    cluster = new_cluster(ClusterConfig(seed=seed))
+    reader = cluster.trace.reader(limit=1_000_000)
+    commands = []
+    entries: list[Entry] = []
+
+    def submit(*values):
+        for value in values:
+            instance = cluster.submit(value).result().instance
+            cluster.runner.sleep(1.5)
+            entries.extend(reader.drain(1_000_000))
+            commands.append(Typed(value, instance, len(entries)))
+
+    with cluster:
+        until(lambda: primaries(cluster))
+        submit("set x 1")
+        cluster.faults.set_profile("hostile")
+        submit("incr x", "incr x", "incr x")
+        for name in ("A1", "A2"):
+            cluster.fail(name)
+            cluster.runner.sleep(0.3)
+        submit("set y 2", "incr y", "get y")
+        cluster.faults.set_profile("calm")
+        submit("set z 3", "incr z", "get z")
+    return entries, commands
+
+
+def election_run(seed, then):
+    """Return the trace of a takeover that begins on a hostile network, and ends on `then`."""
+    cluster = new_cluster(ClusterConfig(seed=seed))
+    reader = cluster.trace.reader(limit=1_000_000)
+    with cluster:
+        until(lambda: primaries(cluster))
+        cluster.runner.sleep(0.2)
+        cluster.faults.set_profile("hostile")
+        for name in ("A1", "A2", *primaries(cluster)):
+            cluster.fail(name)
+        entries = list(reader.drain(1_000_000))
+        start = len(entries)
+        while not any(type(entry.event) is Promised for entry in entries[start:]):
+            cluster.runner.sleep(0.05)
+            entries += reader.drain(1_000_000)
+        cluster.faults.set_profile(then)
+        until(lambda: primaries(cluster))
+        return [*entries, *reader.drain(1_000_000)]
 
 
 def drawn(lines, seq, width=80):
