@@ -235,6 +235,7 @@ async def test_enter_opens_one_level_at_a_time_and_escape_closes_it():
 async def test_the_rows_of_the_load_are_quieter_than_a_fault():
     async with open_console(SMALL, DEFAULTS) as console:
         await fail_over(console, 1)
+        await console.until(lambda: "work-" in log(console))  # not every row names a value
         lines = [console.app.main.ladder.line(y, 80).parts for y in range(1, 12)]
         paints = {part.text: part.paint for parts in lines for part in parts}
         assert paints["L2 fails"] == "down"
