@@ -8,24 +8,22 @@ from tests.trace.causes.claims import Claim, named
 from tests.trace.causes.experiments import draw
 from tests.trace.causes.judge import holds, objections
 
-QUICK = (1, 4)
+WITH_CLAIMS = (1, 4)
 SLOW = (*range(13), 123)
 """In 12 and 123, commands that stayed on their timers after a failover would have no cause."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "seed",
     [
-        *QUICK,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW if seed not in QUICK),
+        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW),
         *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(200) if seed not in SLOW),
     ],
 )
 def test_causes_survive_a_run_without_them(seed: int) -> None:
     found, claim_count = objections(seed)
     assert not found, "\n".join(found)
-    assert claim_count or seed not in QUICK
+    assert claim_count or seed not in WITH_CLAIMS
 
 
 @pytest.mark.slow
