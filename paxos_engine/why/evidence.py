@@ -148,9 +148,11 @@ class Evidence:
         is_unsure = bool(self.rules.name) or self._shows_a_wrong_rule
         header = self.view.header
         has_variant = self.rules.is_variant or bool(header and header.variant_file)
-        if header and header.is_foreign and not is_unsure:
+        is_user_code = self.rules.is_user_code
+        is_foreign = bool(header and header.is_foreign)
+        if is_foreign and not is_unsure:
             has_variant = True  # until it violates Paxos, another program has only another design
-        return Wording(self._is_textbook, is_unsure, self.rules.is_user_code, has_variant)
+        return Wording(self._is_textbook, is_unsure, is_user_code, has_variant, is_foreign)
 
     @cached_property
     def _shows_a_wrong_rule(self) -> bool:

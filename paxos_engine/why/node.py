@@ -48,8 +48,33 @@ def explain_node(evidence: Evidence, name: str) -> Explanation:
     if node.is_joining:
         return explain_joining(evidence, node)
     is_acceptor = node.role == "acceptor"
+    if evidence.wording.is_foreign:
+        title = because("logged leader", leader=name)
+        if is_acceptor:
+            title = _acceptor_status(evidence, node)
+        return Explanation(title, tuple(_last_logged_steps(evidence, node)))
     title, *reasons = [_acceptor_status(evidence, node)] if is_acceptor else _leader(evidence, node)
     return Explanation(title, (*reasons, *admission_reasons(node), *_disk(evidence, node)))
+
+
+def _last_logged_steps(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
+    """Describe a node of another program, which may have no elections, heartbeats or disk."""
+    kinds = (ev.Prepared, ev.Proposed, ev.Learned, ev.Synced)
+    latest = {kind: entry for kind in kinds for entry, _ in evidence.of_node(node.name, kind)}
+    for entry in latest.values():
+        match entry.event:
+            case ev.Prepared(number=number):
+                yield because("logged prepare", [entry], number=number, t=entry.t)
+            case ev.Proposed(instance=at, number=number, value=value):
+                yield because("logged proposal", [entry], instance=at, number=number, value=value)
+            case ev.Learned(instance=at, value=value):
+                yield because("logged decision", [entry], instance=at, value=value)
+            case ev.Synced():
+                yield because("logged sync", [entry], t=entry.t)
+    if node.role == "acceptor" and node.unsynced and not evidence.view.skipped:
+        yield because("logged no sync", records=counted(node.unsynced, "record"))
+    if node.applied:
+        yield because("has applied", instance=node.applied_up_to)
 
 
 def _unavailable(node: NodeView) -> Reason:

@@ -8,7 +8,15 @@ from typing import NamedTuple
 
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.glossary import GLOSSARY
-from paxos_engine.why.sentences import SENTENCES, breaches, textbook, user_code, variant, wrong_rule
+from paxos_engine.why.sentences import (
+    SENTENCES,
+    breaches,
+    foreign,
+    textbook,
+    user_code,
+    variant,
+    wrong_rule,
+)
 
 
 class Wording(NamedTuple):
@@ -19,17 +27,21 @@ class Wording(NamedTuple):
         has_wrong_rule: the run is known to depart from the right rules, so nothing is guaranteed.
         has_user_code: the nodes run the user's own Paxos, which may be right or wrong.
         has_variant: the nodes run the user's variant, which may be right or wrong, too.
+        is_foreign: the trace is the log of another program.
     """
 
     is_textbook: bool = False
     has_wrong_rule: bool = False
     has_user_code: bool = False
     has_variant: bool = False
+    is_foreign: bool = False
 
     def template(self, kind: str) -> str:
         """Return the template of a kind of sentence."""
         tables = (
             (user_code.SENTENCES, self.has_user_code),
+            (foreign.REWORDED, self.is_foreign),
+            (foreign.HARMLESS, self.is_foreign and self.has_variant),
             (variant.TEXTBOOK, self.has_variant and self.is_textbook),
             (variant.SENTENCES, self.has_variant),
             (textbook.UNDER_A_WRONG_RULE, self.is_textbook and self.has_wrong_rule),

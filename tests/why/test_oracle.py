@@ -20,7 +20,7 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
-from paxos_engine.why.sentences import SENTENCES, stretches, unseen
+from paxos_engine.why.sentences import SENTENCES, foreign, stretches, unseen
 from paxos_engine.why.takeover import explain_takeover
 from paxos_engine.why.waits import explain_wait
 from tests.bundled_scenarios import played
@@ -114,7 +114,8 @@ def false_sentences(
 def test_each_kind_of_sentence_is_confirmed_by_the_oracle() -> None:
     # test_unseen.py compares the sentences about missing events with the complete run.
     # Those about stretches need a load, and are in test_stretch.py.
-    elsewhere = {*unseen.SENTENCES, *stretches.SENTENCES}
+    # Those about other programs are in test_foreign.py.
+    elsewhere = {*unseen.SENTENCES, *stretches.SENTENCES, *foreign.SENTENCES}
     assert {*SENTENCES} - elsewhere - GENERAL_KINDS == {*SENTENCE_CHECKS}
 
 

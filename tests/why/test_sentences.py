@@ -11,6 +11,7 @@ from paxos_engine.why.sentences import (
     admissions,
     breaches,
     commands,
+    foreign,
     instances,
     nodes,
     stretches,
@@ -20,7 +21,7 @@ from paxos_engine.why.sentences import (
 
 
 def test_no_kind_of_sentence_stands_in_two_tables() -> None:
-    modules = (admissions, breaches, commands, instances, nodes, stretches, unseen, waits)
+    modules = (admissions, breaches, commands, foreign, instances, nodes, stretches, unseen, waits)
     assert sum(len(module.SENTENCES) for module in modules) == len(SENTENCES)
 
 

@@ -12,6 +12,7 @@ from paxos_engine.why.sentences import (
     admissions,
     breaches,
     commands,
+    foreign,
     instances,
     nodes,
     stretches,
@@ -22,6 +23,7 @@ from paxos_engine.why.sentences import (
 SENTENCES: Final = {
     **admissions.SENTENCES,
     **breaches.SENTENCES,
+    **foreign.SENTENCES,
     **instances.SENTENCES,
     **nodes.SENTENCES,
     **commands.SENTENCES,
