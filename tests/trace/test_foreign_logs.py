@@ -219,6 +219,55 @@ def test_a_listed_name_may_be_one_of_ours_unless_the_verdict_rests_on_it():
         assert judged(listing([name], [*short(), *lines])).verdict == verdict, name
 
 
+COLLIDING = [
+    GC | {"event": "rejected"},
+    *message("nack"),
+    GC | {"node": "A3"},
+    *message("heartbeat"),
+]
+
+
+@pytest.mark.parametrize("judge", [judged, lambda lines: judged_files(written(by_process(lines)))])
+def test_one_message_has_the_whole_list_even_if_some_names_are_ours(judge):
+    lines = [*short(), *COLLIDING, GC | {"event": "timer", "node": "A2"}]
+    first = judge(listing(["old"], lines))
+    assert first.verdict == "not checked"
+    names = json.loads(re.search(r'"own": (.*)', first.why_unchecked)[1])
+    assert sorted(names) == ["gc", "heartbeat", "nack", "old", "rejected", "timer"]
+    assert judge(listing(names, lines)).verdict == "safe"
+
+
+@pytest.mark.parametrize(
+    ("kind", "missing", "own"),
+    [("nack", "after", ("nack",)), ("nack", "to", ()), ("promise", "after", ())],
+)
+def test_a_malformed_message_is_named_and_the_list_is_offered_if_it_helps(kind, missing, own):
+    sent, _ = message(kind)
+    del sent[missing]
+    damage = judged([HEADER, sent]).damage
+    assert damage.reason.startswith(f"sent of kind '{kind}' lacks '{missing}'")
+    assert damage.own == own
+
+
+def test_the_list_is_not_offered_for_a_vote_a_wrong_seq_or_our_own_recording():
+    for lines in (
+        encoded([HEADER, GC | {"event": "accepted"}, GC]),
+        [*encoded(short()), encoded([HEADER, GC])[1]],
+        encoded([HEADER | {"ports": {}}, *COLLIDING]),
+    ):
+        assert judged_file(lines).damage.own == ()
+
+
+@pytest.mark.parametrize("more", [[], COLLIDING])
+def test_what_all_files_lack_for_want_of_the_list_is_said_once(more):
+    recording = MergedRecording(written({name: [HEADER, GC, *more] for name in "abc"}))
+    list(recording)
+    (omission,) = recording.omissions
+    assert omission.startswith("has 3 events that this version does not know")
+    assert omission.count('"own": ["gc"') == 1
+    assert ("a, line 3 (rejected lacks" in omission) == ("2 other files" in omission) == bool(more)
+
+
 def test_a_decision_is_shown_without_a_number_or_source_that_it_lacks():
     claim = {"t": 0, "node": "L1", "event": "decided", "instance": 1, "value": None}
     view = ClusterView()

@@ -94,7 +94,8 @@ class MergedRecording(Recording):
         """The missing parts found so far, as phrases that follow the name of the trace."""
         found = [f"has a file, {cut.file}, that is {cut}" for cut in self._headless]
         for name, part in self._parts.items():
-            found += [f"has a file, {name}, that {omission}" for omission in part.omissions]
+            found += [f"has a file, {name}, that {omission}" for omission in self._losses(part)]
+        found += self._unlisted_lines(self._parts.values())
         if self._merge.unordered and not self.damage:
             found.append(f"is ordered partly by clocks: {self._merge.unordered}")
         return found
@@ -116,6 +117,8 @@ class MergedRecording(Recording):
         assert not any(map(merge.queued, self._processes)), (
             "nothing waits once all files have ended"
         )
+        if self.damage and self.damage.own:  # the other files may have added names since
+            self.damage = replace(self.damage, own=self.decoder.caveats.own_names)
         if reason := self._missing_end():
             merge.lose_order(reason)
             yield from self._drain()

@@ -19,7 +19,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import fields
 
-from paxos_engine.roles.events import ALL_EVENTS, Entry, Restarted, Sent
+from paxos_engine.roles.events import ALL_EVENTS, Entry, Restarted, Sent, SentOwn
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Message, Prepare, Promise, Reply
 from paxos_engine.roles.values import NOOP, Batch, Command, NoOp, ProposalNumber, Value
 from paxos_engine.trace.recording import forms
@@ -162,7 +162,9 @@ def from_json(raw: dict[str, Any]) -> Entry:
         correction = meant and f'the event {name!r:.60} is unknown: write "event": "{meant}"'
         seq = _read_common("an entry", raw, "seq", _integer)
         raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction, name)
-    values = _read_fields(kind, name, raw)
+    has_kind = kind in (Sent, SentOwn) and "kind" in raw
+    subject = f"sent of kind {raw['kind']!r:.60}" if has_kind else name
+    values = _read_fields(kind, subject, raw)
     seq = _read_common(name, raw, "seq", _integer)
     if kind is Sent:
         values["body"] = _message(raw, seq)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 from paxos_engine.roles import events as ev
@@ -198,6 +199,19 @@ def decode_foreign(line: bytes, own: tuple[str, ...] = ()) -> DecodedLine:
             return DecodedLine(error.seq, unknown=error)
         raise
     return DecodedLine(entry.seq, entry)
+
+
+def unlisted_name(line: bytes, own: tuple[str, ...]) -> str:
+    """Return the name that `own` lacks for this line to be read; "" if none is needed or helps."""
+    with suppress(TraceFormatError):
+        unknown = None if decode_usual(line) else decode_foreign(line, own).unknown
+        return unknown.name if unknown else ""
+    with suppress(TraceFormatError):
+        match parse_json(line):
+            case {"event": "sent", "kind": str(name)} | {"event": str(name)}:
+                decode_foreign(line, (name,))
+                return name
+    return ""
 
 
 def _decode_own(raw: dict[str, Any], own: tuple[str, ...]) -> DecodedLine | None:

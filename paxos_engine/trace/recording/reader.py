@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from itertools import chain, islice
 from pathlib import Path
 from typing import Final
@@ -25,6 +26,7 @@ from paxos_engine.trace.recording.line_decoder import (
     LineDecoder,
     decode_foreign,
     place_text,
+    unlisted_name,
 )
 from paxos_engine.trace.wording import counted
 
@@ -47,6 +49,9 @@ After that one, the order between the files is unknown, but each node's own line
 MAX_HEADER_LINE: Final = 1_000
 """The header may follow other output of a program, up to this line."""
 
+LOOKAHEAD_LINES: Final = 10_000
+"""After a line that `own` would repair, this many are searched for more names to list with it."""
+
 TRUNCATED: Final = "it ends in the middle"
 
 
@@ -54,15 +59,18 @@ TRUNCATED: Final = "it ends in the middle"
 class Damage:
     """Why the rest of a trace cannot be read, and from which line on (the first is 1).
 
-    `file` is empty unless the trace has several.
+    `file` is empty unless the trace has several. If the line may be the program's own, `own` has
+    the names for the header's list.
     """
 
     line: int
     reason: str
     file: str = ""
+    own: tuple[str, ...] = ()
 
     def __str__(self) -> str:
-        return f"damaged at line {self.line:,}: {self.reason}"
+        text = f"damaged at line {self.line:,}: {self.reason}"
+        return f"{text}. {own_advice(self.own)}" if self.own else text
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +93,10 @@ class FormatError:
 
     def __str__(self) -> str:
         return f"{self.place or f'event {self.seq}'}: {self.text}"
+
+
+class _SeqError(TraceFormatError):
+    """A line is well formed, but its `seq` is not above the last."""
 
 
 class EntryReader:
@@ -168,18 +180,7 @@ class EntryReader:
     @property
     def omissions(self) -> list[str]:
         """The missing parts found so far, as phrases that follow the name of the file."""
-        found = []
-        if self.damage:
-            found.append(f"is {self.damage}; the rest was not read")
-        if lacking := self._skipped - self._unknown_messages:
-            found.append(f"lacks {counted(lacking, 'event')}")
-        if self.unknown_messages:
-            found.append(f"has {self.unknown_messages}")
-        if self.left_out:
-            found.append(f"has {counted(self.left_out, 'event')} that this version does not know")
-        if self.slip:
-            found.append(f"departs from the format at {self.slip}")
-        return found
+        return [*self._losses(self), *self._unlisted_lines([self])]
 
     def with_skips(self) -> Iterator[Entry]:
         """Yield the remaining entries, with a `Skipped` wherever lines are missing."""
@@ -189,6 +190,39 @@ class EntryReader:
             yield entry
         if self.skip is not None:
             yield self.skip
+
+    @staticmethod
+    def _losses(reader: EntryReader) -> list[str]:
+        """Return the `omissions` other than the events that the header could list in `own`."""
+        found = []
+        if reader.damage and not reader.damage.own:
+            found.append(f"is {reader.damage}; the rest was not read")
+        if lacking := reader._skipped - reader._unknown_messages:
+            found.append(f"lacks {counted(lacking, 'event')}")
+        if reader.unknown_messages:
+            found.append(f"has {reader.unknown_messages}")
+        if reader.slip:
+            found.append(f"departs from the format at {reader.slip}")
+        return found
+
+    def _unlisted_lines(self, readers: Iterable[EntryReader]) -> list[str]:
+        """Return one phrase, or none, for all that `readers` have missed for want of `own`."""
+        left_out = 0
+        stops = []
+        for reader in readers:
+            left_out += reader.left_out
+            if reader.damage and reader.damage.own:
+                stops.append(replace(reader.damage, file=reader.decoder.file))
+        found = []
+        if left_out:
+            found.append(f"has {counted(left_out, 'event')} that this version does not know")
+        if stops:
+            first, *others = stops
+            place = place_text(first.file, first.line)
+            more = f", nor to the end of {counted(len(others), 'other file')}" if others else ""
+            found.append(f"was not read beyond {place} ({first.reason}){more}")
+        advice = own_advice(self.decoder.caveats.own_names)
+        return [f"{', and '.join(found)}. {advice}"] if found else []
 
     def _read(self) -> Iterator[Entry]:
         is_foreign = isinstance(self.decoder, ForeignDecoder)
@@ -212,8 +246,21 @@ class EntryReader:
         except OSError as error:
             self.damage = Damage(self.line + 1, f"it cannot be read: {error.strerror}")
         except TraceFormatError as error:
-            truncated = not line.endswith(b"\n")
-            self.damage = Damage(self.line, TRUNCATED if truncated else str(error))
+            may_be_own = is_foreign and not isinstance(error, _SeqError)
+            own = self._names_to_list(line) if may_be_own else ()
+            truncated = not (own or line.endswith(b"\n"))
+            self.damage = Damage(self.line, TRUNCATED if truncated else str(error), own=own)
+
+    def _names_to_list(self, malformed: bytes) -> tuple[str, ...]:
+        """Return the `own` that would let this line and the next be read; () if it cannot help."""
+        own = self.decoder.own
+        if not unlisted_name(malformed, own):
+            return ()
+        with suppress(DamagedFile, OSError):  # reported once the reader gets that far
+            for line in chain([malformed], islice(self._lines, LOOKAHEAD_LINES)):
+                if name := unlisted_name(line, own):
+                    self.decoder.caveats.add_unlisted(name, own)
+        return self.decoder.caveats.own_names
 
     def _parse_line(self, line: bytes) -> Entry | None:
         """Decode a line and check its `seq`; return None if it is left out."""
@@ -235,7 +282,7 @@ class EntryReader:
         is_skip = False
         if seq <= self._seq:
             advice = "A process needs its own file, and after a restart it repeats the header"
-            raise TraceFormatError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}. {advice}")
+            raise _SeqError(f"seq {seq} comes after {self._seq}: {SEQ_RULE}. {advice}")
         if entry is not None and type(entry.event) is Skipped:
             is_skip = True
             self._skipped += entry.event.count

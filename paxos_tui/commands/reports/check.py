@@ -63,7 +63,7 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
         yield from wrap(INDENT + line, len(INDENT) + 2, piped_width=PIPED_WIDTH)
     if damage := judgement.damage:
         if judgement.verdict == "not checked" and damage.reason in judgement.why_unchecked:
-            damage = replace(damage, reason="the rest of it was not read")
+            damage = replace(damage, reason="the rest of it was not read", own=())
         yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
     if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
         yield from _labelled("format", judgement.slip)
@@ -187,5 +187,6 @@ def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
 
 
 def _with_file(place: Damage | Proof) -> dict[str, Any]:
-    """Return the fields of `place`, with `file` only if the trace has several."""
-    return {key: value for key, value in asdict(place).items() if key != "file" or value}
+    """Return the fields of `place`, with `file` and `own` only if they are not empty."""
+    fields = asdict(place).items()
+    return {key: value for key, value in fields if value or key not in ("file", "own")}
