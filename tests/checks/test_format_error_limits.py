@@ -12,6 +12,7 @@ from tests.checks.log_builder import (
     Log,
     X,
     Y,
+    answered,
     cases,
     chosen,
     promised,
@@ -57,7 +58,48 @@ def low_sync(log, mark=1):
     return log.add("A2", "synced", mark=mark, records=0, bytes=0)
 
 
+def turns(log, **setting):
+    return log.add("cluster", "turns", data={"base64": ""}, setting=setting)
+
+
+def skips_a_duplicate():
+    """Y is chosen for #2 and #3, and L1 goes from #2 to #4."""
+    log = answered().choose(LOW, Y, 2).apply(Y, 2).choose(LOW, Y, 3)
+    return log.choose(LOW, None, 4).apply(None, 4)
+
+
+def learned_by_all(log, instance):
+    for node in LEADERS:
+        log.add(node, "decided", instance=instance, value=X)
+    return log
+
+
+def with_a_partial_first_promise(log):
+    next(line for line in log.lines if "final" in line).update(final=False, covers_to=1)
+    return log
+
+
 VIOLATIONS = [
+    ("cites partial", with_a_partial_first_promise(promised()).propose(LOW, cites="A1 A2")),
+    ("vote unrecorded", ack(promised().choose(), [1, 2], [5, 5])),
+    ("vote unrecorded", ack(ack(promised().choose(), [1, 2]), [1, 1])),
+    ("learned early", turns(chosen().without_last().learn(), wrong_rules=["no-sync"])),
+    ("learned early", voted().learn(voters=["A1", "A9"])),
+    ("learned early", voted().learn().propose(HIGH, voters="A2")),
+    ("not submitted", with_header(Log().choose(LOW, NOOP_AS_TEXT), ports={}, variant_file="v.py")),
+    ("out of order", with_header(skips_a_duplicate(), ports={})),
+    (
+        "out of order",
+        answered()
+        .choose(LOW, None, 2)
+        .apply(None, 2)
+        .choose(LOW, None, 3)
+        .choose(LOW, Y, 4)
+        .apply(Y, 4),
+    ),
+    ("vote hidden", with_header(chosen().learn(nodes=LEADERS).promise("A1", MID), ports={})),
+    ("vote hidden", learned_by_all(chosen().choose(instance=2), 2).promise("A1", MID)),
+    ("not sent", arrival(Log("everything").promise("A1", LOW), "invented")),
     (
         "two values",
         Log()
@@ -102,6 +144,32 @@ VIOLATIONS = [
 ]
 
 FORMAT_ERRORS = [
+    ("includes both ends", ack(promised().choose(), [1, 2], [5, 6])),
+    ("the no-op is written", Log().promise("A1", LOW).restart("A1", LOW).choose(LOW, NOOP_AS_TEXT)),
+    (
+        "keep its client",
+        promised().propose(LOW).send("L1", "A1", "accept", **vote(LOW, OLD_X), chosen_up_to=0),
+    ),
+    ("rests on 'L2'", voted().record("A1", "accepted", **vote(MID))),
+    ('"duplicate_of": 2', skips_a_duplicate()),
+    ("ever covers", ack(low_sync(unsynced()), [1, 1]).restart("L2")),
+    (
+        "ever covers",
+        ack(ack(low_sync(unsynced()), [1, 1]), [1, 1], node="A3", after=0).restart("A3", NONE),
+    ),
+    (
+        "A2 has no `synced`",
+        chosen().without_last().learn().restart("A1", LOW, 1).restart("A3", NONE),
+    ),
+    ('"after": 2', ack(promised().choose(), [1, 1], after=1)),
+    ('"mark": 1', voted().restart("A1", NONE, 1, mark=0)),
+    ('"mark": 1', Log().promise("A1", LOW).restart("A1", LOW, mark=0)),
+    ("`submitted` comes later", Log().choose(LOW, GET).submit(GET)),
+    ("vote of A2 comes later", voted().learn().record("A2", "accepted", **vote(LOW))),
+    (
+        "no `sent` has the id",
+        Log("everything").promise("A1", LOW).deliver("other", "A2", "L1").sync("A2"),
+    ),
     (
         "would have two values",
         chosen()
@@ -214,6 +282,32 @@ def test_a_false_claim_survives_the_merge():
 def test_a_command_of_a_client_without_a_file_is_no_violation():
     assert "is its file missing" in merged(promised().choose(LOW, GET | {"client": "C9"})).slip
     assert merged(promised().choose(LOW, GET)).violations[0].kind == "not submitted"
+
+
+def test_a_client_that_submits_anywhere_has_a_file():
+    other = GET | {"client": "C9"}
+    log = promised().add("C1", "submitted", client="C9", sequence=3, command=other)
+    invented = other | {"sequence": 4, "value": "get j"}
+    assert merged(log.choose(LOW, invented)).violations[0].kind == "not submitted"
+
+
+def test_votes_in_another_instance_do_not_excuse_a_decision():
+    log = promised().propose(LOW, voters="A1").learn().sync("A3")
+    log.record("A2", "accepted", **vote(LOW, X, 2))
+    assert merged(log).violations[0].kind == "learned early"
+
+
+def test_a_promise_that_is_never_sent_may_precede_the_proposal_whatever_the_clocks_say():
+    log = (
+        Log("everything")
+        .promise("A1", LOW)
+        .propose(LOW)
+        .promise("A2", LOW)
+        .without_last()
+        .without_last()
+    )
+    assert judged(log.lines).verdict == "violated"
+    assert "A2 has promised 1.L1, but sends no" in merged(log).why_unchecked
 
 
 def test_files_without_messages_are_never_safe():
