@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from paxos_engine.checks import agreement
 from tests.checks.foreign_logs import judged, judged_files
 from tests.checks.log_builder import (
     GET,
@@ -80,6 +81,8 @@ def with_a_partial_first_promise(log):
 
 
 VIOLATIONS = [
+    ("two values", Log().add("trace", "skipped", count=1).choose(LOW, OLD_X).choose(MID, Y)),
+    ("not submitted", Log().choose(LOW, [X, GET])),
     ("cites partial", with_a_partial_first_promise(promised()).propose(LOW, cites="A1 A2")),
     ("vote unrecorded", ack(promised().choose(), [1, 2], [5, 5])),
     ("vote unrecorded", ack(ack(promised().choose(), [1, 2]), [1, 1])),
@@ -144,6 +147,7 @@ VIOLATIONS = [
 ]
 
 FORMAT_ERRORS = [
+    ("`submitted` comes later", Log().choose(LOW, [X, GET]).submit(GET)),
     ("includes both ends", ack(promised().choose(), [1, 2], [5, 6])),
     ("the no-op is written", Log().promise("A1", LOW).restart("A1", LOW).choose(LOW, NOOP_AS_TEXT)),
     (
@@ -312,3 +316,29 @@ def test_a_promise_that_is_never_sent_may_precede_the_proposal_whatever_the_cloc
 
 def test_files_without_messages_are_never_safe():
     assert merged(Log()).verdict == "not checked"
+
+
+def test_a_renamed_command_is_no_second_value_after_the_first_is_evicted(monkeypatch):
+    monkeypatch.setattr(agreement, "MAX_RECENT_DECISIONS", 1)
+    judgement = judged(chosen().choose(LOW, Y, 2).choose(MID, OLD_X).lines)
+    assert judgement.verdict == "not checked"
+    assert "keep its client" in judgement.why_unchecked
+
+
+def test_any_command_of_a_batch_may_be_the_renamed_one():
+    commands = [GET, GET | {"sequence": 4, "value": "get j"}]
+    renamed = [command | {"client": "L1"} for command in commands]
+    for original in commands:
+        judgement = judged(Log().submit(original).choose(LOW, renamed).lines)
+        assert judgement.verdict == "not checked"
+        assert "keep its client" in judgement.why_unchecked
+
+
+def test_an_open_interval_is_found_after_one_that_did_no_harm():
+    log = Log("everything").promise("A1", LOW, last=2).promise("A2", LOW, last=2)
+    log.choose().choose(LOW, Y, 2)
+    for interval in ([1, 2], [2, 3]):
+        ack(log, interval, after=3)
+    judgement = judged(log.lines)
+    assert judgement.verdict == "not checked"
+    assert "includes both ends" in judgement.why_unchecked

@@ -24,7 +24,7 @@ from tests.checks.log_builder import (
     vote,
     voted,
 )
-from tests.trace.other_program import HEADER, encoded
+from tests.trace.other_program import HEADER, by_process, encoded
 
 IDLE = encoded([HEADER])
 
@@ -96,6 +96,9 @@ NOT_CHECKED = {
         two_values(empty_promise(Log().propose(LOW, instance=0)))
     ),
     "a format error, then a hidden vote": file_of(hides_vote(empty_promise(Log()))),
+    "a format error, then a shared number": file_of(
+        empty_promise(voted()).propose(LOW, Y, voters="A2")
+    ),
     "a hidden vote, then a reused id": file_of(reuses_id(hides_vote(promised()))),
     "a hole before an own event": lacking(
         file_of(chosen().sync("A1").add("A1", "gc"), own=["gc"]), -2
@@ -258,3 +261,43 @@ def test_each_damaged_file_is_named_and_the_list_has_the_names_of_all():
     assert unlisted.startswith("was not read beyond a, line 2")
     del files["c"]
     assert judged_files(files).damage.own == ("timer", "rejected")
+
+
+def test_a_repeated_proposal_counts_as_one_event():
+    lines = file_of(chosen().propose(LOW))
+    recording = Recording(lines)
+    checker = RecordingChecker(recording.header, None)
+    for entry in recording:
+        checker.observe(entry)
+    assert checker.events == len(lines)
+
+
+@pytest.mark.parametrize(("header", "verdict"), [({}, "safe"), ({"ports": {}}, "not checked")])
+def test_only_another_program_may_continue_a_node_in_a_second_file(header, verdict):
+    first = Log("everything").promise("A1", LOW)
+    second = Log("everything").without_last().without_last().restart("A1", LOW, mark=1)
+    files = {"a": file_of(first, **header), "b": file_of(second.restart("L1"), **header)}
+    assert judged_files(files).verdict == verdict
+
+
+def test_a_hole_in_one_of_several_files_is_named_with_its_place():
+    found = judged_files({"a": IDLE, "b": file_of(hole(Log("everything")))})
+    assert "b, line 4: " in found.why_unchecked
+
+
+def test_a_clock_that_is_ahead_does_not_put_its_vote_after_the_decision():
+    files = by_process(promised().choose().sync("A3").learn().lines, offsets=(0, 0, 99, 0))
+    found = judged_files({name: encoded(lines) for name, lines in files.items()})
+    assert found.verdict == "safe", found.why_unchecked
+
+
+@pytest.mark.parametrize("positional", range(4))
+def test_a_judgement_takes_its_arguments_in_the_order_of_the_first_release(positional):
+    found = judged_file(file_of(two_values(Log())))
+    leading = (found.header, (), 0, 0, 0, None, "", "")
+    fields = {"violations": found.violations, "reported": True, "proof": found.proof}
+    args = list(fields.values())[:positional]
+    kwargs = dict(list(fields.items())[positional:])
+    built = offline.Judgement(*leading, *args, **kwargs)
+    assert (built.verdict, built.other_machine) == ("violated", "")
+    assert {name: getattr(built, name) for name in fields} == fields
