@@ -164,6 +164,7 @@ class Dialer:
         self.address = address
         self.endpoint: Address | None = None  # the IP address that was dialled last
         self.is_misdirected = False  # whether another node answers on this connection
+        self._is_closing = False
         self._public = address
         self._local = local
         self._try_local_at = 0.0
@@ -180,6 +181,8 @@ class Dialer:
         """Return whether a message can be sent now. Call this regularly."""
         now = time.monotonic()
         is_writable = bool(_events(self.socket) & _WRITABLE)
+        if is_writable and self._is_closing:
+            return False
         if is_writable:
             self._redial_at = now + REDIAL_SECONDS
         else:
@@ -195,7 +198,11 @@ class Dialer:
         if resolved := poll_address(self.address, self._down_since):
             has_moved = resolved != self.endpoint
             if now >= self._redial_at or (has_moved and now >= self._may_move_at):
-                self._dial(resolved, now)
+                self._hang_up(now)
+                # ZeroMQ closes in the background, and would lose what is sent meanwhile. Once a new
+                # connection is up, nothing would tell the two apart.
+                if not is_writable:
+                    self._dial(resolved, now)
                 return False
         return is_writable
 
@@ -221,15 +228,20 @@ class Dialer:
             self.address = address
             self._redial_at = now
 
+    def _hang_up(self, now: float) -> None:
+        self._is_closing = True
+        self._redial_at = now
+        if self.endpoint is not None:
+            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
+                self.socket.disconnect(f"tcp://{self.endpoint}")
+
     def _dial(self, resolved: Address, now: float) -> None:
         if resolved != self.endpoint:
             # A name with changing answers must not cut every handshake on a slow link short.
             self._may_move_at = now + self._move_delay
             self._move_delay = min(2 * self._move_delay, REDIAL_SECONDS)
         self._redial_at = now + REDIAL_SECONDS
-        if self.endpoint is not None:
-            with contextlib.suppress(zmq.ZMQError):  # there may be no such endpoint any more
-                self.socket.disconnect(f"tcp://{self.endpoint}")
+        self._is_closing = False
         self.endpoint = resolved
         self.is_misdirected = False
         self.socket.ipv6 = ":" in resolved.host

@@ -252,6 +252,22 @@ def test_a_program_leaves_the_wrong_node_as_soon_as_the_name_follows(host):
         assert client.call(GetSettings(), dict, TIMEOUT) == spec.settings
 
 
+def test_nothing_is_sent_on_a_connection_that_is_still_closing(host, monkeypatch):
+    host.listen(OLD)
+    listener = host.listen(NEW)
+    dialer = host.dial()
+    wait_for(dialer.check)
+    dialer.is_misdirected = True
+    host.answers = itertools.repeat(NEW)
+    with monkeypatch.context() as slow_close:
+        slow_close.setattr(transport, "_events", lambda socket: zmq.POLLOUT)
+        host.pass_time(0.5, dialer)
+        assert not dialer.check()
+    wait_for(dialer.check)
+    assert dialer.send(b"request")
+    assert listener.poll(TIMEOUT * 1000)
+
+
 def test_another_node_at_the_address_is_no_twin(host, monkeypatch, caplog):
     monkeypatch.setattr(twins, "RESTART_PROBE_SECONDS", TIMEOUT)
     spec = host.plan()
