@@ -5,7 +5,7 @@ A full label names the nodes of each such message. A short one counts them: the 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Final, TypeAlias
 
 from paxos_engine.ladder.label_parts import (
@@ -30,10 +30,11 @@ _COUNTED_KINDS: Final = frozenset(
 """The kinds of row whose short label is their subject and the fates of their messages."""
 
 
-def short_labels(row: Row, acceptors: int, at: int) -> Iterator[Label]:
+def short_labels(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator[Label]:
     """Yield ever shorter labels for a row as of entry `at`, each complete in itself.
 
-    A row has none on a calm network, or if it gives a reason, such as that for a no-op.
+    A row has none on a calm network, or if it gives a reason, such as that for a no-op. The
+    shortest ones leave a loss or a delay to its arrow, but only if both of its nodes are `drawn`.
     """
     if not row.has_adversary or row.second:
         return
@@ -42,12 +43,12 @@ def short_labels(row: Row, acceptors: int, at: int) -> Iterator[Label]:
     elif row.what == "arrival":
         yield from _arrival(row, at)
     elif row.what == "accepted":
-        yield from _votes(row, acceptors, at)
+        yield from _votes(row, acceptors, at, drawn)
     elif row.what in _COUNTED_KINDS and not row.why and row.links(at):
-        yield from _round(row, at)
+        yield from _round(row, at, drawn)
 
 
-def _round(row: Row, at: int) -> Iterator[Label]:
+def _round(row: Row, at: int, drawn: Container[str]) -> Iterator[Label]:
     content = list(content_parts(row, at))
     subject = [part for part in content if part.tone != "why"]
     brief = _shortened(subject)
@@ -58,13 +59,15 @@ def _round(row: Row, at: int) -> Iterator[Label]:
         yield content
     for start in (subject, brief, bare):
         yield [*start, *_phrase(fates)]
+    if _has_hidden_fate(row, at, drawn):
+        return
     if len(fates) > 2:
         yield [*bare, *_phrase(fates[:2])]
     if len(fates) > 1:
         yield [*bare, *_phrase(fates[:1])]
 
 
-def _votes(row: Row, acceptors: int, at: int) -> Iterator[Label]:
+def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator[Label]:
     until = min(at, row.told)
     if any(not tally.until(until) for tally in row.tallies):
         return  # the full label says that the vote is not on disk
@@ -74,7 +77,9 @@ def _votes(row: Row, acceptors: int, at: int) -> Iterator[Label]:
     voters = list(voter_parts(row, acceptors, at))
     fates = _fates(row, at)
     yield [*start, *voters, *_phrase(fates)]
-    if chosen:
+    if _has_hidden_fate(row, at, drawn):
+        yield [*start, *_phrase(fates)]
+    elif chosen:
         yield [*start, *voters]
         yield [*start, *_shortened(voters)]
     elif fates:
@@ -119,6 +124,12 @@ def _fates(row: Row, at: int) -> list[str]:
     # An arrow may stand for several messages, of which it shows the one that got furthest.
     is_exact = row.count == 1 and len(row.messages) < MAX_MESSAGES_PER_ROW
     return [f"{count if is_exact else 'some'} {fate}" for fate, count in counts.items() if count]
+
+
+def _has_hidden_fate(row: Row, at: int, drawn: Container[str]) -> bool:
+    """Return whether a message that is lost, late or in flight has no arrow to show that."""
+    hidden = (it for it in row.links(at) if it.sender not in drawn or it.to not in drawn)
+    return any(it.fate_at(at) in ("", "lost") or it.arrives_later(at) for it in hidden)
 
 
 def _phrase(fates: list[str]) -> Label:

@@ -78,7 +78,8 @@ def _search_text(row: Row, acceptors: int) -> str:
     for brevity in Brevity if has_levels else (Brevity.FULL,):  # a narrow screen has other words
         for piece in row_label(row, acceptors, NOW, brevity):
             terms += [piece.text, piece.short or ""]
-    for label in short_labels(row, acceptors, NOW):
+    nodes = {name for message in row.messages for name in (message.sender, message.to)}
+    for label in short_labels(row, acceptors, NOW, nodes):
         terms += [piece.text for piece in label]
     if row.count > 1:  # the label may only count its values
         terms += _values_in(row)

@@ -74,7 +74,7 @@ def draw(
         canvas.put(columns.positions[row.node], *styled_glyph)
     draw_time(canvas, row.t, columns)
     width = columns.width - columns.label_x - MARGIN
-    label, _ = _wording(row, acceptors, at, width)
+    label, _ = _wording(row, columns, acceptors, at, width)
     return [*canvas.parts(), *fit_label(label, width, paint)]
 
 
@@ -83,10 +83,13 @@ def quieter(parts: Iterable[Part]) -> list[Part]:
     return [Part(part.text, QUIET_PAINTS.get(part.paint, "dim")) for part in parts]
 
 
-def _wording(row: Row, acceptors: int, at: int, width: int) -> tuple[list[LabelPart], Brevity]:
+def _wording(
+    row: Row, columns: Columns, acceptors: int, at: int, width: int
+) -> tuple[list[LabelPart], Brevity]:
     """Return the least terse label of a row that fits `width`, or else the tersest."""
     if row.has_adversary:
-        for label in chain([row_label(row, acceptors, at)], short_labels(row, acceptors, at)):
+        shorter = short_labels(row, acceptors, at, columns.positions)
+        for label in chain([row_label(row, acceptors, at)], shorter):
             if _cells(label) <= width:
                 return label, Brevity.FULL
     has_levels = row.kind in RESPONSE_KINDS or row.what == "violation"
@@ -116,7 +119,7 @@ def _draw_full_width(row: Row, columns: Columns) -> list[Part]:
     canvas = Canvas(start)
     draw_time(canvas, row.t, columns)
     width = columns.width - start - MARGIN
-    label, brevity = _wording(row, 0, NOW, width)
+    label, brevity = _wording(row, columns, 0, NOW, width)
     return [*canvas.parts(), *fit_label(label, width, "fault", is_cut=brevity > Brevity.FULL)]
 
 

@@ -157,6 +157,10 @@ def test_a_row_has_both_signs_when_one_reply_is_late_and_another_is_in_flight():
     assert any("◁○" in line for line in narrow(storm(36)[:3_000]))
 
 
+def test_a_short_label_names_the_lost_vote_of_an_acceptor_without_a_column():
+    assert_counts_what_arrived(*ladder(storm(5)[:3_000]))
+
+
 def test_a_report_that_arrives_late_is_shown_where_it_arrives():
     moves = (*LOST_REPORT[:-2], "deliver promise A2,A3->L2", "deliver promise A1->L2")
     first, *_, last = narrow(trace_of(Lab.single(), *moves))[-4:]
