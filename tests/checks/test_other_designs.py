@@ -20,6 +20,8 @@ def some_designs(seed):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_correct_program_is_safe(seed):
     run = Run(seed, some_designs(seed))
+    while not run.decided:  # the leaders of a few seeds duel for longer
+        run.step()
     assert not run.has_two_values
     judgement = LAYOUTS[seed % len(LAYOUTS)](run.lines)
     assert judgement.verdict == "safe", (judgement.why_unchecked, judgement.violations)
