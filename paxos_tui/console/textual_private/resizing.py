@@ -16,4 +16,6 @@ class UsesLatestSize:
     def _screen_resized(self, size: Size) -> None:
         """Ignore the event's size. A public handler could only run beside Textual's own."""
         assert isinstance(self, Screen)
-        Screen._screen_resized(self, self.app.size)
+        # A new dialog passes its first Resize on to the screens behind it.
+        if self.is_active or self.outer_size != self.app.size:
+            Screen._screen_resized(self, self.app.size)

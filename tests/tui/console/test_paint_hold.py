@@ -25,9 +25,10 @@ class CountingTerminal(FakeTerminal):
         self.counts = Counter()
         arrange = Compositor._arrange_root
 
-        def count_layout(*args, **options):
+        def count_layout(compositor, screen, *args, **options):
             self.counts["layouts"] += 1
-            return arrange(*args, **options)
+            self.counts["layouts of", screen] += 1
+            return arrange(compositor, screen, *args, **options)
 
         monkeypatch.setattr(Compositor, "_arrange_root", count_layout)
         monkeypatch.setattr(PaxosApp, "_display", self.display)
@@ -86,6 +87,16 @@ def test_a_dialog_opens_and_closes_with_one_paint_each(terminal):
             terminal.counts.clear()
             await press(app, key)
             assert (len(app.screen_stack), terminal.counts["paints"]) == (screens, 1)
+
+    run_console(use)
+
+
+def test_opening_a_dialog_does_not_lay_out_the_panes_behind_it(terminal):
+    async def use(app):
+        terminal.counts.clear()
+        await press(app, "l")
+        assert terminal.counts["layouts of", app.screen]
+        assert not terminal.counts["layouts of", app.main]
 
     run_console(use)
 
