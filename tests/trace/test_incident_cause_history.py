@@ -188,6 +188,26 @@ def test_a_sync_that_ran_during_a_block_has_added_nothing_to_the_wait() -> None:
     assert divided([disk(2.5, end=0), block("A1", 0, 2)], 0, 4) == [("A1", 0, 4)]
 
 
+@pytest.mark.parametrize(
+    ("delay", "takeover", "now", "expected"),
+    [
+        (disk(1.2, 0, 0.5), 0.75, 1, "L2"),
+        (disk(1.2, 0, 0.8), 0.75, 1, "L2 disk"),
+        (disk(5, 0, 0.5), 4, 4, "disk L2"),
+        (queue(1, end=0.5), 1.5, 1.5, "L2"),
+        (queue(1, end=1.4), 1.5, 1.5, "queue L2"),
+        (loss(end=0.5), 1.5, 1.5, "loss L2"),
+    ],
+)
+def test_a_repaired_delay_is_named_only_if_it_slowed_the_takeover(delay, takeover, now, expected):
+    assert divided([delay, lost_primary(0, takeover)], 0, now) == [(expected, 0, now)]
+
+
+def test_a_queue_that_outlasts_a_block_gets_its_own_part_of_the_wait() -> None:
+    periods = [block("A1", 0, 2), queue(2, start=1)]
+    assert divided(periods, 0, 4) == [("A1", 0, 2), ("queue", 2, 4)]
+
+
 def test_a_wait_that_is_too_short_to_tell_is_not_blamed_on_a_delay() -> None:
     assert divided([disk(1), loss()], 0, 0.2) == []
     assert divided([loss()], 0, 0.25) == [("loss", 0, 0.25)]

@@ -45,12 +45,18 @@ class CausePeriod(NamedTuple):
     is_sequel: bool = False  # it took the place of another block, though no fault began
 
     @property
+    def is_queue(self) -> bool:
+        """Whether messages wait for a link of limited bandwidth."""
+        return self.cause.mechanism is Mechanism.LONG_QUEUES
+
+    @property
     def felt_until(self) -> float:
         """The last time at which the delay can affect a command.
 
         That is later than `end`: a message that was delayed just before still arrives late.
+        Only a queue empties as soon as its limit is lifted.
         """
-        return self.end + self.cause.delay
+        return self.end if self.is_queue else self.end + self.cause.delay
 
     def has_counted(self, now: float) -> bool:
         """Return whether the period is worth reporting at the time `now`.
@@ -238,14 +244,29 @@ def _with_delays(blocked: Share, delays: Sequence[CausePeriod], now: float) -> l
     if blocked.periods and blocked.periods[-1].cause.mechanism is Mechanism.LOST_PRIMARY:
         electing = blocked.end - max(blocked.start, blocked.periods[-1].start)
         explained -= max(0.0, electing - TAKEOVER_SECONDS)
+        delays = [it for it in delays if not _spares_takeover(it, blocked.periods[-1], seconds)]
     added = _needed_delays(delays, seconds, explained, now)
     if not added:
         return [blocked._replace(end=min(now, blocked.end + AFTERMATH_SECONDS))]
-    if blocked.end < now and explained < MIN_SHARE * seconds:
+    # A queue that outlasts the block might have held the command just as long without it.
+    is_queued_after = any(it.is_queue and it.end > blocked.end for it in added)
+    if blocked.end < now and (is_queued_after or explained < MIN_SHARE * seconds):
         return [blocked, *_in_turn(added, blocked.end, now)]
     is_block_greater = explained >= seconds / 2
     periods = (*blocked.periods, *added) if is_block_greater else (*added, *blocked.periods)
     return _in_turn(periods, blocked.start, now)
+
+
+def _spares_takeover(delay: CausePeriod, lost_primary: CausePeriod, seconds: float) -> bool:
+    """Return whether `delay` ended during a takeover, and added little to a wait of `seconds`.
+
+    A takeover ends only when a quorum has synced and answered, so such a delay adds nothing after
+    it. Bad links are an exception, because the timeouts that they have raised stay high.
+    """
+    if delay.end >= lost_primary.end or delay.cause.mechanism is Mechanism.BAD_LINKS:
+        return False
+    usual_end = lost_primary.start + TAKEOVER_SECONDS
+    return min(delay.felt_until, lost_primary.end) - usual_end < MIN_SHARE * seconds
 
 
 def _in_turn(periods: Sequence[CausePeriod], start: float, end: float) -> list[Share]:
