@@ -3,14 +3,15 @@
 The checks enforce both. `DesignChoices` takes each violation that they find, and turns it into a
 warning if a correct Paxos of another design could have written the same lines.
 
-Memory: an `IntSet` of learned instances per node, and the unanswered reads and unapplied answers.
+Memory: an `IntSet` of learned instances per node, the unanswered reads, the unapplied answers, and
+the last `MAX_PENDING_RESULTS` results.
 """
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Iterable
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final, TypeAlias, TypeVar
 
 from paxos_engine.checks import new_disks
 from paxos_engine.checks.acceptor_state import AcceptorTracker, TrackedAcceptor
@@ -31,13 +32,16 @@ from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED, ProposalVal
 from paxos_engine.checks.proposed_values import ONE_PROPOSAL, UniqueProposalCheck
 from paxos_engine.checks.reports import TRUE_REPORT, PromiseReportCheck
 from paxos_engine.checks.restarts import NOT_INVENTED, SURVIVES, RestartCheck
-from paxos_engine.checks.results import RIGHT_RESULT
+from paxos_engine.checks.results import MAX_PENDING_RESULTS, RIGHT_RESULT
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accepted, Decision, Promise
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.trace.reports import highest_reports
 
 C = TypeVar("C", bound=InvariantCheck)
+
+_Execution: TypeAlias = tuple[int, str, int]
+"""The instance, client and sequence of an applied command."""
 
 OUR_RULES: Final = {
     ONE_OWNER: "Leaders may share numbers if acceptors promise each only once.",
@@ -116,7 +120,8 @@ class DesignChoices:
         self._reads: set[tuple[str, int]] = set()  # by client and sequence
         self._is_read = False  # whether the last answer was to one
         self._excused_answer: ev.Entry | None = None
-        self._early_answers: dict[tuple[int, str, int], ev.Entry] = {}
+        self._early_answers: dict[_Execution, ev.Entry] = {}
+        self._results: OrderedDict[_Execution, tuple[str, int]] = OrderedDict()  # with the `seq`
 
     @property
     def unverified_answer(self) -> ev.Entry | None:
@@ -152,17 +157,30 @@ class DesignChoices:
         return True
 
     def check_claim(self, entry: ev.Entry) -> ev.Violation | None:
-        """Check what the other checks leave out: a `chosen`, and the result of an early answer."""
+        """Check what the other checks leave out: a `chosen`, and an early or repeated answer."""
         event = entry.event
         if type(event) is ev.ValueChosen and not self._acceptors.has_inherited:
             return self._proposals.check_chosen(entry, event.number, event.instance)
         if type(event) is ev.Applied and event.command and event.result is not None:
             key = (event.instance, event.command.client, event.command.sequence)
-            match early := self._early_answers.pop(key, None):
-                case ev.Entry(event=ev.Answered(result=answer)) if answer != event.result:
-                    fields = {"answer": repr(answer), "value": repr(event.result)}
-                    return violated(early, RIGHT_RESULT, "wrong result", entry.seq, **fields)
-        return None
+            self._results.setdefault(key, (event.result, entry.seq))
+            if len(self._results) > MAX_PENDING_RESULTS:
+                self._results.popitem(last=False)
+            if early := self._early_answers.pop(key, None):
+                return self._check_result(early)
+        return self._check_result(entry) if entry is self._excused_answer else None
+
+    def _check_result(self, entry: ev.Entry) -> ev.Violation | None:
+        answer = entry.event
+        assert isinstance(answer, ev.Answered)
+        applied = self._results.get((answer.instance, answer.client, answer.sequence))
+        if applied is None or answer.outcome != "chosen":
+            return None
+        result, seq = applied
+        if answer.result == result:
+            return None
+        fields = {"answer": repr(answer.result), "value": repr(result)}
+        return violated(entry, RIGHT_RESULT, "wrong result", seq, **fields)
 
     def underlying(self, violation: ev.Violation, entry: ev.Entry) -> ev.Violation:
         """Return the violation of Paxos that a lesser `violation` hides, or else that one."""
@@ -247,7 +265,7 @@ class DesignChoices:
         restart = entry.event
         assert isinstance(restart, ev.Restarted)
         return all(
-            last is not None and self._may_be_decided(first) and self._may_be_decided(last)
+            last is not None and self._may_all_be_decided(range(first, last + 1))
             for number, first, last in self._state_of(entry.node).promises_up_to(restart.mark)
             if number > (restart.promised or ZERO)
         )
@@ -279,6 +297,9 @@ class DesignChoices:
 
     def _may_be_decided(self, instance: int) -> bool:
         return not self.is_ordered or self._agreement.is_decided(instance)
+
+    def _may_all_be_decided(self, instances: range) -> bool:
+        return not self.is_ordered or all(map(self._agreement.is_decided, instances))
 
     def _state_of(self, node: str) -> TrackedAcceptor:
         return self._acceptors.state_of(node) or TrackedAcceptor()

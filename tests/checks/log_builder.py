@@ -88,8 +88,8 @@ class Log:
     def apply(self, command=X, instance=1):
         return self.add("L1", "applied", instance=instance, command=command, result="ok", state="")
 
-    def answer(self, command=X, instance=1, result="ok"):
-        fields = {"instance": instance, "result": result, "outcome": "chosen", "seconds": 0}
+    def answer(self, command=X, instance=1, result="ok", outcome="chosen"):
+        fields = {"instance": instance, "result": result, "outcome": outcome, "seconds": 0}
         return self.add("C1", "answered", client="C1", sequence=command["sequence"], **fields)
 
     def restart(self, node, promised=None, accepted=0, applied=0, mark=None):

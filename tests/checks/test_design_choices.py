@@ -46,6 +46,20 @@ CLEAN = {
 }  # fmt: skip
 
 WARNINGS = [
+    ("answer unapplied", answered().choose(LOW, Y, 2).answer(Y, 2).learn()),
+    (
+        "answer unapplied",
+        chosen().answer().add("L1", "applied", instance=1, command=X, result=None, state=""),
+    ),
+    ("answer unchosen", Log().submit(GET).answer(GET, 0, "(none)")),
+    (
+        "vote invented",
+        chosen()
+        .choose(instance=2)
+        .add("L2", "decided", instance=2, value=X)
+        .learn()
+        .promise("A3", MID, vote(LOW)),
+    ),
     ("answer unapplied", answered().choose(LOW, Y, 2).answer(Y, 2)),
     ("vote invented", chosen().learn().promise("A3", MID, vote(LOW))),
     (
@@ -87,12 +101,31 @@ WARNINGS = [
     ),
     ("applied twice", chosen().apply().choose(instance=2).apply(instance=2)),
     ("answered twice", answered().answer()),
+    ("answered twice", answered().answer(result="", outcome="unknown")),
     ("answer unapplied", chosen().answer().apply()),
     ("answer unchosen", answered().submit(GET).answer(GET, 0, "x")),
     ("answer unchosen", chosen().apply().submit(GET).answer(GET, 1, "x")),
 ]
 
 VIOLATIONS = [
+    ("wrong result", answered().answer(result="no")),
+    ("too few promises", chatty().propose([1, "L3"], instance=2).propose(MID).propose(LOW, Y)),
+    ("too few promises", chatty().propose(MID, instance=2).propose([1, "L3"]).propose(LOW, Y)),
+    ("votes lost", chosen().propose(LOW, Y, 2, voters="A1").restart("A1", LOW)),
+    ("promise lost", Log().promise("A1", LOW, last=2).choose(instance=2).restart("A1", NONE)),
+    (
+        "promise lost",
+        Log().promise("A1", LOW, last=3).choose().choose(instance=3).restart("A1", NONE),
+    ),
+    ("accepted lower", Log().promise("A1", MID).restart("A1", promised=None).choose()),
+    (
+        "older vote reported",
+        chosen()
+        .learn()
+        .propose(MID, Y, voters="A3")
+        .propose(HIGH, voters="A3")
+        .promise("A3", [3, "L1"], vote(MID, Y)),
+    ),
     ("older vote reported", chosen().choose(MID).promise("A1", HIGH, vote(LOW))),
     ("vote invented", voted().promise("A3", MID, vote(LOW))),
     ("vote invented", chosen().learn().promise("A3", MID, vote(LOW, Y))),
@@ -233,9 +266,15 @@ def test_two_chosen_values_count_even_then(expected, log):
 
 
 def test_a_dropped_vote_is_no_violation_if_clocks_put_its_decision_later():
-    files = by_process(chosen().restart("A1", LOW).lines, (0, 0, 99, 0))
+    files = by_process(Log().promise("A1", LOW).choose().restart("A1", NONE).lines, (0, 0, 99, 0))
     judgement = judged_files({name: encoded(lines) for name, lines in files.items()})
     assert (judgement.verdict, judgement.leads[0].kind) == ("not checked", "votes lost")
+
+
+def test_a_reported_decision_is_no_violation_if_clocks_put_its_votes_later():
+    files = by_process(chosen().learn().promise("A3", MID, vote(LOW)).lines, (0, 0, 99, 0))
+    judgement = judged_files({name: encoded(lines) for name, lines in files.items()})
+    assert (judgement.verdict, judgement.leads[0].kind) == ("not checked", "vote invented")
 
 
 def test_each_invariant_is_marked_at_most_once():
