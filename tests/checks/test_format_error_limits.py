@@ -32,6 +32,11 @@ def unsynced():
     return promised().choose().without_last()
 
 
+def two_chosen():
+    log = Log("everything").promise("A1", LOW, last=2).promise("A2", LOW, last=2)
+    return log.choose().choose(LOW, Y, 2)
+
+
 def ack(log, *intervals, node="A2", after=2):
     """Have a vote sent to L1, which does not arrive."""
     fields = {"to": "L1", "after": after, "kind": "accepted", "number": LOW, "intervals": intervals}
@@ -81,6 +86,23 @@ def with_a_partial_first_promise(log):
 
 
 VIOLATIONS = [
+    ("out of order", answered().choose(LOW, Y, 2).choose(instance=3).apply(X, 3)),
+    ("learned early", Log().propose(LOW, voters="A1").without_last().sync("A2").learn()),
+    ("learned early", chosen().without_last().add("L1", "decided", instance=2, value=X)),
+    ("not proposed", Log().propose(LOW).record("A1", "accepted", **vote(HIGH))),
+    ("not submitted", Log().choose(LOW, GET | {"value": {"base64": "AA=="}})),
+    (
+        "sent before sync",
+        ack(
+            Log("everything")
+            .sync("A2")
+            .promise("A1", LOW)
+            .promise("A2", LOW)
+            .choose()
+            .without_last(),
+            [1, 1],
+        ),
+    ),
     ("two values", Log().add("trace", "skipped", count=1).choose(LOW, OLD_X).choose(MID, Y)),
     ("not submitted", Log().choose(LOW, [X, GET])),
     ("cites partial", with_a_partial_first_promise(promised()).propose(LOW, cites="A1 A2")),
@@ -147,6 +169,26 @@ VIOLATIONS = [
 ]
 
 FORMAT_ERRORS = [
+    (
+        "A2 has no `synced`",
+        chosen().without_last().learn().add("cluster", "turns", data={"base64": ""}),
+    ),
+    ("A1 has no record 2", ack(promised().propose(LOW, voters="A2"), [1, 1], node="A1")),
+    (
+        "'A9' promises",
+        with_header(Log(), quorum={"phase1": 1, "phase2": 2}).promise("A1", LOW).promise("A9", LOW),
+    ),
+    ("no `sent` has the id", arrival(Log("everything").sync("A1").promise("A2", LOW), "invented")),
+    (
+        "keep its client",
+        voted()
+        .propose(LOW, Y, 2, voters="A1")
+        .promise("A1", MID, vote(LOW), vote(LOW, Y | {"client": "L1"}, 2), last=2),
+    ),
+    (
+        '"mark": 1',
+        with_header(chosen().prepare(HIGH).apply().restart("L1", applied=1, mark=0), ports={}),
+    ),
     ("`submitted` comes later", Log().choose(LOW, [X, GET]).submit(GET)),
     ("includes both ends", ack(promised().choose(), [1, 2], [5, 6])),
     ("the no-op is written", Log().promise("A1", LOW).restart("A1", LOW).choose(LOW, NOOP_AS_TEXT)),
@@ -285,6 +327,8 @@ def test_a_false_claim_survives_the_merge():
 
 def test_a_command_of_a_client_without_a_file_is_no_violation():
     assert "is its file missing" in merged(promised().choose(LOW, GET | {"client": "C9"})).slip
+    batch = [X, GET | {"client": "C9"}]
+    assert "is its file missing" in merged(promised().choose(LOW, batch)).slip
     assert merged(promised().choose(LOW, GET)).violations[0].kind == "not submitted"
 
 
@@ -299,6 +343,16 @@ def test_votes_in_another_instance_do_not_excuse_a_decision():
     log = promised().propose(LOW, voters="A1").learn().sync("A3")
     log.record("A2", "accepted", **vote(LOW, X, 2))
     assert merged(log).violations[0].kind == "learned early"
+
+
+def test_votes_in_an_earlier_instance_do_not_excuse_a_decision():
+    log = promised().choose().sync("A3").add("L1", "decided", instance=2, value=X)
+    assert merged(log).violations[0].kind == "learned early"
+
+
+def test_an_acceptor_without_a_file_may_have_cast_the_missing_vote():
+    log = promised().propose(LOW, voters="A1").add("L1", "decided", instance=1, value=X)
+    assert merged(log).verdict == "not checked"
 
 
 def test_a_promise_that_is_never_sent_may_precede_the_proposal_whatever_the_clocks_say():
@@ -334,9 +388,18 @@ def test_any_command_of_a_batch_may_be_the_renamed_one():
         assert "keep its client" in judgement.why_unchecked
 
 
+@cases(
+    [
+        ("not checked", ack(two_chosen(), [1, 2], [2, 3], after=3)),
+        ("violated", ack(two_chosen(), [1, 2], [3, 4], after=3)),
+    ]
+)
+def test_only_the_end_of_an_interval_may_be_one_too_far(expected, log):
+    assert judged(log.lines).verdict == expected
+
+
 def test_an_open_interval_is_found_after_one_that_did_no_harm():
-    log = Log("everything").promise("A1", LOW, last=2).promise("A2", LOW, last=2)
-    log.choose().choose(LOW, Y, 2)
+    log = two_chosen()
     for interval in ([1, 2], [2, 3]):
         ack(log, interval, after=3)
     judgement = judged(log.lines)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine import Recording, TraceFormatError
-from paxos_engine.checks import offline
+from paxos_engine.checks import claims, offline
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.distributed.events.process_logs import MergedRecording
 from tests.checks.foreign_logs import judged, judged_file, judged_files
@@ -76,6 +76,18 @@ def stale_read(log):
 
 
 SAFE = {
+    "an own event in our recording": file_of(chosen().add("A1", "gc"), ports={}, own=["gc"]),
+    "an own event with the name of a kind": file_of(Log().add("A1", "gc", kind="gc"), own=["gc"]),
+    "an own `decided` without a value": file_of(
+        chosen().add("L1", "decided", instance=1), own=["decided"]
+    ),
+    "an own `decided` without an instance": file_of(
+        chosen().add("L1", "decided", value=X), own=["decided"]
+    ),
+    "a state that is no text": file_of(
+        chosen().add("L1", "applied", instance=1, command=X, result=7, state={"k": "x"})
+    ),
+    "acceptors in another order": IDLE + encoded([HEADER | {"acceptors": ["A3", "A2", "A1"]}]),
     "an own event and a repeat": file_of(Log().add("A1", "gc").choose().propose(LOW), own=["gc"]),
     "a read without an instance": file_of(answered().submit(GET).answer(GET, 0, "x")),
     "a repeated proposal": file_of(promised().propose(LOW).choose()),
@@ -118,6 +130,8 @@ NOT_CHECKED = {
 }
 
 VIOLATED = {
+    "a timer before the restart": file_of(voted())
+    + file_of(Log().add("A1", "timer", due=[]).restart("A1", LOW, mark=1)),
     "two claims": file_of(two_claims()),
     "a hidden vote, then a format error": file_of(empty_promise(hides_vote(Log()))),
     "an unknown event, then a hidden vote": file_of(hides_vote(Log().add("A1", "gc"))),
@@ -176,6 +190,14 @@ def test_a_violation_that_the_program_reports_counts_in_one_of_several_files():
     claim = Log("everything").add("L1", "violation", rule="a rule", evidence=[1], text="it broke")
     found = judged_files({"a": IDLE, "b": file_of(claim)})
     assert (found.verdict, found.reported, found.proof) == ("violated", True, [])
+
+
+def test_the_newest_claims_are_compared_in_a_long_log(monkeypatch):
+    monkeypatch.setattr(claims, "MAX_RECENT_DECISIONS", 1)
+    log = Log()
+    for node, instance, value in (("L1", 1, X), ("L1", 2, X), ("L2", 2, Y)):
+        log.add(node, "decided", instance=instance, value=value)
+    assert judged(log.lines).verdict == "violated"
 
 
 def test_a_history_that_the_search_gives_up_on_is_not_checked(monkeypatch):

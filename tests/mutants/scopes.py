@@ -112,7 +112,7 @@ LOGS: Final = Scope(
         "checks/test_offline.py",
         "checks/test_verdicts.py",
         "trace/test_foreign_logs.py",
-        "trace/test_process_logs.py",
+        "trace/test_process_*.py",
     ),
 )
 

@@ -130,6 +130,13 @@ def test_equal_json_values_are_one_value_and_others_are_two():
     assert judged(lines).violations[0].kind == "accepted another"
 
 
+def test_a_binary_value_stays_binary_among_the_fields_of_a_logger():
+    command = {"client": "C1", "sequence": 1, "value": {"base64": "AA=="}}
+    line = {"node": "C1", "event": "submitted", "client": "C1", "sequence": 1, "command": command}
+    _, submitted = entries([HEADER, line | {"time": moment(0).isoformat()}])
+    assert submitted.event.command.value == b"\0"
+
+
 def test_other_output_is_counted_wherever_it_stands():
     header, *rest = encoded(short())
     judgement = judged_file([*NOISE, header, *rest[:5], *NOISE, *rest[5:], b"^C"])
