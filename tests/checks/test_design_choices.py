@@ -108,7 +108,7 @@ WARNINGS = [
 ]
 
 VIOLATIONS = [
-    ("wrong result", answered().answer(result="no")),
+    ("wrong result", answered().answer(result="wrong")),
     ("too few promises", chatty().propose([1, "L3"], instance=2).propose(MID).propose(LOW, Y)),
     ("too few promises", chatty().propose(MID, instance=2).propose([1, "L3"]).propose(LOW, Y)),
     ("votes lost", chosen().propose(LOW, Y, 2, voters="A1").restart("A1", LOW)),
@@ -275,6 +275,12 @@ def test_a_reported_decision_is_no_violation_if_clocks_put_its_votes_later():
     files = by_process(chosen().learn().promise("A3", MID, vote(LOW)).lines, (0, 0, 99, 0))
     judgement = judged_files({name: encoded(lines) for name, lines in files.items()})
     assert (judgement.verdict, judgement.leads[0].kind) == ("not checked", "vote invented")
+
+
+def test_the_newest_results_are_compared_in_a_long_log(monkeypatch):
+    monkeypatch.setattr("paxos_engine.checks.design_choices.MAX_PENDING_RESULTS", 1)
+    log = answered().choose(LOW, Y, 2).apply(Y, 2).answer(Y, 2).answer(Y, 2, "wrong")
+    assert judged(log.lines).verdict == "violated"
 
 
 def test_each_invariant_is_marked_at_most_once():

@@ -86,6 +86,23 @@ def with_a_partial_first_promise(log):
 
 
 VIOLATIONS = [
+    (
+        "sent before sync",
+        with_header(
+            promised()
+            .prepare(HIGH)
+            .without_last()
+            .send("L1", "A1", "prepare", 1, number=HIGH, first=1, last=1, cursor=1)
+            .sync("L1"),
+            ports={},
+        ),
+    ),
+    (
+        "sent unproposed",
+        promised()
+        .propose(LOW)
+        .send("L1", "A1", "accepts", number=LOW, first=2, values=[X], chosen_up_to=0),
+    ),
     ("out of order", answered().choose(LOW, Y, 2).choose(instance=3).apply(X, 3)),
     ("learned early", Log().propose(LOW, voters="A1").without_last().sync("A2").learn()),
     ("learned early", chosen().without_last().add("L1", "decided", instance=2, value=X)),

@@ -78,6 +78,11 @@ SPARING_VOTES = [
 ]
 
 UNCOUNTED = [
+    ("no acceptor syncs", unsynced(Log().restart("A1", NONE), LOW, X, "A1")),
+    (
+        "ever covers its record 2",
+        unsynced(chosen(), LOW, Y, "A1", 2).add("A1", "synced", mark=1, records=0, bytes=0),
+    ),
     ("no acceptor syncs", unsynced(Log(), LOW, X, "A2 A3")),
     ("would have two values", unsynced(unsynced(chosen(), LOW, X, "A1 A2", 2), MID, Y, "A2 A3", 2)),
     (
@@ -87,6 +92,7 @@ UNCOUNTED = [
 ]
 
 SAFE = [
+    ("a vote is logged again", chosen().add("A1", "accepted", **vote(LOW), mark=1).sync("A1")),
     ("too few unsynced votes for a second value", unsynced(chosen(), MID, Y, "A3")),
     ("a restart shows a sync", unsynced(Log(), LOW, X, "A1").restart("A1", LOW, 1)),
     ("an empty disk has synced", unsynced(Log().sync("A1").restart("A1", NONE), LOW, X, "A1")),
