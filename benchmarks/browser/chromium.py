@@ -33,6 +33,12 @@ KEY_CODES: Final = {
     "?": 191,
 }  # fmt: skip
 
+NAVIGATION_ERRORS: Final = (
+    "Inspected target navigated or closed",
+    "Execution context was destroyed",
+    "Cannot find default execution context",
+)
+
 
 class Page:
     """A tab, with the addresses that it has asked for and its errors."""
@@ -66,6 +72,15 @@ class Page:
         options = {"returnByValue": True, "awaitPromise": True}
         found = await self.call("Runtime.evaluate", expression=expression, **options)
         return found["result"].get("value")
+
+    async def poll(self, expression: str) -> Any:
+        """Like `evaluate`, but return None if a new document replaces this one meanwhile."""
+        try:
+            return await self.evaluate(expression)
+        except RuntimeError as error:
+            if any(message in str(error) for message in NAVIGATION_ERRORS):
+                return None
+            raise
 
     async def press(self, key: str, *, ctrl: bool = False) -> None:
         """Press and release a key, which is a character or one of `KEY_CODES`."""

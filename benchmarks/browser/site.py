@@ -162,7 +162,7 @@ async def see(page: Page, pattern: str, seconds: float = 120) -> re.Match[str]:
     text = ""
     try:
         async with asyncio.timeout(seconds):
-            while not (found := re.search(pattern, text := await page.evaluate(script) or "")):
+            while not (found := re.search(pattern, text := await page.poll(script) or "")):
                 await asyncio.sleep(0.1)
     except TimeoutError:
         raise RuntimeError(f"{pattern!r} did not appear in:\n{text}\n{page.errors}") from None

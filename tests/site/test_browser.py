@@ -96,7 +96,7 @@ async def choose(page, path):
 
 async def holds(page, condition):
     async with asyncio.timeout(120):
-        while not await page.evaluate(condition):
+        while not await page.poll(condition):
             await asyncio.sleep(0.1)
 
 
@@ -108,7 +108,7 @@ async def opened(page, address):
     """Wait until the console takes keys, at an address that begins so; return the address."""
     script = "document.querySelector('#notice')?.hidden && location.hash"
     async with asyncio.timeout(120):
-        while not (found := await page.evaluate(script) or "").startswith(address):
+        while not (found := await page.poll(script) or "").startswith(address):
             await asyncio.sleep(0.1)
     return found
 

@@ -41,7 +41,7 @@ class Tab(Page):
     async def expect_page(self, text, selector="body"):
         expression = f"document.querySelector({selector!r})?.innerText"
         async with asyncio.timeout(TIMEOUT):
-            while text not in (await self.evaluate(expression) or ""):
+            while text not in (await self.poll(expression) or ""):
                 await asyncio.sleep(0.05)
 
     async def expect(self, *texts):

@@ -50,7 +50,7 @@ class Phone(Page):
         """Wait until a JavaScript expression is true, and return its value."""
         try:
             async with asyncio.timeout(2 * TIMEOUT):
-                while not (found := await self.evaluate(expression)):
+                while not (found := await self.poll(expression)):
                     await asyncio.sleep(0.05)
         except TimeoutError:
             page = await self.evaluate("[location.href, document.body.innerText]")

@@ -49,6 +49,19 @@ async def read_the_introduction(tab, lesson="two-phases"):
     await tab.expect_page("Task:", "#mirror")
 
 
+async def test_a_poll_outlasts_a_navigation(tmp_path):
+    interrupted = "new Promise(() => location.reload())"
+    async with chromium(tmp_path / "chromium", Tab) as browser:
+        (tmp_path / "page.html").write_text("loaded")
+        profile = await browser.new_profile(tmp_path)
+        tab = await browser.open(profile, (tmp_path / "page.html").as_uri())
+        await tab.expect_page("loaded")
+        assert await tab.poll(interrupted) is None
+        await tab.expect_page("loaded")
+        with pytest.raises(RuntimeError, match=r"navigated|destroyed"):
+            await tab.evaluate(interrupted)
+
+
 async def test_two_visitors_solve_reload_and_download(tmp_path):
     downloads = tmp_path / "downloads"
     with server(tmp_path / "class", "--max-visitors", "2") as process:
