@@ -196,6 +196,7 @@ def imports_from_above(source: str, module: str) -> set[str]:
     return relative | {name for name in own if tui_layer(name) > tui_layer(module)}
 
 
+@pytest.mark.slow
 def test_a_part_of_the_console_imports_only_those_before_it() -> None:
     assert {path.parent.name for path in TUI.glob("*/__init__.py")} < {*TUI_ORDER}
     for path in TUI.rglob("*.py"):

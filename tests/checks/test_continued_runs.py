@@ -146,6 +146,7 @@ def run_until_a_power_cut(cluster: Cluster, rng: random.Random) -> None:
     cut_power(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", one_in(100, range(100)))
 def test_runs_that_continue_after_power_cuts_are_safe(tmp_path: Path, seed: int) -> None:
     rng = random.Random(seed)

@@ -43,6 +43,7 @@ def test_a_fork_gets_its_own_connection_and_none_of_the_parents_commands(cluster
     assert run(cluster, "fork") == (0, FORK_WARNING)
 
 
+@pytest.mark.slow
 def test_an_exit_warns_of_commands_that_were_never_sent(cluster):
     assert "(never sent: 2, outcome unknown: 0)" in run(cluster, "exit_early")[1]
 

@@ -88,6 +88,7 @@ def test_a_newer_state_takes_the_backup_beyond_its_target(cluster: LocalCluster)
     assert instance >= cluster.spec.options.snapshot_every
 
 
+@pytest.mark.slow
 def test_a_target_that_cannot_work_is_refused(cluster: LocalCluster, tmp_path: Path) -> None:
     backup = ("backup", cluster.directory)
     (tmp_path / "old").touch()

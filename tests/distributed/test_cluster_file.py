@@ -163,6 +163,7 @@ def test_an_address_of_another_machine(spec: ClusterSpec) -> None:
     assert "not an address of this machine" in harmless_mistake("up", spec, *spec.nodes, "--new")
 
 
+@pytest.mark.slow
 def test_mistakes_at_the_first_start(spec: ClusterSpec, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(spec.directory)
     assert "add --new" in harmless_mistake("up", spec)
@@ -189,7 +190,7 @@ def test_an_interrupted_creation_can_be_repeated(spec: ClusterSpec) -> None:
         assert (state.identity, state.incarnation, [*state.seen]) == (spec.identity, 0, ["A2"])
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", ["data", "state", "data state"])
 def test_a_missing_disk_is_never_replaced(used: ClusterSpec, lost: str) -> None:
     for part in lost.split():
@@ -208,6 +209,7 @@ def test_an_older_copy_of_a_disk_is_refused(used: ClusterSpec) -> None:
         store.open_disk()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("acceptor", "client", "reason"),
     [

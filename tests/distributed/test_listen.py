@@ -215,6 +215,7 @@ def test_another_ip_version_gets_one_warning_once_the_name_resolves(
     assert advice == ([advised] if advised else [])
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not is_local("::1"), reason="needs IPv6")
 def test_up_warns_of_another_ip_version_and_starts(tmp_path, caplog):
     write_cluster(spec := plan_cluster(tmp_path, **SMALL))

@@ -87,7 +87,7 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
         assert connection.submit("incr n").result(TIMEOUT).result == "27"
 
 
-@pytest.mark.quick_one_in(9)
+@pytest.mark.slow
 @pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
 @pytest.mark.parametrize("ending", ["stopped", "killed"])
 def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
@@ -248,6 +248,7 @@ def test_a_replaced_disk_does_not_count_and_the_floor_is_compacted(tmp_path: Pat
         assert not disk_record(read_wal(spec.data_dir(name), spec.id, name).records).disks
 
 
+@pytest.mark.slow
 def test_the_history_of_a_replaced_leader_is_used(tmp_path: Path) -> None:
     old = increment(tmp_path / "old", 25, snapshot_every=10)
     backup = shutil.copytree(old / "L2", tmp_path / "backup")

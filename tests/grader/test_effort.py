@@ -53,6 +53,7 @@ def test_more_effort_makes_the_runs_of_one_long_search(path):
     assert continued.searched == [(SHORT, runs - 1, True), (LONG, runs, False)]
 
 
+@pytest.mark.slow
 def test_a_pass_for_a_log_names_the_option_that_finds_its_bug(path):
     text = _output(path)
     assert "PASSED" in text

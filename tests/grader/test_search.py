@@ -18,6 +18,7 @@ NEEDS_A3 = {"len(self.reports) >= self.majority": 'len(self.reports) > 1 and "A3
 READS_NACKS = {"def on_accepted": "def on_nack(self, *_): self.round = 5\n\n    def on_accepted"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "sizes"),
     [

@@ -29,6 +29,7 @@ def test_thousands_of_simulated_runs_come_out_the_same(part: int) -> None:
         assert not first_difference(entries, past, starts(past)[0]), seed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("threads", "profile", "durable"), REAL)
 @pytest.mark.real_time
 def test_a_real_run_comes_out_the_same_from_its_start_and_from_later(

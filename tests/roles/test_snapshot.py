@@ -69,6 +69,7 @@ def test_a_streamed_snapshot_has_the_bytes_of_a_packed_one() -> None:
     assert b"".join(streamed) == pack_batch([*map(pack, records)], 4, 2)
 
 
+@pytest.mark.slow
 def test_disk_writes_a_snapshot_without_copying_and_reads_it_with_one_copy(tmp_path: Path) -> None:
     size = 16 * PIECE_BYTES
     record = SnapshotRecord(snapshot_of(bytes(size)))

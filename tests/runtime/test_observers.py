@@ -37,6 +37,7 @@ def test_two_chosen_values_are_reported_with_the_votes_as_evidence() -> None:
     assert [e.event for e in entries if isinstance(e.event, Violation)] == [cluster.violation]
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_lagging_recorder_blocks_new_commands_but_not_heartbeats(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -84,6 +84,7 @@ def test_a_start_is_refused_until_the_disk_answers(tmp_path: Path, node: str, is
         assert cluster.status(node) == "up"
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_disk_that_hangs_after_it_was_opened_breaks_only_its_node(tmp_path: Path) -> None:
     config = ClusterConfig(leaders=2, acceptors=1, data_dir=tmp_path)

@@ -113,6 +113,7 @@ def page(tmp_path_factory):
         yield page
 
 
+@pytest.mark.slow
 def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page, tmp_path):
     assert page.open("live") == "live"
     page.see(" is primary")

@@ -98,6 +98,7 @@ def test_a_replacement_is_there_as_a_whole_or_the_log_before_it(tmp_path: Path) 
     assert before in seen
 
 
+@pytest.mark.slow
 def test_a_replacement_that_was_killed_outlives_a_power_cut_at_the_next_start(
     tmp_path: Path,
 ) -> None:
@@ -107,6 +108,7 @@ def test_a_replacement_that_was_killed_outlives_a_power_cut_at_the_next_start(
         assert mark == len(RECORDS)
 
 
+@pytest.mark.slow
 def test_records_synced_after_a_complete_or_interrupted_replacement_survive(tmp_path: Path) -> None:
     for state in crash_states(tmp_path, replace, append_more):
         records, mark = recover(state)
@@ -159,6 +161,7 @@ def use(path: Path, device: Device) -> None:
         data.close()
 
 
+@pytest.mark.slow
 def test_a_cluster_whose_making_was_cut_short_can_be_made(tmp_path: Path) -> None:
     for state in every_crash_state(tmp_path, None, make):
         state.path.mkdir(exist_ok=True)

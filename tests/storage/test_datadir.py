@@ -34,6 +34,7 @@ def test_a_data_directory_knows_its_cluster(path: Path) -> None:
         open_dir(path)
 
 
+@pytest.mark.slow
 def test_no_flipped_bit_in_cluster_json_costs_any_node_its_data(path: Path) -> None:
     file = path / "cluster.json"
     clean = file.read_bytes()
@@ -208,6 +209,7 @@ def test_the_flag_for_empty_disks_allows_no_damaged_one(path: Path) -> None:
     data.close()
 
 
+@pytest.mark.slow
 def test_a_cluster_that_found_no_room_can_be_made_once_there_is_some(tmp_path: Path) -> None:
     for free_bytes in range(0, 720, 30):
         path = tmp_path / str(free_bytes)

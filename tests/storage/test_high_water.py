@@ -70,6 +70,7 @@ def test_a_whole_directory_that_is_put_back_is_as_it_was(tmp_path: Path) -> None
     data.close()
 
 
+@pytest.mark.slow
 def test_a_damaged_high_water_mark_is_ignored(tmp_path: Path) -> None:
     path = tmp_path / "data"
     write(path, "A1", "A2")

@@ -204,6 +204,7 @@ def test_both_ask_of_a_long_promise_only_the_page_about_the_instance_and_the_las
         assert verdict(*named) == ("violated", {"a quorum promises before a value is proposed"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", one_in(2, BUNDLED_SCENARIOS.values()), ids=BUNDLED_SCENARIOS)
 def test_they_agree_on_every_scenario_under_the_right_and_the_wrong_rule(
     scenario: Scenario,

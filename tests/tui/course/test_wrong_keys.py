@@ -104,6 +104,7 @@ def test_another_good_solution_is_not_called_needless(name: str, move: str, expe
     assert is_needless(COURSE.find(name), move) == expected
 
 
+@pytest.mark.slow
 async def test_no_prompt_suggests_a_takeover_that_the_task_forbids() -> None:
     async with open_lab(at_task("commands").timeline) as console:
         await console.keys("L")

@@ -97,6 +97,7 @@ def test_a_takeover_is_whole_where_there_is_room():
         assert words in after_failure
 
 
+@pytest.mark.slow
 def test_late_answers_and_repeats_are_folded_before_the_steps_of_a_takeover():
     outline = labels(page(calm_takeover_at_end(), 11))[:-3]
     assert [label.split()[0] for label in outline] == ["L2", "L1", "prepare", "promise", "L1"]
@@ -136,6 +137,7 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
     assert after.chosen_up_to - after.chosen == before.chosen_up_to, "its rows are counted too"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 def test_the_outline_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks():
     timeline = indexed(calm_takeover())

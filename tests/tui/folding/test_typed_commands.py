@@ -134,6 +134,7 @@ def is_on_page(row, lines):
     return any(it.covers(row.seq) if isinstance(it, Fold) else it.seq == row.seq for it in lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_earlier_command_has_a_row_or_a_visible_fold(seed):
     entries, commands = mixed_run(seed)

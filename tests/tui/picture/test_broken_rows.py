@@ -98,6 +98,7 @@ async def test_enter_on_votes_for_several_instances_explains_the_one_with_two_va
         assert "#3" in (await console.why("enter")).splitlines()[0]
 
 
+@pytest.mark.slow
 async def test_two_chosen_values_and_the_outcome_are_not_painted_as_good():
     async with open_run(NarratedScenario(played("S24", True))) as console:
         await console.press("end")

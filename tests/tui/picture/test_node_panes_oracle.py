@@ -241,6 +241,7 @@ def compare(seed, share):
     return seen
 
 
+@pytest.mark.slow
 def test_each_pane_has_the_real_state_of_its_node():
     seen = sum((compare(seed, share=0.01) for seed in range(9)), Counter())
     assert set(seen) == {
