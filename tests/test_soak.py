@@ -47,12 +47,12 @@ def test_every_property_holds_for_many_examples() -> None:
 
 @pytest.mark.parametrize("classic", [False, True])
 @pytest.mark.parametrize("part", range(4))
-def test_a_thousand_stories_keep_agreement_and_end_in_answers(part: int, classic: bool) -> None:
+def test_a_thousand_runs_keep_agreement_and_end_in_answers(part: int, classic: bool) -> None:
     for seed in range(part * 250, part * 250 + 250):
         rng = random.Random(seed)
-        story = [(rng.choice((*ACTIONS, "lead")), rng.randrange(10**6)) for _ in range(250)]
+        actions = [(rng.choice((*ACTIONS, "lead")), rng.randrange(10**6)) for _ in range(250)]
         stage = Stage(acceptors=3, leaders=2, classic=classic, seed=seed)
-        run_actions(stage, story)
+        run_actions(stage, actions)
         assert prefixes_are_identical(stage), f"seed {seed}"
         for node in list(stage.failed):
             stage.recover(node)

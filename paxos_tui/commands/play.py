@@ -83,8 +83,8 @@ def play(
         performance = run_and_record(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
     from paxos_tui.timeline.scenario import ScenarioTimeline
-    from paxos_tui.timeline.story import NarratedScenario
 
     timeline = ScenarioTimeline(NarratedScenario(performance))
     sys.exit(open_console(prepare_console(**console), timeline=timeline))

@@ -250,7 +250,7 @@ _DISPLAY: Final = (
         "Show the messages of a row, lost and delayed ones too, or hide them",
     ),
     Action("look.scenarios", "o", "scenarios", "Choose a scenario; escape returns from it"),
-    Action("look.next_story", "J", "next scenario", "Jump to the next scenario or lesson"),
+    Action("look.next_scenario", "J", "next scenario", "Jump to the next scenario or lesson"),
     Action(
         "look.about",
         "i",

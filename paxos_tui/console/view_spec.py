@@ -122,24 +122,24 @@ def view_spec(timeline: Timeline) -> ViewSpec:
 
 
 def _run_spec(timeline: Timeline) -> ViewSpec:
-    story = timeline.story
+    narrated = timeline.narrated
     view = timeline.latest
-    omitted = set() if story is not None and story.scenario.wrong_rule else {"R"}
+    omitted = set() if narrated is not None and narrated.scenario.wrong_rule else {"R"}
     if timeline.is_attached:
         reasons = ((action, refusal(timeline, action.name, action.args)) for action in ACTIONS)
         omitted |= {action.key_label for action, why in reasons if why not in ("", FOREIGN_FAULTS)}
     is_used = view.pending or view.answered or view.unknown or view.highest_instance
     is_small = len(timeline.header.leaders) + len(timeline.header.acceptors) <= MAX_NODES_WITH_VOTES
-    has_votes = story is not None and story.scenario.about == "votes" and is_small
+    has_votes = narrated is not None and narrated.scenario.about == "votes" and is_small
     return ViewSpec(
         Mode.CLUSTER if timeline.is_live and not timeline.is_read_only else Mode.RECORDING,
         frozenset(omitted),
         # A real cluster is no place for first experiments.
         has_welcome=timeline.is_live and not (is_used or timeline.is_attached),
         has_progress=timeline.is_recorded,
-        has_narration=story is not None,
+        has_narration=narrated is not None,
         has_votes=has_votes,
-        has_gaps=story is None or bool(timeline.view.gaps),
+        has_gaps=narrated is None or bool(timeline.view.gaps),
     )
 
 

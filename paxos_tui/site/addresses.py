@@ -24,8 +24,9 @@ def address_of(timeline: Timeline) -> str:
         return f"lesson={quote(lesson.session.lesson.scenario.id, safe='')}"
     if lab := as_lab(timeline):
         return _branch_address(lab.lab)
-    if (story := timeline.story) and story.scenario.file == story.scenario.id:  # a built-in one
-        return f"{'wrong' if story.performance.wrong else 'scenario'}={story.scenario.id}"
+    narrated = timeline.narrated
+    if narrated and narrated.scenario.file == narrated.scenario.id:  # a built-in one
+        return f"{'wrong' if narrated.performance.wrong else 'scenario'}={narrated.scenario.id}"
     return "live" if timeline.is_live else ""
 
 

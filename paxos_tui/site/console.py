@@ -27,8 +27,8 @@ from paxos_tui.site.messages import Opening, Send
 from paxos_tui.site.runner import LoopRunner
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import LabTimeline, as_lab
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.scenario import ScenarioTimeline
-from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.handlers import RemoteProgress, VisitorBranches, VisitorHandlers

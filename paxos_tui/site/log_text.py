@@ -20,7 +20,7 @@ EARLIER_LINES: Final = "Earlier lines are left out. Go back in the message log t
 
 def log_text(timeline: Timeline) -> list[str]:
     """Return a cluster's or a recording's log up to the cursor. Other views have their own text."""
-    if timeline.story is not None or timeline.takes_moves:
+    if timeline.narrated is not None or timeline.takes_moves:
         return []
     lines = timeline.log.shown_lines()
     end = row_at(lines, timeline.log.seq) + 1

@@ -1,4 +1,4 @@
-"""The timeline of a scenario, which steps through its story and holds back the answer."""
+"""The timeline of a scenario, which steps through its narration and holds back the answer."""
 
 from __future__ import annotations
 
@@ -7,36 +7,36 @@ from typing import TYPE_CHECKING
 
 from paxos_engine import Violation
 from paxos_tui.timeline.index import RecordedIndex
+from paxos_tui.timeline.narration_progress import NarrationProgress
 from paxos_tui.timeline.sources import MemorySource
-from paxos_tui.timeline.story_progress import StoryProgress
 from paxos_tui.timeline.timeline import Timeline
 from paxos_tui.timeline.verdict import SafetyVerdict
 
 if TYPE_CHECKING:
-    from paxos_tui.timeline.story import NarratedScenario
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
 
 class ScenarioTimeline(Timeline):
     """The timeline of a completed scenario run.
 
     Args:
-        story: the scenario.
+        narrated: the scenario.
     """
 
-    story: NarratedScenario
+    narrated: NarratedScenario
 
-    def __init__(self, story: NarratedScenario) -> None:
-        source = MemorySource(story.performance.entries)
-        wrong = " --wrong" if story.performance.wrong else ""
-        title = f"paxos-tui play {story.scenario.id}{wrong}"
-        super().__init__(source, RecordedIndex(source), title, story.narration, story.speed)
-        self.story = story
-        self.origin = story.scenario
-        self.rules = story.performance.rules
-        self.is_single = story.is_single
-        performance = story.performance
-        self._progress = StoryProgress(
-            story.narration, performance.begins, performance.entries[-1].seq
+    def __init__(self, narrated: NarratedScenario) -> None:
+        source = MemorySource(narrated.performance.entries)
+        wrong = " --wrong" if narrated.performance.wrong else ""
+        title = f"paxos-tui play {narrated.scenario.id}{wrong}"
+        super().__init__(source, RecordedIndex(source), title, narrated.narration, narrated.speed)
+        self.narrated = narrated
+        self.origin = narrated.scenario
+        self.rules = narrated.performance.rules
+        self.is_single = narrated.is_single
+        performance = narrated.performance
+        self._progress = NarrationProgress(
+            narrated.narration, performance.begins, performance.entries[-1].seq
         )
 
     @property
@@ -47,13 +47,13 @@ class ScenarioTimeline(Timeline):
     @property
     def revealed_seconds(self) -> float:
         """The time of the event `revealed_seq`."""
-        entries = self.story.performance.entries
+        entries = self.narrated.performance.entries
         count = bisect_right(entries, self.revealed_seq, key=lambda entry: entry.seq)
         return entries[count - 1].t if count else 0.0
 
     @property
     def shows_answer(self) -> bool:
-        """Whether the story is over. A line about the last event comes first."""
+        """Whether the narration is over. A line about the last event comes first."""
         return self.is_at_end and not self._progress.holds_answer
 
     def halt(self) -> None:
@@ -64,12 +64,12 @@ class ScenarioTimeline(Timeline):
     @property
     def violation(self) -> Violation | None:
         """The violation found during the scenario or by its final checks."""
-        return self.story.performance.violation
+        return self.narrated.performance.violation
 
     @property
     def explanation(self) -> list[str]:
         """The lines that explain `violation`."""
-        return list(self.story.performance.explanation) or super().explanation
+        return list(self.narrated.performance.explanation) or super().explanation
 
     @property
     def verdict(self) -> SafetyVerdict:
@@ -90,21 +90,21 @@ class ScenarioTimeline(Timeline):
         violation = self.violation
         if violation is not None and violation.rule in self.cursor.index.violation_lines:
             self.cursor.go_to_violation(violation.rule)
-        elif self.story.violation_seq is not None:
-            self.cursor.go_to_event(self.story.violation_seq)
+        elif self.narrated.violation_seq is not None:
+            self.cursor.go_to_event(self.narrated.violation_seq)
         else:
             self.cursor.go_to_violation()
 
     def seek_initial(self) -> bool:
         """Seek to the first event after the scenario's setup."""
-        self.cursor.go_to_event(self.story.performance.begins)
+        self.cursor.go_to_event(self.narrated.performance.begins)
         return False
 
     def _has_passed_violation(self) -> bool:
         """Return whether the cursor has reached the violation, or else its last evidence."""
         if (line := self._violation_line()) is not None:
             return self.cursor.place.line >= line
-        shown = self.story.violation_seq
+        shown = self.narrated.violation_seq
         return shown is not None and self.seq >= shown
 
     def _violation_line(self) -> int | None:

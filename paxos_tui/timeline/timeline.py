@@ -38,7 +38,7 @@ from paxos_tui.timeline.verdict import SafetyVerdict
 
 if TYPE_CHECKING:
     from paxos_engine.scenarios import Scenario
-    from paxos_tui.timeline.story import NarratedScenario
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
 CHUNK: Final = 200
 """Entries processed between two checks of the clock."""
@@ -67,7 +67,7 @@ class Timeline:
     has_fixed_rules = False
     is_single = False  # the textbook case: one instance, and no clients or elections
     rules: RuleSet = RIGHT_RULES  # as the user has chosen them; see also `rules_played`
-    story: NarratedScenario | None = None
+    narrated: NarratedScenario | None = None
     origin: Past | Path | Scenario | None = None  # the run that a lab continues
     variant: RuleSet | None = None  # the user's file, which such a lab may run
 
@@ -270,7 +270,7 @@ class Timeline:
     @property
     def transcript(self) -> list[tuple[int, str]]:
         """The narration for an export: each line with the `seq` of the event that it follows."""
-        return self.story.transcript if self.story is not None else []
+        return self.narrated.transcript if self.narrated is not None else []
 
     @property
     def changed_after(self) -> int:

@@ -22,7 +22,7 @@ _METHODS: Final = {
     ),
     "why": "here node wait",
     "look": "about back chart clear copy export_rows filter help lists messages next_node"
-    " next_story next_theme node_panes palette quit redraw save_range scenarios screenshot"
+    " next_scenario next_theme node_panes palette quit redraw save_range scenarios screenshot"
     " show_pane zoom",
 }
 

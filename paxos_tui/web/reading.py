@@ -16,8 +16,8 @@ def reading_of(timeline: Timeline, status: str) -> Reading:
     if lab is not None and lab.move_number:
         move, _, effects = lab.last_move()
         news.insert(0, f"Move {lab.move_number}: {move} {'; '.join(effects)}".strip())
-    if (story := timeline.story) is not None:
-        reading = Reading(title=story.title, paragraphs=[story.narration_at(timeline.seq)[1]])
+    if (narrated := timeline.narrated) is not None:
+        reading = Reading(title=narrated.title, paragraphs=[narrated.narration_at(timeline.seq)[1]])
     elif lab is None:
         reading = Reading(title="Live cluster" if timeline.is_live else "Recording")
     elif lesson is None:

@@ -86,10 +86,10 @@ def test_a_proposal_that_ignores_the_promises_is_caught_once_chosen() -> None:
     x = cmd("x")
     y = cmd("y", 2)
     higher = n(2, 2)
-    story = History().submit(x).submit(y).lead(n(1)).propose("L1", n(1), 1, x).choose(1, x)
-    story.propose("L2", higher, 1, y).vote("A2", higher, 1, y).vote("A3", higher, 1, y)
+    history = History().submit(x).submit(y).lead(n(1)).propose("L1", n(1), 1, x).choose(1, x)
+    history.propose("L2", higher, 1, y).vote("A2", higher, 1, y).vote("A3", higher, 1, y)
     checker = SafetyChecker(QUORUMS, TraceLevel.PROTOCOL)
-    for entry in story.entries:
+    for entry in history.entries:
         if not isinstance(entry.event, MESSAGES):
             checker.observe(entry)
     assert checker.violation is not None

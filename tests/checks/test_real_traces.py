@@ -21,7 +21,7 @@ from tests.roles.random_schedules import ACTIONS, run_actions
 from tests.work_budget import seeds
 
 ACTIONS_WITH_RESTART = (*ACTIONS, "restart")
-stories = st.lists(
+action_lists = st.lists(
     st.tuples(st.sampled_from(ACTIONS_WITH_RESTART), st.integers(0, 10**6)),
     min_size=20,
     max_size=150,
@@ -37,9 +37,9 @@ def check_entries(entries: list[Entry]) -> SafetyChecker:
     return checker
 
 
-def run_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None:
+def run_with_restarts(stage: TracedStage, actions: list[tuple[str, int]]) -> None:
     """Run actions that include restarting nodes from their records."""
-    for act, pick in story:
+    for act, pick in actions:
         servers = [*stage.leaders, *stage.acceptors]
         node = servers[pick % len(servers)]
         if act == "submit":  # and let the client be sent on: messages keep their addressee here
@@ -50,12 +50,12 @@ def run_with_restarts(stage: TracedStage, story: list[tuple[str, int]]) -> None:
             stage.restart(node)
 
 
-@given(stories, st.booleans(), st.sampled_from([3, 10_000]))
-def test_no_story_of_the_right_roles_breaks_a_rule(
-    story: list[tuple[str, int]], classic: bool, snapshot_every: int
+@given(action_lists, st.booleans(), st.sampled_from([3, 10_000]))
+def test_no_run_of_the_right_roles_breaks_a_rule(
+    actions: list[tuple[str, int]], classic: bool, snapshot_every: int
 ) -> None:
     stage = TracedStage(classic=classic, snapshot_every=snapshot_every, page_bytes=100)
-    run_with_restarts(stage, story)
+    run_with_restarts(stage, actions)
     stage.run(3.0, step=0.05)
     checker = check_entries(stage.entries)
     assert checker.violations == [], "\n".join(checker.explanation)

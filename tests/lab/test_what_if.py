@@ -13,7 +13,7 @@ from paxos_engine.scenarios.parser import read_scenario
 from paxos_engine.scenarios.runner import perform
 from tests.runtime.driving import new_cluster
 
-STORY = """
+SCENARIO = """
 id = "story"
 title = "A failover and more"
 question = "What happens?"
@@ -43,8 +43,8 @@ when = "C1 answered sequence 3"
 
 
 @pytest.fixture
-def story(tmp_path):
-    (tmp_path / "story.toml").write_text(STORY)
+def performed(tmp_path):
+    (tmp_path / "story.toml").write_text(SCENARIO)
     scenario = read_scenario(tmp_path / "story.toml")
     return scenario, perform(scenario).entries
 
@@ -58,8 +58,8 @@ def dropped(lab):
     return [e for e in lab.entries if isinstance(e.event, ev.Lost) and e.event.reason == "drop"]
 
 
-def test_lost_accepts_become_a_no_op_because_the_later_failure_is_repeated(story, tmp_path):
-    scenario, entries = story
+def test_lost_accepts_become_a_no_op_because_the_later_failure_is_repeated(performed, tmp_path):
+    scenario, entries = performed
     result = what_if(scenario, ids(entries, Accept, instance=2))
     lab = result.lab
     assert result.summary == "The loss changes 3 instances. #2 has no-op instead of X."
@@ -70,8 +70,8 @@ def test_lost_accepts_become_a_no_op_because_the_later_failure_is_repeated(story
     assert lab.chosen() == {2: "X", 3: "Y", 4: "Z"}
 
 
-def test_both_branches_repeat_submissions_failures_and_partitions_at_their_times(story):
-    scenario, entries = story
+def test_both_branches_repeat_submissions_failures_and_partitions_at_their_times(performed):
+    scenario, entries = performed
     result = what_if(scenario, ids(entries, Accept, instance=2)[0])
     assert result.summary.startswith("The loss changes nothing")
     kinds = (ev.Submitted, ev.Failed, ev.Crashed, ev.Restarted, ev.Recovered)
@@ -90,28 +90,28 @@ def test_both_branches_repeat_submissions_failures_and_partitions_at_their_times
 
 
 def test_a_claim_that_a_scenario_forces_is_repeated(tmp_path):
-    script = STORY.split('do = "fail L1"', maxsplit=1)[0] + 'do = "claim L2"'
+    script = SCENARIO.split('do = "fail L1"', maxsplit=1)[0] + 'do = "claim L2"'
     (tmp_path / "claim.toml").write_text(script)
     scenario = read_scenario(tmp_path / "claim.toml")
     accept = ids(perform(scenario).entries, Accept, instance=2)[0]
     assert what_if(scenario, accept).lab.primary == "L2"
 
 
-def test_a_row_with_several_senders_and_a_heartbeat_can_be_lost(story):
-    scenario, entries = story
+def test_a_row_with_several_senders_and_a_heartbeat_can_be_lost(performed):
+    scenario, entries = performed
     assert len(dropped(what_if(scenario, ids(entries, Accepted, intervals=((2, 2),))).lab)) == 6
     assert len(dropped(what_if(scenario, ids(entries, Heartbeat)[4]).lab)) == 1
 
 
-def test_what_is_beyond_the_limit_is_reported(story, monkeypatch):
-    scenario, entries = story
+def test_what_is_beyond_the_limit_is_reported(performed, monkeypatch):
+    scenario, entries = performed
     monkeypatch.setattr(later_actions, "MAX_SECONDS", 1)
     result = what_if(scenario, ids(entries, Accept, instance=2))
     assert result.lines[-1] == "The rest of the run is left out: the limit is 1 s."
 
 
-def test_a_message_that_cannot_be_lost_is_refused(story):
-    scenario, entries = story
+def test_a_message_that_cannot_be_lost_is_refused(performed):
+    scenario, entries = performed
     with pytest.raises(LabError, match="no record of a message 'nonsense'"):
         what_if(scenario, "nonsense")
     with pytest.raises(LabError, match="lost anyway"):
@@ -157,7 +157,7 @@ def test_a_reply_that_is_lost_within_a_move_delays_the_answer():
 
 
 def test_a_later_new_disk_is_repeated(tmp_path):
-    text = STORY.replace('"power-cut A2"', '"wipe A2"').replace('"restart A2"', '"new-disk A2"')
+    text = SCENARIO.replace('"power-cut A2"', '"wipe A2"').replace('"restart A2"', '"new-disk A2"')
     (tmp_path / "story.toml").write_text(text)
     scenario = read_scenario(tmp_path / "story.toml")
     entries = perform(scenario).entries

@@ -14,7 +14,7 @@ PAGE = (DOCS / "guide/raft.md").read_text(encoding="utf-8")
 
 SPECIAL = {
     "paxos-tui learn raft": opens_lesson("raft"),
-    "paxos-tui play S16c": opens_timeline(lambda timeline: timeline.story.scenario.id == "S16c"),
+    "paxos-tui play S16c": opens_timeline(lambda timeline: timeline.narrated.scenario.id == "S16c"),
 }
 
 

@@ -121,26 +121,26 @@ def test_generated_messages_round_trip_through_the_codec(message: Message) -> No
 @pytest.mark.parametrize("state", STATES)
 @given(forgeries)
 def test_no_message_makes_a_role_raise_or_grow_without_bound(
-    state: Callable[[], Stage], story: list[tuple[str, str, Message]]
+    state: Callable[[], Stage], deliveries: list[tuple[str, str, Message]]
 ) -> None:
     stage = state()
     before = state_size(stage)
-    for sender, to, message in story:
+    for sender, to, message in deliveries:
         stage.inject(sender, to, message)
     for _ in range(3):
         stage.wait(0.1)
         stage.deliver()
     # A vote for an endless interval is noted for a window, in a few objects each.
-    assert state_size(stage) - before < 500 + 12 * MAX_INSTANCE_JUMP * len(story)
+    assert state_size(stage) - before < 500 + 12 * MAX_INSTANCE_JUMP * len(deliveries)
 
 
 @pytest.mark.parametrize("state", one_in(2, STATES))
 @given(forgeries)
 def test_cluster_makes_progress_after_implausible_messages(
-    state: Callable[[], Stage], story: list[tuple[str, str, Message]]
+    state: Callable[[], Stage], deliveries: list[tuple[str, str, Message]]
 ) -> None:
     stage = state()
-    for sender, to, message in story:
+    for sender, to, message in deliveries:
         if not is_plausible_lie(message):
             stage.inject(sender, to, message)
     asked = len(stage.happened("submitted")) + 1

@@ -18,8 +18,8 @@ async def test_a_takeover_under_load_is_told_but_not_before_it_has_happened():
         await asyncio.sleep(2)
         await console.press("p")
         await asyncio.sleep(3)
-        story = r"(?s)#\d+ chosen.* s: L2 fails.*prepare[^\n]*\(from L1\).*L1 leads.*chosen"
-        assert re.search(story, "\n".join(log_text(console.app.timeline)))
+        pattern = r"(?s)#\d+ chosen.* s: L2 fails.*prepare[^\n]*\(from L1\).*L1 leads.*chosen"
+        assert re.search(pattern, "\n".join(log_text(console.app.timeline)))
         assert "L2 tries to lead, there was no primary" in log_text(console.app.timeline)[0]
         await console.go_up_to("L2 fails")
         assert "L2 fails" in log_text(console.app.timeline)[-1]

@@ -8,5 +8,5 @@ from tests.trace.view_feeder import ViewFeeder
 
 
 @pytest.fixture
-def story() -> ViewFeeder:
+def feeder() -> ViewFeeder:
     return ViewFeeder()

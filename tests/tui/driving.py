@@ -26,9 +26,9 @@ from paxos_tui.console.textual_private.key_parser import KeyParser
 from paxos_tui.console.widgets.drawn import Drawn
 from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.live_cluster import LiveCluster
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.scenario import ScenarioTimeline
 from paxos_tui.timeline.sources import MemorySource, Source
-from paxos_tui.timeline.story import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline, Timeline
 from tests.runtime.driving import new_cluster
 from tests.virtual_time import VirtualTime, current_runner

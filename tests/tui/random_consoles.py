@@ -20,7 +20,7 @@ from paxos_tui.course.progress import CourseProgress
 from paxos_tui.course.session import LessonSession
 from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.lab import LabTimeline
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.distributed.harness import LocalCluster
 from tests.runtime.driving import new_cluster, submit_all
 from tests.tui.driving import TRACES, ConsoleDriver, new_console, timeline_of
@@ -55,8 +55,8 @@ def make_app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[MakeAp
         if mode == "recorded outage":
             return new_console(timeline=timeline_of(_recorded_outage()))
         if mode == "scenario":
-            story = NarratedScenario(perform(shipped_scenario(f"S{1 + seed % 12:02}")))
-            return new_console(timeline=timeline_of(story))
+            narrated = NarratedScenario(perform(shipped_scenario(f"S{1 + seed % 12:02}")))
+            return new_console(timeline=timeline_of(narrated))
         if mode == "lab":
             return new_console(timeline=LabTimeline(Lab.single() if seed % 3 == 2 else Lab()))
         course = read_course()

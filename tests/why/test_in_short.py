@@ -14,12 +14,12 @@ GROUPS = {"groups": [["L1", "A1"], ["L2", "A2"]]}
 
 
 @pytest.fixture
-def story() -> ViewFeeder:
+def feeder() -> ViewFeeder:
     """Return a cluster in which L2 leads, and a command waits."""
-    story = ViewFeeder()
-    story.emit("L2", ev.BecamePrimary(N1, "takeover"))
-    story.emit("C1", ev.Submitted("C1", 1, X), t=1.0)
-    return story
+    feeder = ViewFeeder()
+    feeder.emit("L2", ev.BecamePrimary(N1, "takeover"))
+    feeder.emit("C1", ev.Submitted("C1", 1, X), t=1.0)
+    return feeder
 
 
 def applied(instance: int) -> ev.Applied:
@@ -27,11 +27,11 @@ def applied(instance: int) -> ev.Applied:
 
 
 def test_a_command_is_under_way_at_first_and_nothing_waits_once_it_is_answered(
-    story: ViewFeeder,
+    feeder: ViewFeeder,
 ) -> None:
-    assert why_pending(story.view) == "under way"
-    story.emit("C1", ev.Answered("C1", 1, 1, "ok", "chosen", 0.01))
-    assert why_pending(story.view) == ""
+    assert why_pending(feeder.view) == "under way"
+    feeder.emit("C1", ev.Answered("C1", 1, 1, "ok", "chosen", 0.01))
+    assert why_pending(feeder.view) == ""
 
 
 @pytest.mark.parametrize(
@@ -52,40 +52,40 @@ def test_a_command_is_under_way_at_first_and_nothing_waits_once_it_is_answered(
     ],
 )
 def test_the_cause_is_said_in_a_few_words(
-    story: ViewFeeder, events: list[tuple[str, ev.Event]], said: str
+    feeder: ViewFeeder, events: list[tuple[str, ev.Event]], said: str
 ) -> None:
     for node, event in events:
-        story.emit(node, event)
-    assert why_pending(story.view) == said
+        feeder.emit(node, event)
+    assert why_pending(feeder.view) == said
 
 
 def test_an_open_instance_is_of_interest_only_when_later_ones_wait_for_it_for_long(
-    story: ViewFeeder,
+    feeder: ViewFeeder,
 ) -> None:
     for instance in (1, 3):
         for acceptor in ("A1", "A2"):
-            story.vote(acceptor, instance, N1, X)
-    story.emit("L2", applied(1))
-    assert why_pending(story.view) == "under way", "that is nothing unusual for a moment"
-    story.view.advance(3.0)
-    assert why_pending(story.view) == "#2 is open, and later ones wait for it"
+            feeder.vote(acceptor, instance, N1, X)
+    feeder.emit("L2", applied(1))
+    assert why_pending(feeder.view) == "under way", "that is nothing unusual for a moment"
+    feeder.view.advance(3.0)
+    assert why_pending(feeder.view) == "#2 is open, and later ones wait for it"
     for acceptor in ("A1", "A2"):
-        story.vote(acceptor, 2, N1, X)
-    assert why_pending(story.view) == "#2 is not known to L2, and later ones wait for it"
-    story.emit("L2", ev.Learned(2, N1, NOOP, "votes", ("A1", "A2")))
-    assert why_pending(story.view) == "under way"
+        feeder.vote(acceptor, 2, N1, X)
+    assert why_pending(feeder.view) == "#2 is not known to L2, and later ones wait for it"
+    feeder.emit("L2", ev.Learned(2, N1, NOOP, "votes", ("A1", "A2")))
+    assert why_pending(feeder.view) == "under way"
 
 
-def test_a_missing_snapshot_is_named_while_nothing_can_be_dropped(story: ViewFeeder) -> None:
+def test_a_missing_snapshot_is_named_while_nothing_can_be_dropped(feeder: ViewFeeder) -> None:
     for leader in ("L1", "L2"):
-        story.emit(leader, applied(100))
-        story.emit(leader, ev.SnapshotMade("taken", 100, "0" * 16, 1))
-        story.emit(leader, ev.Dropped(100))
-    story.emit("L1", ev.Failed())
-    story.emit("L2", applied(250))
-    assert why_kept(story.view) == "", "no newer snapshot waits yet"
-    story.emit("L2", ev.SnapshotMade("taken", 200, "0" * 16, 1))
-    assert why_kept(story.view) == "logs wait for a snapshot of L1: 150 of 1,000,000 kept"
-    story.emit("L1", ev.Recovered())
-    story.emit("L1", applied(250))
-    assert why_kept(story.view) == ""
+        feeder.emit(leader, applied(100))
+        feeder.emit(leader, ev.SnapshotMade("taken", 100, "0" * 16, 1))
+        feeder.emit(leader, ev.Dropped(100))
+    feeder.emit("L1", ev.Failed())
+    feeder.emit("L2", applied(250))
+    assert why_kept(feeder.view) == "", "no newer snapshot waits yet"
+    feeder.emit("L2", ev.SnapshotMade("taken", 200, "0" * 16, 1))
+    assert why_kept(feeder.view) == "logs wait for a snapshot of L1: 150 of 1,000,000 kept"
+    feeder.emit("L1", ev.Recovered())
+    feeder.emit("L1", applied(250))
+    assert why_kept(feeder.view) == ""

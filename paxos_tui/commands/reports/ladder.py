@@ -111,7 +111,7 @@ def _select_rows(
 
 def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
     """Print the ladder rows of a scenario with its narration; return the exit code."""
-    from paxos_tui.timeline.story import NarratedScenario
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
     header = performance.entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"

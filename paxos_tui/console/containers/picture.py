@@ -45,8 +45,8 @@ SINGLE_FIRST_COLUMN: Final = 12
 CONTEXT_ROWS: Final = 40
 """If not all nodes fit, those active within this many rows of the cursor get a column."""
 
-MIN_STORY_ROWS: Final = 2
-MAX_STORY_ROWS: Final = 5
+MIN_SCENARIO_ROWS: Final = 2
+MAX_SCENARIO_ROWS: Final = 5
 """The limits of a scenario's instance table in a low terminal."""
 
 
@@ -166,12 +166,12 @@ class Picture(Stack):
         self._activity.styles.height = 2 + 2 * heights.bars if heights.bars > 1 else None
 
     def fit_instance_table(self, timeline: Timeline, *, is_active: bool) -> None:
-        """Give a scenario's table the rows of its story's instances, and the log all others."""
+        """Give a scenario's table the rows of its narration's instances, and the log all others."""
         height = None
-        if timeline.story is not None and self._ladder.is_low and not is_active:
-            lowest = timeline.story.instances_at(timeline.seq).lowest
+        if timeline.narrated is not None and self._ladder.is_low and not is_active:
+            lowest = timeline.narrated.instances_at(timeline.seq).lowest
             rows = self.instances.rows_since(timeline.view, lowest)
-            height = 1 + max(MIN_STORY_ROWS, min(rows, MAX_STORY_ROWS))  # with its heading
+            height = 1 + max(MIN_SCENARIO_ROWS, min(rows, MAX_SCENARIO_ROWS))  # with its heading
         if height != self._table_height:  # setting a style lays the screen out again
             self._table_height = height
             self.instances.styles.max_height = height

@@ -25,8 +25,10 @@ class PlaybackPanes:
 
     def show(self, timeline: Timeline, spec: ViewSpec, columns: Columns) -> None:
         """Update those of the panes that `spec` has."""
-        if spec.has_votes and timeline.story is not None:
-            self._acceptors.show_story(timeline.story, spec, timeline.view, timeline.seq, columns)
+        if spec.has_votes and timeline.narrated is not None:
+            self._acceptors.show_scenario(
+                timeline.narrated, spec, timeline.view, timeline.seq, columns
+            )
         if spec.has_progress:
             self.progress.show(timeline)
             self.narration.show(timeline)

@@ -107,22 +107,23 @@ class DisplayHandler(Handler):
         """List all scenarios or those that a lesson names, and play the one that is picked."""
         from paxos_tui.console.screens.scenarios import ScenariosScreen
 
-        story = self.timeline.story
-        self.dialogs.open(ScenariosScreen(story.scenario.id if story else "", further), self._play)
+        narrated = self.timeline.narrated
+        current_id = narrated.scenario.id if narrated else ""
+        self.dialogs.open(ScenariosScreen(current_id, further), self._play)
 
     def _play(self, scenario: Scenario | None) -> None:
         from paxos_engine.scenarios import perform
-        from paxos_tui.timeline.story import NarratedScenario
+        from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
         if scenario is not None:
             self.viewer.switch(ScenarioTimeline(NarratedScenario(perform(scenario))))
 
-    def next_story(self) -> None:
+    def next_scenario(self) -> None:
         """Play the next scenario; open the list if there is none."""
         from paxos_engine.scenarios.shipped import next_scenario_id, shipped_scenario
 
-        story = self.timeline.story
-        if story is not None and (following := next_scenario_id(story.scenario)):
+        narrated = self.timeline.narrated
+        if narrated is not None and (following := next_scenario_id(narrated.scenario)):
             self._play(shipped_scenario(following))
         else:
             self.scenarios()

@@ -191,11 +191,11 @@ class SeekHandler(Handler):
 
     def other_rules(self) -> None:
         """Play the scenario under its wrong rule, or under the right ones again."""
-        story = self.timeline.story
-        if story is None:
+        narrated = self.timeline.narrated
+        if narrated is None:
             self.dialogs.warn("Only scenarios have a wrong rule. Press o to list them.")
             return
-        other = story.under_other_rules()
+        other = narrated.under_other_rules()
         if other is None:
             self.dialogs.warn("This scenario has no wrong rule.")
             return
@@ -347,7 +347,7 @@ class SeekHandler(Handler):
         was_opening = self.timeline.is_opening
         was_seeking = self.timeline.is_seeking
         has_more = self.timeline.work_once()
-        if was_opening and not self.timeline.is_opening and self.timeline.story is None:
+        if was_opening and not self.timeline.is_opening and self.timeline.narrated is None:
             self._violation_pending = self.timeline.violation is not None
         if not self.timeline.is_seeking:
             if was_seeking and (missing := self.timeline.describe_missing()):

@@ -15,7 +15,7 @@ from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.paint import Painter
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import Timeline
 
 Paragraph: TypeAlias = tuple[str, list[tuple[str, str]]]
@@ -32,9 +32,9 @@ class AboutText(Painter, Static):
     def on_mount(self) -> None:
         """Render the paragraphs."""
         text = Text()
-        story = self._timeline.story
+        narrated = self._timeline.narrated
         paragraphs = (
-            _describe_scenario(story) if story is not None else _describe_run(self._timeline)
+            _describe_scenario(narrated) if narrated is not None else _describe_run(self._timeline)
         )
         for head, lines in paragraphs:
             text.append(f"{readable(head)}\n", self.paint("head"))
@@ -62,14 +62,14 @@ def _describe_run(timeline: Timeline) -> Iterator[Paragraph]:
         yield "kept", [(timeline.view.scope, "plain")]
 
 
-def _describe_scenario(story: NarratedScenario) -> Iterator[Paragraph]:
-    scenario = story.scenario
-    performance = story.performance
+def _describe_scenario(narrated: NarratedScenario) -> Iterator[Paragraph]:
+    scenario = narrated.scenario
+    performance = narrated.performance
     yield scenario.title, []
     yield "question", [(" ".join(scenario.question.split()), "strong")]
-    yield "rules", [(story.about_rules, "plain")]
+    yield "rules", [(narrated.about_rules, "plain")]
     yield "answer", [(" ".join(scenario.answer.split()), "plain")]
-    yield "outcome", [(story.outcome, "up" if performance.good else "fault")]
+    yield "outcome", [(narrated.outcome, "up" if performance.good else "fault")]
     if performance.explanation:
         yield "explanation", [(line, "plain") for line in performance.explanation]
     yield (

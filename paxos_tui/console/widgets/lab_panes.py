@@ -24,7 +24,7 @@ from paxos_tui.timeline.lab import LabTimeline
 
 if TYPE_CHECKING:
     from paxos_engine.lab import Branch
-    from paxos_tui.timeline.story import NarratedScenario
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
 MAX_REMARK_LINES: Final = 4
 
@@ -48,20 +48,25 @@ class AcceptorPane(DrawnLines):
         )
         self.refresh_changed()
 
-    def show_story(
-        self, story: NarratedScenario, spec: ViewSpec, view: ClusterView, seq: int, columns: Columns
+    def show_scenario(
+        self,
+        narrated: NarratedScenario,
+        spec: ViewSpec,
+        view: ClusterView,
+        seq: int,
+        columns: Columns,
     ) -> None:
         """Show the instance that a scenario's line is about, and mark what is new in that line."""
         from paxos_tui.picture.node_state import state_lines  # noqa: PLC0415 - slow to import
 
         self._lines = state_lines(
             view,
-            story.tracker_at(seq),
-            story.acceptors_at(seq),
+            narrated.tracker_at(seq),
+            narrated.acceptors_at(seq),
             columns,
-            story.previous_line_seq(seq),
+            narrated.previous_line_seq(seq),
             single=spec.has_one_instance,
-            rules=story.performance.rules,
+            rules=narrated.performance.rules,
         )
         self.refresh_changed()
 

@@ -33,11 +33,11 @@ class FaultPane(DrawnLines):
 
     def show(self, timeline: Timeline) -> None:
         """Update the pane for the cursor position."""
-        if timeline.story is None:
+        if timeline.narrated is None:
             return
-        from paxos_tui.picture.story_faults import story_faults  # noqa: PLC0415 - slow to import
+        from paxos_tui.picture.scenario_faults import scenario_faults  # noqa: PLC0415 - slow to import
 
-        faults = story_faults(timeline.view, timeline.story.actions_until(timeline.seq))
+        faults = scenario_faults(timeline.view, timeline.narrated.actions_until(timeline.seq))
         width = max(MIN_WIDTH, self.screen.size.width - 2)
         lines = wrap_prose("; ".join(faults), width, MAX_FAULT_LINES)
         self._lines = [(Part(" "), Part(line, "fault")) for line in lines]
@@ -50,39 +50,43 @@ class NarrationPane(DrawnLines):
 
     def show(self, timeline: Timeline) -> None:
         """Update the pane for the cursor position."""
-        story = timeline.story
-        if story is None:
+        narrated = timeline.narrated
+        if narrated is None:
             return
-        at, text = story.narration_at(timeline.seq)
-        count = f"  {at} of {len(story.narration.lines)}"
+        at, text = narrated.narration_at(timeline.seq)
+        count = f"  {at} of {len(narrated.narration.lines)}"
         from paxos_engine.scenarios.shipped import next_scenario_id  # noqa: PLC0415 - slow to import
 
-        if timeline.shows_answer and (following := next_scenario_id(story.scenario)):
+        if timeline.shows_answer and (following := next_scenario_id(narrated.scenario)):
             count += f"  J plays the next: {following}"
         width = max(MIN_WIDTH, self.size.width - 2)
         is_over = timeline.shows_answer
         max_lines = DEFAULT_LINES
-        title = readable(story.title, max(1, width - cell_len(count)))
+        title = readable(narrated.title, max(1, width - cell_len(count)))
         paint = "strong"
         outcome = ""
         if is_over:
             height = self.screen.size.height
-            answer = f"The answer: {story.scenario.answer}"
+            answer = f"The answer: {narrated.scenario.answer}"
             # A line about the last event cannot be read at any earlier moment.
-            is_new = story.narration.at(timeline.seq - 1) < at
+            is_new = narrated.narration.at(timeline.seq - 1) < at
             fits = len(wrap_prose(f"{text} {answer}", width, MAX_LINES)) <= MAX_LINES - 2
             if STANDARD_SCREEN <= height < TALL_SCREEN and not (is_new and fits):
                 text = answer
             else:
                 text = f"{text} {answer}"
             max_lines = MAX_LINES if height >= STANDARD_SCREEN else DEFAULT_LINES
-            outcome = f"{story.outcome} Press i for more."
+            outcome = f"{narrated.outcome} Press i for more."
             if cell_len(outcome) > width:
-                outcome = story.outcome
+                outcome = narrated.outcome
         lines = wrap_prose(text, width, max_lines - 1 - bool(outcome))
         body = [Part(line, paint) for line in lines]
         if outcome:
-            good = "up" if story.performance.good and not story.performance.wrong_rule else "fault"
+            good = (
+                "up"
+                if narrated.performance.good and not narrated.performance.wrong_rule
+                else "fault"
+            )
             body.append(Part(readable(outcome, width), good))
         self._lines = [
             (Part("┃ ", "primary"), Part(Quoted(title), "primary"), Part(count, "dim")),

@@ -23,8 +23,8 @@ async def test_o_lists_the_scenarios_of_a_conclusion_and_escape_returns_to_it() 
         listed = [name for name in ("S01", "S26", "S27", "S28") if name in painted(console)]
         assert listed == ["S26", "S27", "S28"]
         await console.keys("down enter")
-        await console.until(lambda: console.app.timeline.story is not None)
-        assert console.app.timeline.story.scenario.id == "S28"
+        await console.until(lambda: console.app.timeline.narrated is not None)
+        assert console.app.timeline.narrated.scenario.id == "S28"
         await console.keys("J escape")
         await console.until(lambda: console.app.timeline is session.timeline)
         assert session.is_finished

@@ -7,7 +7,7 @@ import pytest
 from paxos_engine import Entry, Ladder, Violation, read_trace, write_trace
 from paxos_engine.roles.events import Restarted, Synced
 from paxos_tui.picture.plain import rows_of
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import open_run
 from tests.work_budget import one_in

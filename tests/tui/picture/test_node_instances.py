@@ -14,7 +14,7 @@ from paxos_tui.picture.nodes.instances import (
     instance_lines,
 )
 from paxos_tui.picture.parts import GLYPHS, text_of
-from tests.tui.picture.pane_story import FIRST, SECOND, PaneStory, squeezed
+from tests.tui.picture.pane_feeder import FIRST, SECOND, PaneFeeder, squeezed
 
 CHOSEN, PROPOSED, VOTED, NOTHING, COMPACTED, UNSEEN = Holding
 
@@ -32,8 +32,8 @@ LETTERS = {
 
 
 @pytest.fixture
-def story():
-    return PaneStory()
+def feeder():
+    return PaneFeeder()
 
 
 def runs_from(text):
@@ -46,8 +46,8 @@ def runs_from(text):
     return runs
 
 
-def drawn(story, name, runs, width=70):
-    lines = instance_lines(story.view, story.view.nodes[name], runs, width, GLYPHS)
+def drawn(feeder, name, runs, width=70):
+    lines = instance_lines(feeder.view, feeder.view.nodes[name], runs, width, GLYPHS)
     return list(map(squeezed, lines))
 
 
@@ -78,64 +78,64 @@ def spans(text, rows, contested=()):
         ("A1", Run(4, 5, NOTHING), "#4…5 · no votes"),
     ],
 )
-def test_a_line_says_what_the_manual_says(story, name, run, text):
-    assert drawn(story, name, [run]) == [text]
+def test_a_line_says_what_the_manual_says(feeder, name, run, text):
+    assert drawn(feeder, name, [run]) == [text]
 
 
-def test_only_a_line_of_one_instance_has_its_value(story):
-    story.vote("A1", 1, 2, 3)
-    assert drawn(story, "A1", runs_from("11 1")) == ["#1…2 □ 1.L2 2 votes", "#3 □ 1.L2 v3"]
+def test_only_a_line_of_one_instance_has_its_value(feeder):
+    feeder.vote("A1", 1, 2, 3)
+    assert drawn(feeder, "A1", runs_from("11 1")) == ["#1…2 □ 1.L2 2 votes", "#3 □ 1.L2 v3"]
 
 
-def test_an_open_instance_does_not_show_a_proposal_that_its_leader_has_given_up(story):
-    story.lead()
-    story.propose("L2", 1)
-    story.emit("L2", ev.Yielded(SECOND, ""))
-    story.learn("L2", 2)
-    assert story.instances("L2") == ["#1 ◇ open", "#2 ■ v2"]
+def test_an_open_instance_does_not_show_a_proposal_that_its_leader_has_given_up(feeder):
+    feeder.lead()
+    feeder.propose("L2", 1)
+    feeder.emit("L2", ev.Yielded(SECOND, ""))
+    feeder.learn("L2", 2)
+    assert feeder.instances("L2") == ["#1 ◇ open", "#2 ■ v2"]
 
 
-def test_a_value_cannot_control_the_terminal(story):
-    story.emit("L1", ev.Learned(1, FIRST, Command("C1", 1, "a\x1bb"), "votes"))
-    assert story.instances("L1") == ["#1 ■ a␛b"]
+def test_a_value_cannot_control_the_terminal(feeder):
+    feeder.emit("L1", ev.Learned(1, FIRST, Command("C1", 1, "a\x1bb"), "votes"))
+    assert feeder.instances("L1") == ["#1 ■ a␛b"]
 
 
-def test_a_pane_without_instances_says_so_only_if_nothing_was_missed(story):
-    assert drawn(story, "A1", []) == ["no votes"]
-    assert drawn(story, "L1", []) == ["knows of nothing chosen"]
-    story.miss_events()
-    assert drawn(story, "A1", []) == ["instances not seen"]
-    story.emit("A1", ev.Crashed("wipe", ""))
-    assert drawn(story, "A1", []) == ["no votes"]
+def test_a_pane_without_instances_says_so_only_if_nothing_was_missed(feeder):
+    assert drawn(feeder, "A1", []) == ["no votes"]
+    assert drawn(feeder, "L1", []) == ["knows of nothing chosen"]
+    feeder.miss_events()
+    assert drawn(feeder, "A1", []) == ["instances not seen"]
+    feeder.emit("A1", ev.Crashed("wipe", ""))
+    assert drawn(feeder, "A1", []) == ["no votes"]
 
 
-def test_a_narrow_line_cuts_its_value_and_keeps_its_remark(story):
-    story.emit("A1", ev.AcceptedValue(1, FIRST, Command("C1", 1, "set key " + "x" * 60), 1))
-    (wide,) = story.instances("A1", width=40)
-    (narrow,) = story.instances("A1", width=26)
+def test_a_narrow_line_cuts_its_value_and_keeps_its_remark(feeder):
+    feeder.emit("A1", ev.AcceptedValue(1, FIRST, Command("C1", 1, "set key " + "x" * 60), 1))
+    (wide,) = feeder.instances("A1", width=40)
+    (narrow,) = feeder.instances("A1", width=26)
     assert wide.startswith("#1 ▫ 1.L2 set key x")
     assert wide.endswith("… not synced")
     assert narrow.startswith("#1 ▫ 1.L2 set k")
     assert narrow.endswith("… ▫")
-    (narrowest,) = story.instances("A1", width=22)
+    (narrowest,) = feeder.instances("A1", width=22)
     assert narrowest.endswith("… ▫"), "its first word is not the value"
 
 
-def test_a_narrow_line_gives_up_words_before_it_cuts_a_count(story):
+def test_a_narrow_line_gives_up_words_before_it_cuts_a_count(feeder):
     run = Run(1, 120, PROPOSED, FIRST, votes=2)
     ways = [
         "#1…120 ◌ 120 proposed 2 of 4 votes",
         "#1…120 ◌ 120 proposed 2 of 4",
         "#1…120 ◌ 120 2 of 4",
     ]
-    seen = [drawn(story, "L1", [run], width)[0] for width in range(45, 23, -1)]
+    seen = [drawn(feeder, "L1", [run], width)[0] for width in range(45, 23, -1)]
     assert list(dict.fromkeys(seen)) == ways
 
 
-def test_the_signs_of_all_lines_stand_in_one_column(story):
+def test_the_signs_of_all_lines_stand_in_one_column(feeder):
     runs = [Run(1, 1000, CHOSEN), Run(1001, 2000, CHOSEN), Run(2001, 2001, CHOSEN)]
     for width in (24, 70):
-        lines = instance_lines(story.view, story.view.nodes["L1"], runs, width, GLYPHS)
+        lines = instance_lines(feeder.view, feeder.view.nodes["L1"], runs, width, GLYPHS)
         assert len({text_of(list(line.parts)).index("■") for line in lines}) == 1
         assert [line.run for line in lines] == runs
 
@@ -162,18 +162,18 @@ def test_contested_instances_get_spare_lines_first_and_the_oldest_before_the_oth
     assert spans("111 222", 3, [4]) == [(1, 3), (4, 4), (5, 6)]
 
 
-def test_a_lost_vote_and_the_first_open_proposal_are_contested(story):
-    story.emit("A1", ev.AcceptedValue(2, FIRST, Command("C2", 1, "lost"), story.seq))
-    story.choose(*range(1, 21))
-    story.lead()
-    story.propose("L2", 5, 6, 9)
-    assert story.instances("A2", height=10)[:4] == [
+def test_a_lost_vote_and_the_first_open_proposal_are_contested(feeder):
+    feeder.emit("A1", ev.AcceptedValue(2, FIRST, Command("C2", 1, "lost"), feeder.seq))
+    feeder.choose(*range(1, 21))
+    feeder.lead()
+    feeder.propose("L2", 5, 6, 9)
+    assert feeder.instances("A2", height=10)[:4] == [
         "#1 □ 1.L2 v1",
         "#2 □ 1.L2 v2",
         "#3…4 □ 1.L2 2 votes",
         "#5 □ 1.L2 v5",
     ]
-    assert "#9 □ 1.L2 v9" not in story.instances("A2")
+    assert "#9 □ 1.L2 v9" not in feeder.instances("A2")
 
 
 @pytest.mark.parametrize(
@@ -196,8 +196,8 @@ def test_a_lost_vote_and_the_first_open_proposal_are_contested(story):
         ("1 ss", 1, ["#1…3 □ 1.L2 3 votes seen"]),
     ],
 )
-def test_an_acceptor_with_few_lines_counts_its_oldest_votes(story, runs, rows, texts):
-    assert drawn(story, "A1", fit_runs(runs_from(runs), rows, ())) == texts
+def test_an_acceptor_with_few_lines_counts_its_oldest_votes(feeder, runs, rows, texts):
+    assert drawn(feeder, "A1", fit_runs(runs_from(runs), rows, ())) == texts
 
 
 @pytest.mark.parametrize(
@@ -213,8 +213,8 @@ def test_an_acceptor_with_few_lines_counts_its_oldest_votes(story, runs, rows, t
         ("p . pp", 2, ["#1…2 ◌ 1 proposed", "#3…4 ◌ 2 proposed 1 of 4 votes"]),
     ],
 )
-def test_a_leader_with_few_lines_never_hides_that_instances_are_open(story, runs, rows, texts):
-    assert drawn(story, "L1", fit_runs(runs_from(runs), rows, ())) == texts
+def test_a_leader_with_few_lines_never_hides_that_instances_are_open(feeder, runs, rows, texts):
+    assert drawn(feeder, "L1", fit_runs(runs_from(runs), rows, ())) == texts
 
 
 @pytest.mark.parametrize(
@@ -230,12 +230,12 @@ def test_a_leader_with_few_lines_never_hides_that_instances_are_open(story, runs
         ("L1", Run(1, 5, PROPOSED, SECOND), "L1 has proposed 5 values in #1 to #5, under 2.L1."),
     ],
 )
-def test_the_explanation_of_a_line_has_its_facts(story, name, run, text):
-    explanation = describe_run(story.view.nodes[name], run)
+def test_the_explanation_of_a_line_has_its_facts(feeder, name, run, text):
+    explanation = describe_run(feeder.view.nodes[name], run)
     assert explanation.startswith(text)
     assert "power cut" not in explanation
 
 
-def test_the_explanation_counts_what_a_power_cut_would_take(story):
-    explanation = describe_run(story.view.nodes["A1"], Run(1, 5, VOTED, unsynced=2))
+def test_the_explanation_counts_what_a_power_cut_would_take(feeder):
+    explanation = describe_run(feeder.view.nodes["A1"], Run(1, 5, VOTED, unsynced=2))
     assert explanation.endswith(" A power cut would take 2 of them.")

@@ -13,7 +13,7 @@ from paxos_tui.picture.nodes.key import key_lines
 from paxos_tui.picture.nodes.line import first_fitting
 from paxos_tui.picture.nodes.pane import MAX_MESSAGE_LINES
 from paxos_tui.picture.parts import GLYPHS, Part, text_of, width_of
-from tests.tui.picture.pane_story import FIRST, PaneStory, squeezed, value_of
+from tests.tui.picture.pane_feeder import FIRST, PaneFeeder, squeezed, value_of
 
 
 def names(letter, count):
@@ -31,19 +31,19 @@ def shown(rows):
 @pytest.fixture
 def busy():
     """A primary L2 with many instances, a gap, and more kinds of messages than it shows."""
-    story = PaneStory()
-    story.lead()
-    story.beat("L2", "A1")
-    story.learn("L2", *range(1, 12), 13)
-    story.vote("A1", *range(1, 12), is_synced=False)
+    feeder = PaneFeeder()
+    feeder.lead()
+    feeder.beat("L2", "A1")
+    feeder.learn("L2", *range(1, 12), 13)
+    feeder.vote("A1", *range(1, 12), is_synced=False)
     for body in (
         msg.Prepare(FIRST, 1, None, 1),
         msg.Accept(FIRST, 12, value_of(12), 0),
         msg.CatchUpRequest(1, 2),
     ):
-        story.send("L2", body, "A1")
-        story.send("A1", body, "L2")
-    return story
+        feeder.send("L2", body, "A1")
+        feeder.send("A1", body, "L2")
+    return feeder
 
 
 def kinds(lines):
@@ -128,7 +128,7 @@ def test_the_lines_of_gaps_and_messages_stay_in_place_when_instances_come(busy):
 
 
 def test_instances_get_the_lines_of_messages_that_cannot_be_shown(busy):
-    brief = PaneStory(level="protocol")
+    brief = PaneFeeder(level="protocol")
     brief.vote("A1", *range(1, 12))
     busy.emit("A1", ev.Crashed("crash", ""))
     assert kinds(brief.pane("A1", height=7)) == kinds(busy.pane("A1", height=7)) == "iiiiii"

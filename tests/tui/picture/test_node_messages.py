@@ -7,23 +7,23 @@ import pytest
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO, Command
 from paxos_tui.picture.nodes.messages import RECENT_SECONDS, ROUND_SECONDS, message_lines
-from tests.tui.picture.pane_story import ACCEPTORS, FIRST, SECOND, PaneStory, squeezed, value_of
+from tests.tui.picture.pane_feeder import ACCEPTORS, FIRST, SECOND, PaneFeeder, squeezed, value_of
 
 X = value_of(1)
 
 
 @pytest.fixture
-def story():
-    return PaneStory()
+def feeder():
+    return PaneFeeder()
 
 
-def lines(story, name, rows=5, width=70, *, has_times=False):
-    story.view.advance(story.now)
-    return message_lines(story.view, story.view.nodes[name], rows, width, has_times=has_times)
+def lines(feeder, name, rows=5, width=70, *, has_times=False):
+    feeder.view.advance(feeder.now)
+    return message_lines(feeder.view, feeder.view.nodes[name], rows, width, has_times=has_times)
 
 
-def texts(story, name, *arguments, **options):
-    return list(map(squeezed, lines(story, name, *arguments, **options)))
+def texts(feeder, name, *arguments, **options):
+    return list(map(squeezed, lines(feeder, name, *arguments, **options)))
 
 
 def accept(first, last=None, number=FIRST):
@@ -65,34 +65,34 @@ def promise(number, first=1, reported=()):
     ],
     ids=lambda it: it if isinstance(it, str) else "",
 )
-def test_both_ends_describe_a_message_alike(story, body, text):
-    story.send("L2", body, "L1")
-    assert texts(story, "L2") == [f"→ {text}"]
-    assert texts(story, "L1") == [f"← {text.replace('to L1', 'from L2')}"]
+def test_both_ends_describe_a_message_alike(feeder, body, text):
+    feeder.send("L2", body, "L1")
+    assert texts(feeder, "L2") == [f"→ {text}"]
+    assert texts(feeder, "L1") == [f"← {text.replace('to L1', 'from L2')}"]
 
 
-def test_the_newest_kinds_have_a_line_each_and_the_newest_is_last(story):
-    story.send("L2", msg.Prepare(FIRST, 1, None, 1), "A1")
-    story.send("L2", accept(1), "A1")
-    voted = story.send("A1", accepted((1, 1)), "L2")
-    asked = story.send("L2", accept(2, 3), "A1")
-    story.beat("L2", "A1")
-    assert texts(story, "A1", 2) == ["→ accepted #1 to L2", "← accept #2…3 from L2"]
-    assert [line.sent_seq for line in lines(story, "A1", 2)] == [voted, asked]
-    assert texts(story, "A1")[0] == "← prepare 1.L2 from L2"
+def test_the_newest_kinds_have_a_line_each_and_the_newest_is_last(feeder):
+    feeder.send("L2", msg.Prepare(FIRST, 1, None, 1), "A1")
+    feeder.send("L2", accept(1), "A1")
+    voted = feeder.send("A1", accepted((1, 1)), "L2")
+    asked = feeder.send("L2", accept(2, 3), "A1")
+    feeder.beat("L2", "A1")
+    assert texts(feeder, "A1", 2) == ["→ accepted #1 to L2", "← accept #2…3 from L2"]
+    assert [line.sent_seq for line in lines(feeder, "A1", 2)] == [voted, asked]
+    assert texts(feeder, "A1")[0] == "← prepare 1.L2 from L2"
 
 
-def test_a_kind_that_goes_both_ways_has_two_lines(story):
-    story.send("L1", accept(1), "L2")
-    story.send("L2", accept(1), "L1")
-    assert texts(story, "L1") == ["→ accept #1 to L2", "← accept #1 from L2"]
+def test_a_kind_that_goes_both_ways_has_two_lines(feeder):
+    feeder.send("L1", accept(1), "L2")
+    feeder.send("L2", accept(1), "L1")
+    assert texts(feeder, "L1") == ["→ accept #1 to L2", "← accept #1 from L2"]
 
 
-def test_a_broadcast_goes_to_all_only_if_no_acceptor_is_left_out(story):
-    story.send("L2", accept(1), "L1", *ACCEPTORS[1:])
-    assert texts(story, "L2") == ["→ accept #1 to L1 A2 A3 A4"]
-    story.send("L2", accept(1), "A1")
-    assert texts(story, "L2") == ["→ accept #1 to all"]
+def test_a_broadcast_goes_to_all_only_if_no_acceptor_is_left_out(feeder):
+    feeder.send("L2", accept(1), "L1", *ACCEPTORS[1:])
+    assert texts(feeder, "L2") == ["→ accept #1 to L1 A2 A3 A4"]
+    feeder.send("L2", accept(1), "A1")
+    assert texts(feeder, "L2") == ["→ accept #1 to all"]
 
 
 @pytest.mark.parametrize(
@@ -114,23 +114,23 @@ def test_a_broadcast_goes_to_all_only_if_no_acceptor_is_left_out(story):
     ],
     ids=lambda it: it if isinstance(it, str) else "",
 )
-def test_a_line_says_only_what_is_true_of_each_of_its_peers(story, older, newer, text):
-    story.send("A1", older, "L2")
-    story.send("A2", newer, "L2")
-    assert texts(story, "L2") == [f"← {text}"]
+def test_a_line_says_only_what_is_true_of_each_of_its_peers(feeder, older, newer, text):
+    feeder.send("A1", older, "L2")
+    feeder.send("A2", newer, "L2")
+    assert texts(feeder, "L2") == [f"← {text}"]
 
 
-def test_a_line_has_only_the_instances_that_all_of_three_peers_share(story):
+def test_a_line_has_only_the_instances_that_all_of_three_peers_share(feeder):
     for name, first in (("A1", 4), ("A2", 1), ("A3", 1)):
-        story.send(name, accepted((first, 5)), "L2")
-    assert texts(story, "L2") == ["← accepted #4…5 from A1 A2 A3"]
+        feeder.send(name, accepted((first, 5)), "L2")
+    assert texts(feeder, "L2") == ["← accepted #4…5 from A1 A2 A3"]
 
 
-def test_a_line_has_the_time_of_its_newest_message_and_leaves_out_much_older_ones(story):
+def test_a_line_has_the_time_of_its_newest_message_and_leaves_out_much_older_ones(feeder):
     for name, age in (("A1", 1.5 * ROUND_SECONDS), ("A2", 0.5 * ROUND_SECONDS), ("A3", 0)):
-        story.now = 3 - age
-        story.send(name, accepted((1, 1)), "L2")
-    assert texts(story, "L2", has_times=True) == ["← accepted #1 from A2 A3 3.00"]
+        feeder.now = 3 - age
+        feeder.send(name, accepted((1, 1)), "L2")
+    assert texts(feeder, "L2", has_times=True) == ["← accepted #1 from A2 A3 3.00"]
 
 
 @pytest.mark.parametrize(
@@ -145,21 +145,21 @@ def test_a_line_has_the_time_of_its_newest_message_and_leaves_out_much_older_one
     ],
     ids=lambda it: it if isinstance(it, str) else "",
 )
-def test_an_accept_goes_again_if_its_peer_was_sent_it_under_that_number(story, second, text):
-    story.send("L2", accept(2, 4), "A1")
-    story.send("L2", second, "A1")
-    assert texts(story, "L2") == [f"→ {text} to A1"]
+def test_an_accept_goes_again_if_its_peer_was_sent_it_under_that_number(feeder, second, text):
+    feeder.send("L2", accept(2, 4), "A1")
+    feeder.send("L2", second, "A1")
+    assert texts(feeder, "L2") == [f"→ {text} to A1"]
 
 
-def test_a_repeated_accept_names_only_those_who_get_it_again(story):
-    story.send("L2", accept(1), *ACCEPTORS)
-    story.send("L2", accept(1), "A2", "A3")
-    assert texts(story, "L2") == ["→ accept #1 again to A2 A3"]
+def test_a_repeated_accept_names_only_those_who_get_it_again(feeder):
+    feeder.send("L2", accept(1), *ACCEPTORS)
+    feeder.send("L2", accept(1), "A2", "A3")
+    assert texts(feeder, "L2") == ["→ accept #1 again to A2 A3"]
 
 
-def test_a_narrow_line_keeps_its_peers_while_it_is_recent_and_later_its_time(story):
-    story.now = 5.0
-    story.send("L2", accept(1), "A1", "A2")
-    assert texts(story, "L2", width=24, has_times=True) == ["→ accept #1 to A1 A2"]
-    story.now += RECENT_SECONDS + 0.5
-    assert texts(story, "L2", width=24, has_times=True) == ["→ accept #1 5.00"]
+def test_a_narrow_line_keeps_its_peers_while_it_is_recent_and_later_its_time(feeder):
+    feeder.now = 5.0
+    feeder.send("L2", accept(1), "A1", "A2")
+    assert texts(feeder, "L2", width=24, has_times=True) == ["→ accept #1 to A1 A2"]
+    feeder.now += RECENT_SECONDS + 0.5
+    assert texts(feeder, "L2", width=24, has_times=True) == ["→ accept #1 5.00"]

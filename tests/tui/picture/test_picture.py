@@ -20,7 +20,7 @@ from paxos_tui.picture.instances import instance_row
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, text_of
 from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.rows import fit_label
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
 from tests.tui.driving import open_run, open_trace, painted, recorded

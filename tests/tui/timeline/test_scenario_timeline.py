@@ -11,13 +11,13 @@ from paxos_tui.console.screens.about import AboutText
 from paxos_tui.console.screens.help import ViolationScreen
 from paxos_tui.console.widgets.instances import Instances
 from paxos_tui.timeline import player
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, open_run
 from tests.work_budget import one_in
 
 
-def story(name: str = "S07", *, wrong: bool = False) -> NarratedScenario:
+def narrated(name: str = "S07", *, wrong: bool = False) -> NarratedScenario:
     return NarratedScenario(played(name, wrong))
 
 
@@ -30,7 +30,7 @@ async def read_about(console: ConsoleDriver) -> str:
 
 @pytest.mark.slow
 async def test_a_scenario_is_narrated_line_by_line_and_ends_with_its_outcome() -> None:
-    run = story()
+    run = narrated()
     async with open_run(run) as console:
         assert console.position == run.performance.begins
         title, question = console.narration().splitlines()
@@ -58,7 +58,7 @@ async def test_a_scenario_is_narrated_line_by_line_and_ends_with_its_outcome() -
 
 @pytest.mark.slow
 async def test_a_narration_line_appears_after_its_step_takes_effect() -> None:
-    run = story()
+    run = narrated()
     dies = next(told for told in run.performance.narration if told.text.startswith("L1 fails."))
     async with open_run(run) as console:
         while "L1 fails. L2 starts" not in console.narration():
@@ -71,7 +71,7 @@ async def test_a_narration_line_appears_after_its_step_takes_effect() -> None:
 
 @pytest.mark.slow
 async def test_a_line_about_a_vote_stands_where_the_vote_is_seen_and_counts() -> None:
-    async with open_run(story("S10b", wrong=True)) as console:
+    async with open_run(narrated("S10b", wrong=True)) as console:
         await console.press(*["greater_than_sign"] * 4)
         assert "both accept X. It is chosen" in " ".join(console.narration().split())
         assert "accepted #3 [CHOSEN]" in console.screen()
@@ -81,7 +81,7 @@ async def test_a_line_about_a_vote_stands_where_the_vote_is_seen_and_counts() ->
 @pytest.mark.parametrize("name", BUNDLED_SCENARIOS)
 def test_no_line_waits_for_what_the_next_one_tells(name: str) -> None:
     told = played(name).narration
-    lines = story(name).narration.lines
+    lines = narrated(name).narration.lines
     assert [line.seq for line in lines] == sorted({line.seq for line in lines})
     for line, following in pairwise(told):
         assert line.seq <= line.done
@@ -91,7 +91,7 @@ def test_no_line_waits_for_what_the_next_one_tells(name: str) -> None:
 
 @pytest.mark.slow
 async def test_capital_r_replays_the_scenario_under_its_wrong_rule() -> None:
-    async with open_run(story()) as console:
+    async with open_run(narrated()) as console:
         await console.press("R")
         await console.settle()
         assert console.last_message() == "Now playing under the wrong rule no-op-at-once."
@@ -118,7 +118,7 @@ async def test_capital_r_replays_the_scenario_under_its_wrong_rule() -> None:
 
 
 async def test_what_only_the_clients_history_shows_is_told_at_its_last_evidence() -> None:
-    run = story("S29", wrong=True)
+    run = narrated("S29", wrong=True)
     async with open_run(run) as console:
         assert console.top().endswith(" SAFE ")
         await console.press("exclamation_mark")
@@ -136,14 +136,14 @@ async def test_what_only_the_clients_history_shows_is_told_at_its_last_evidence(
 def test_a_play_takes_some_seconds_however_long_its_virtual_time_is(
     name: str, wrong: bool, speed: float
 ) -> None:
-    assert story(name, wrong=wrong).speed == speed
+    assert narrated(name, wrong=wrong).speed == speed
 
 
 async def test_playing_waits_at_each_line_until_it_is_read_or_space_goes_on(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(player, "MIN_PAUSE", 1e9)
-    async with open_run(story()) as console:
+    async with open_run(narrated()) as console:
         playing = console.app.timeline.player
         await console.press("plus", "plus", "space")
         for number, line in enumerate(playing.narration.lines[:2], 1):
@@ -155,7 +155,7 @@ async def test_playing_waits_at_each_line_until_it_is_read_or_space_goes_on(
 
 @pytest.mark.slow
 async def test_the_i_key_shows_the_description_of_the_scenario() -> None:
-    run = story(wrong=True)
+    run = narrated(wrong=True)
     async with open_run(run, size=(80, 24)) as console:
         description = await read_about(console)
         assert "May a leader just write a no-op there?" in description
@@ -172,7 +172,7 @@ async def test_the_i_key_shows_the_description_of_the_scenario() -> None:
 
 @pytest.mark.slow
 async def test_an_expectation_that_is_not_met_is_told_as_that() -> None:
-    run = story()
+    run = narrated()
     first, *others = run.performance.checks
     other = replace(first, met=False, found="something else came")
     performance = replace(run.performance, checks=(other, *others))
@@ -186,7 +186,7 @@ async def test_an_expectation_that_is_not_met_is_told_as_that() -> None:
 async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_smallest_terminal() -> (
     None
 ):
-    run = story("S01")
+    run = narrated("S01")
     async with open_run(run, size=(60, 16)) as console:
         assert "other rules" not in console.footer()
         await console.press("R")
@@ -205,7 +205,7 @@ async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_small
 @pytest.mark.parametrize(("name", "instance"), one_in(2, [("S08", 4), ("S01", 4)]))
 async def test_going_to_an_instance_selects_and_explains_it(name: str, instance: int) -> None:
     """In S01 the instance is in the middle of a row that covers five."""
-    async with open_run(story(name)) as console:
+    async with open_run(narrated(name)) as console:
         await console.press("number_sign")
         await console.type(f"#{instance}")
         await console.until(lambda: console.app.time.sought_instance == instance)
@@ -229,7 +229,7 @@ async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -
 
 
 async def test_a_line_about_the_last_event_is_shown_with_the_answer_on_24_lines() -> None:
-    run = story("S25")
+    run = narrated("S25")
     async with open_run(run, (80, 24)) as console:
         await console.press("end")
         expected = f"{run.narration.lines[-1].text} The answer: {run.scenario.answer}"

@@ -78,7 +78,7 @@ class EntryHandler(JobHandler):
 
     @property
     def _is_wrong(self) -> bool:
-        return self.timeline.story is not None and self.timeline.story.performance.wrong
+        return self.timeline.narrated is not None and self.timeline.narrated.performance.wrong
 
     def what_if(self) -> None:
         """Continue the run with and without the selected messages, as two lab branches."""

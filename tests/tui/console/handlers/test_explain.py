@@ -10,20 +10,20 @@ from paxos_engine import Lab
 from paxos_tui.console.handlers.explain import keys_for
 from paxos_tui.picture.legend import glyphs_in
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.tui.driving import open_trace
 from tests.tui.lab_driving import open_lab
 
 
-def story(scenario: str, *, wrong: bool = False) -> NarratedScenario:
+def narrated(scenario: str, *, wrong: bool = False) -> NarratedScenario:
     return NarratedScenario(played(scenario, wrong))
 
 
 @pytest.mark.slow
 async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> None:
-    async with open_trace(story("S04")) as console:
+    async with open_trace(narrated("S04")) as console:
         await console.go_up_to("promise 2 of 3")
         explanation = await console.why("enter")
         assert "#3: A1 had accepted 'X' under 1.L1." in explanation
@@ -33,7 +33,7 @@ async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> 
 
 @pytest.mark.slow
 async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> None:
-    async with open_trace(story("S04")) as console:
+    async with open_trace(narrated("S04")) as console:
         main = console.app.main
         await console.press("end", "tab")
         explanation = await console.why("down", "enter")
@@ -58,7 +58,7 @@ async def test_the_row_of_an_answer_is_explained_as_it_is_once_the_client_has_it
 
 
 async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
-    async with open_trace(story("S10b", wrong=True), size=(80, 24)) as console:
+    async with open_trace(narrated("S10b", wrong=True), size=(80, 24)) as console:
         await console.press("end")
         explanation = await console.why("enter")
         assert "#3 has two chosen values, 'X' and 'Y'." in explanation

@@ -11,7 +11,7 @@ from paxos_engine import Lab, TraceFile
 from paxos_engine.scenarios import perform, read_scenario
 from paxos_tui.commands.reports.scenarios import run_and_record
 from paxos_tui.console.handlers.lab import entry
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import TRACES, open_console, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab

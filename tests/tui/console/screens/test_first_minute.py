@@ -10,7 +10,7 @@ from paxos_tui.console.screens.help_pages import INTRO
 from paxos_tui.console.screens.scenarios import ScenarioList
 from paxos_tui.picture.instances import instance_legend
 from paxos_tui.picture.parts import GLYPHS
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.command import call
 from tests.tui.driving import open_run, open_trace, painted

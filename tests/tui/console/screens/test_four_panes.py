@@ -17,7 +17,7 @@ from paxos_tui.picture.gaps import gap_lines
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.instances import instance_row
 from paxos_tui.picture.parts import Part, clipped, text_of, width_of
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.verdict import SafetyVerdict
 from tests.bundled_scenarios import played
 from tests.tui.driving import ConsoleDriver, lines_of, open_run, open_trace, painted

@@ -9,7 +9,7 @@ import pytest
 from paxos_engine import Lab
 from paxos_engine.scenarios import ScenarioError, parse_scenario, perform, read_scenario
 from paxos_engine.scenarios.shipped import shipped_edition
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, lines_of, open_run, painted
 from tests.tui.lab_driving import open_lab
@@ -29,7 +29,7 @@ SPOKEN_OF = {
 """What a line may speak of, and how the picture spells it."""
 
 
-def open_story(name, *, wrong=False, size=SMALL):
+def open_narrated(name, *, wrong=False, size=SMALL):
     return open_run(NarratedScenario(played(name, wrong)), size, theme="paxos-light")
 
 
@@ -67,9 +67,9 @@ async def click_to(console: ConsoleDriver, words: str) -> None:
     ],
 )
 async def test_each_click_shows_a_whole_line_and_what_it_speaks_of(name, wrong, size):
-    async with open_story(name, wrong=wrong, size=size) as console:
+    async with open_narrated(name, wrong=wrong, size=size) as console:
         timeline = console.app.timeline
-        for line in timeline.story.narration.lines:
+        for line in timeline.narrated.narration.lines:
             await console.press("pagedown")
             shown = picture(console)
             assert narration(console).endswith(line.text)
@@ -80,12 +80,12 @@ async def test_each_click_shows_a_whole_line_and_what_it_speaks_of(name, wrong, 
             assert len(console.ladder()) >= 5
             assert "── later" not in shown
         await console.press("pagedown")
-        assert f"The answer: {timeline.story.scenario.answer}" in narration(console)
+        assert f"The answer: {timeline.narrated.scenario.answer}" in narration(console)
 
 
 @pytest.mark.slow
 async def test_the_highest_number_is_on_the_screen():
-    async with open_story("S05") as console:
+    async with open_narrated("S05") as console:
         await click_to(console, "L3 asks A1, A2 and A3")
         assert acceptors_row(console, "promised") == ["3.L3", "3.L3", "3.L3", "2.L2", "2.L2"]
         assert acceptors_row(console, "accepted") == ["1.L1", "2.L2", "1.L1", "2.L2", "2.L2"]
@@ -109,7 +109,7 @@ async def test_rival_values_with_the_same_text_are_told_apart():
 
 
 async def test_a_vote_that_a_wrong_rule_forgets_without_an_event_is_gone():
-    async with open_story("S10a", wrong=True) as console:
+    async with open_narrated("S10a", wrong=True) as console:
         await click_to(console, "it is chosen")
         assert acceptors_row(console, "value #3") == ["X", "X", "-"]
         assert "reply #3" in console.cursor_row(), "the line says that L1 answers"
@@ -118,7 +118,7 @@ async def test_a_vote_that_a_wrong_rule_forgets_without_an_event_is_gone():
 
 
 async def test_a_scenario_about_time_keeps_its_heartbeats_and_chart_and_names_cut_links():
-    async with open_story("S16") as console:
+    async with open_narrated("S16") as console:
         assert "cut links" not in picture(console)
         await console.press("pagedown")
         assert "heartbeats" in picture(console)
@@ -139,7 +139,7 @@ async def test_a_scenario_about_time_keeps_its_heartbeats_and_chart_and_names_cu
     ],
 )
 async def test_a_fault_without_a_column_is_named_from_its_line_on(name, words, fault):
-    async with open_story(name) as console:
+    async with open_narrated(name) as console:
         await click_to(console, words)
         assert fault in picture(console)
         await console.press("pageup")
@@ -148,7 +148,7 @@ async def test_a_fault_without_a_column_is_named_from_its_line_on(name, words, f
 
 @pytest.mark.slow
 async def test_later_rows_are_only_those_that_the_cursor_has_reached():
-    async with open_story("S04", size=(100, 50)) as console:
+    async with open_narrated("S04", size=(100, 50)) as console:
         await console.press("pagedown", "pageup")
         later = picture(console).partition("── later")[2]
         assert "L1 fails" in later
@@ -164,7 +164,7 @@ async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it()
     def takeovers():
         return re.search(".*T chart", picture(console))[0].count("★")
 
-    async with open_story("S16c") as console:
+    async with open_narrated("S16c") as console:
         await click_to(console, "the links change")
         assert "split ends, 7 links are cut" in console.cursor_row()
         assert takeovers() == 1
@@ -185,14 +185,14 @@ async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it()
     ],
 )
 async def test_the_screen_agrees_with_the_line(name, words, shown, not_shown):
-    async with open_story(name) as console:
+    async with open_narrated(name) as console:
         await click_to(console, words)
         assert shown in picture(console)
         assert not_shown not in picture(console)
 
 
 async def test_a_line_about_the_last_event_comes_before_the_answer_in_both_directions():
-    async with open_story("S17") as console:
+    async with open_narrated("S17") as console:
         await console.press("end")
         for key, has_answer in (("pageup", False), ("pagedown", True), ("pageup", False)):
             await console.press(key)
@@ -216,9 +216,9 @@ async def test_a_clicker_turns_the_pages_of_a_lesson():
     [("S05", [3] * 7), ("S08", [2, 3, 4, 4, 4, 4, 4, 4, 7]), ("S13", [3] * 7)],
 )
 def test_the_story_stays_with_the_instance_in_question(name, instances):
-    story = NarratedScenario(played(name))
-    stops = [story.performance.begins, *(line.seq for line in story.narration.lines)]
-    assert [story.instances_at(seq).main for seq in stops] == instances
+    narrated = NarratedScenario(played(name))
+    stops = [narrated.performance.begins, *(line.seq for line in narrated.narration.lines)]
+    assert [narrated.instances_at(seq).main for seq in stops] == instances
 
 
 def test_a_saved_branch_shows_the_instance_of_its_moves(tmp_path):
@@ -226,11 +226,11 @@ def test_a_saved_branch_shows_the_instance_of_its_moves(tmp_path):
     for move in ("run-on", "submit Y at L1", "run-on"):
         lab.do(move)
     lab.save(tmp_path / "branch.toml")
-    story = NarratedScenario(perform(read_scenario(tmp_path / "branch.toml")))
-    first, *_, last = story.narration.lines
-    assert story.scenario.about == "votes"
-    assert story.instances_at(first.seq).main + 1 == story.instances_at(last.seq).main
-    assert [state.value.value for state in story.acceptors_at(last.seq)] == ["Y"] * 3
+    narrated = NarratedScenario(perform(read_scenario(tmp_path / "branch.toml")))
+    first, *_, last = narrated.narration.lines
+    assert narrated.scenario.about == "votes"
+    assert narrated.instances_at(first.seq).main + 1 == narrated.instances_at(last.seq).main
+    assert [state.value.value for state in narrated.acceptors_at(last.seq)] == ["Y"] * 3
 
 
 def test_a_file_says_what_it_is_about_or_its_timers_do():

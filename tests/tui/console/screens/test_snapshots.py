@@ -10,7 +10,7 @@ from textual.pilot import Pilot
 
 from paxos_tui.console.app import PaxosApp
 from paxos_tui.picture.parts import ASCII
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, new_console, timeline_of
 from tests.tui.folding.typed_runs import typed_run

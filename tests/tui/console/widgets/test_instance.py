@@ -29,7 +29,7 @@ from paxos_tui.console.widgets.instance_text import (
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.instances import instance_row
 from paxos_tui.picture.parts import GLYPHS, text_of
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import ConsoleDriver, open_trace
 

@@ -16,7 +16,7 @@ from tests.tui.driving import ConsoleDriver, lines_of, open_console, open_trace,
 from tests.tui.folding.runs import loaded_run
 from tests.tui.folding.stretches import outage_run
 
-STORY = ["#1…", "#12…", "#22…", "#32", "#33…", "#42"]
+ROW_NAMES = ["#1…", "#12…", "#22…", "#32", "#33…", "#42"]
 
 
 def names(console: ConsoleDriver) -> list[str]:
@@ -38,7 +38,7 @@ async def turn_wheel(console: ConsoleDriver, pane: str, turn: type[events.MouseE
 async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
     monkeypatch.setattr(index, "INSTANCES_KEPT", 3)
     async with open_trace(outage_run()) as console:
-        assert names(console) == STORY
+        assert names(console) == ROW_NAMES
         assert lines_of(console.pane("instances"))[4].endswith("set x 1")
         assert "of the values" in heading(console)
         await console.press("tab", "up", "up", "up", "up")
@@ -48,7 +48,7 @@ async def test_a_stretch_opens_is_explained_and_closes(monkeypatch) -> None:
         assert "enter explains  escape closes" in heading(console)
         assert "A1 missed 10 votes" in await console.why("enter")
         await console.press("escape", "pagedown", "escape")
-        assert names(console) == STORY
+        assert names(console) == ROW_NAMES
         assert console.pane("instances").stretch_at_cursor == range(12, 22)
 
 

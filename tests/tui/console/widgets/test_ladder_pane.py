@@ -10,7 +10,7 @@ from textual import events
 
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.scenarios import perform
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.tui.driving import ConsoleDriver, open_trace
 from tests.tui.folding.runs import loaded_run

@@ -12,7 +12,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Accept
 from paxos_engine.trace.event_text import tell
 from paxos_tui.picture.plain import rows_of
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.work_budget import one_in
 

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from paxos_engine import ClusterConfig
-from paxos_tui.timeline.story import NarratedScenario
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import FAST_FAILOVER, open_console, open_run, open_trace, painted
 
@@ -181,9 +181,9 @@ async def test_the_panes_work_in_a_scenario_and_in_its_lab():
 
 
 async def test_an_acceptor_that_forgets_its_votes_by_a_wrong_rule_shows_none():
-    story = NarratedScenario(played("S10a", True))
-    async with open_run(story, (160, 45)) as console:
-        entries = story.performance.entries
+    narrated = NarratedScenario(played("S10a", True))
+    async with open_run(narrated, (160, 45)) as console:
+        entries = narrated.performance.entries
         restart = next(it for it in entries if it.event.name == "restarted" and it.node[0] == "A")
         await console.press("number_sign")
         await console.type(f"event {restart.seq}")

@@ -26,7 +26,7 @@ def squeezed(line):
     return " ".join(text_of(list(line.parts)).split())
 
 
-class PaneStory:
+class PaneFeeder:
     """A cluster whose clock stands still until a test sets `now`."""
 
     def __init__(self, leaders=("L1", "L2"), level="everything", kept=None):

@@ -1,4 +1,4 @@
-"""Finds the instances that each line of a scenario's story is about."""
+"""Finds the instances that each line of a scenario's narration is about."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class LineInstances(NamedTuple):
 def line_instances(performance: Performance, lines: Sequence[NarrationLine]) -> list[LineInstances]:
     """Return the instances before the first line, and then those of each line.
 
-    The story begins with the first instance that it comes to, and moves on with its events. Once a
+    The narration begins with the first instance it comes to, and moves on with its events. Once a
     line has named an instance, it stays there until a line names only others.
     """
     voting = [entry for entry in performance.entries if isinstance(entry.event, _VOTING)]
@@ -52,7 +52,7 @@ def line_instances(performance: Performance, lines: Sequence[NarrationLine]) -> 
 
 
 def _moved_on(performance: Performance, instance: int, after: int, until: int) -> int:
-    """Return the instance to which the events of a line take the story from `instance`."""
+    """Return the instance to which the events of a line take the narration from `instance`."""
     events = _between(performance.entries, after, until)
     if performance.scenario.start.source:  # moves of the lab wait for no event
         return next(filter(None, map(_instance_of, reversed(events))), instance)

@@ -26,8 +26,8 @@ from paxos_engine.roles.messages import Heartbeat, HeartbeatReply
 from paxos_engine.scenarios import WRONG_RULES, Performance, Scenario, perform
 from paxos_engine.scenarios.actions import Action
 from paxos_engine.scenarios.model import SINGLE_START
+from paxos_tui.timeline.line_instances import LineInstances, line_instances
 from paxos_tui.timeline.player import SPEEDS, Narration
-from paxos_tui.timeline.story_instances import LineInstances, line_instances
 from paxos_tui.timeline.verdict import describe_violation
 
 if TYPE_CHECKING:

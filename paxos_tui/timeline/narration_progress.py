@@ -5,7 +5,7 @@ from __future__ import annotations
 from paxos_tui.timeline.player import Narration
 
 
-class StoryProgress:
+class NarrationProgress:
     """Steps through the question, the lines and the answer of a scenario.
 
     Args:

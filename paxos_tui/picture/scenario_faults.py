@@ -1,4 +1,4 @@
-"""Names the faults that a scenario's story speaks of, and that no column or row shows."""
+"""Names the faults that a scenario's narration speaks of, and that no column or row shows."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from paxos_engine.faults.rules import Link
 from paxos_engine.scenarios.actions import Action, NodeAction
 
 
-def story_faults(view: ClusterView, actions: Iterable[Action]) -> Iterator[str]:
+def scenario_faults(view: ClusterView, actions: Iterable[Action]) -> Iterator[str]:
     """Yield a phrase for each fault. `actions` are those so far, since some leave no event."""
     if links := _links(view.fault_rules.cuts):
         yield f"cut links: {' '.join(links)}"
