@@ -33,7 +33,7 @@ _LABEL: Final = re.compile(r" *(?:\S.{0,15}? {2,})?")
 
 
 class Verbatim(str):
-    """A line that the user may copy. `fit` never breaks it."""
+    """A line that the user may copy, or a row of a table. `fit` never breaks it."""
 
 
 def output_width(piped_width: int = UNLIMITED) -> int:

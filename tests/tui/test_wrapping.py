@@ -1,6 +1,7 @@
 """Reports fit a terminal of any width, and lose no word."""
 
 import json
+import re
 
 import pytest
 from hypothesis import given
@@ -67,6 +68,26 @@ def test_a_report_fits_the_terminal_and_says_what_it_says_in_a_pipe(command):
         assert "".join(shown.split()) == "".join(piped.split())
         too_wide = [line for line in shown.splitlines() if cell_len(line) > columns]
         assert [line for line in too_wide if not line.startswith("made by")] == []
+
+
+def _counts_by_row(report):
+    """Return the numbers in explore's tables, by the table and the words before them."""
+    counts = {}
+    table = ""
+    for line in report.partition("Never seen")[0].splitlines():
+        if not line.startswith(" "):
+            table = line or table
+        for label, numbers in re.findall(r"(\S.*?)((?:  +[\d,]+)+)(?=  |$)", line):
+            counts.setdefault((table, *label.split()[:3]), []).extend(numbers.split())
+    return counts
+
+
+@pytest.mark.parametrize("columns", [40, 60, 72, 79])
+def test_the_tables_of_explore_keep_each_count_in_its_row(columns):
+    command = ("explore", "--runs", "1", "--seed", "2")
+    shown = call(*command, columns=columns).stdout
+    assert max(map(cell_len, shown.splitlines())) <= columns
+    assert _counts_by_row(shown) == _counts_by_row(call(*command).stdout) != {}
 
 
 def test_a_wide_terminal_is_used_but_a_pipe_ignores_it(monkeypatch):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -11,10 +12,13 @@ from paxos_engine.scenarios import WRONG_RULES
 from paxos_engine.simulation import PATTERNS, PHASES, Coverage, Failures, Tally
 from paxos_tui.commands.reports.explore_report import CampaignReport
 from paxos_tui.text import counted
-from paxos_tui.wrapping import Verbatim, wrap
+from paxos_tui.wrapping import Verbatim, output_width, wrap
 
 WIDTH: Final = 80
 """The columns of the report in a file or a pipe."""
+
+MARGIN: Final = "  "
+"""The indentation of a table."""
 
 MAX_UNSEEN_NAMES: Final = 12
 """Maximum number of uncovered items listed per coverage category."""
@@ -115,16 +119,12 @@ def _failure(broken: str, failures: Failures) -> Iterator[str]:
 def _coverage(coverage: Coverage) -> Iterator[str]:
     data = coverage.as_data()
     unseen = coverage.unseen()
+    width = min(output_width(), WIDTH)
     yield "Events seen"
-    yield from _columns(data["events"], 3)
-    patterns = (
-        f"  {PATTERNS[name] or '-':<5}{name:<52}{_count(count):>9}"
-        for name, count in data["patterns"].items()
-        if count
-    )
-    yield from _section("Patterns seen, with their scenarios", patterns)
-    yield from _section("Faults, by what they interrupted", _pairs(data["pairs"]))
-    yield from _section("Messages, by their fate", _messages(data["messages"]))
+    yield from _events(data["events"], width)
+    yield from _section("Patterns seen, with their scenarios", _patterns(data["patterns"], width))
+    yield from _section("Faults, by what they interrupted", _pairs(data["pairs"], width))
+    yield from _section("Messages, by their fate", _messages(data["messages"], width))
     yield ""
     yield "Never seen"
     for sort, names in unseen.items():
@@ -149,36 +149,67 @@ def _section(title: str, body: Iterable[str]) -> Iterator[str]:
         yield from rows
 
 
-def _columns(counts: Mapping[str, int], columns: int) -> Iterator[str]:
-    """Yield counts in columns, each read from the top down."""
+def _events(counts: Mapping[str, int], width: int) -> Iterator[str]:
+    """Yield counts in as many columns as fit, each read from the top down."""
     cells = [f"{name:<15}{_count(count):>8}" for name, count in counts.items() if count]
-    height = -(-len(cells) // columns)
+    if not cells:
+        return
+    gap = "   "
+    columns = max(1, (width - len(MARGIN) + len(gap)) // (len(cells[0]) + len(gap)))
+    height = math.ceil(len(cells) / columns)
     for row in range(height):
-        yield "  " + "   ".join(cells[row::height])
+        yield Verbatim(MARGIN + gap.join(cells[row::height]))
 
 
-def _pairs(pairs: Mapping[str, Mapping[str, int]]) -> Iterator[str]:
-    rows = {fault: met for fault, met in pairs.items() if any(met.values())}
+def _patterns(counts: Mapping[str, int], width: int) -> Iterator[str]:
+    """Yield each pattern with its count. A long name continues in its own column."""
+    count_width = 9
+    left_width = min(59, width - count_width)
+    for name, count in counts.items():
+        if count:
+            label = f"{MARGIN}{PATTERNS[name] or '-':<5}"
+            first, *others = wrap(label + name, len(label), width=left_width)
+            yield Verbatim(f"{first:<{left_width}}{_count(count):>{count_width}}")
+            yield from others
+
+
+def _pairs(pairs: Mapping[str, Mapping[str, int]], width: int) -> Iterator[str]:
+    rows = [
+        (fault, [_count(met[phase]) for phase in PHASES])
+        for fault, met in pairs.items()
+        if any(met.values())
+    ]
     if rows:
-        heads = [phase.split(" ") for phase in PHASES]
-        for words in ([head[0] for head in heads], [" ".join(head[1:]) for head in heads]):
-            yield _row("", [_short(word) for word in words])
-        for fault, met in rows.items():
-            yield _row(fault, [_count(met[phase]) for phase in PHASES])
+        names = [phase.partition(" ") for phase in PHASES]
+        first_words = [_short(first) for first, _, _ in names]
+        other_words = [_short(others) for _, _, others in names]
+        table = [("", first_words), ("", other_words), *rows]
+        yield from _table(table, width, label_width=13, cell_width=8)
 
 
-def _messages(fates: Mapping[str, Mapping[str, int]]) -> Iterator[str]:
+def _messages(fates: Mapping[str, Mapping[str, int]], width: int) -> Iterator[str]:
     kinds = next(iter(fates.values()))
-    rows = {kind: [fates[fate][kind] for fate in fates] for kind in kinds}
-    if any(any(counts) for counts in rows.values()):
-        yield f"  {'':<18}" + "".join(f"{fate:>12}" for fate in fates)
-        for kind, counts in rows.items():
-            if any(counts):
-                yield f"  {kind:<18}" + "".join(f"{_count(count):>12}" for count in counts)
+    rows = [
+        (kind, [_count(counts[kind]) for counts in fates.values()])
+        for kind in kinds
+        if any(counts[kind] for counts in fates.values())
+    ]
+    if rows:
+        yield from _table([("", list(fates)), *rows], width, label_width=18, cell_width=12)
 
 
-def _row(name: str, cells: Iterable[str]) -> str:
-    return f"  {name:<13}" + "".join(f"{cell:>8}" for cell in cells)
+def _table(
+    rows: Sequence[tuple[str, Sequence[str]]], width: int, *, label_width: int, cell_width: int
+) -> Iterator[str]:
+    """Yield rows of a label and cells. Columns that do not fit follow in a table below."""
+    _, heading = rows[0]
+    columns = max(1, (width - len(MARGIN) - label_width) // cell_width)
+    for start in range(0, len(heading), columns):
+        if start:
+            yield ""
+        for label, cells in rows:
+            shown = "".join(cell.rjust(cell_width) for cell in cells[start : start + columns])
+            yield Verbatim(f"{MARGIN}{label:<{label_width}}{shown}")
 
 
 def _short(word: str) -> str:
