@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from pathlib import Path
 from typing import Any
@@ -45,10 +46,12 @@ def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: A
     from paxos_tui.wrapping import fit
 
     if word is not None:
-        if not meanings(word):
+        found = meanings(word)
+        if not found:
             known = ", ".join(TERMS)
             raise click.ClickException(f"{word!r} is not explained here: choose from {known}")
-        click.echo("\n".join(fit(meanings(word))))
+        plain = {"word": word, "meanings": found}
+        click.echo(json.dumps(plain) if as_json else "\n".join(fit(found)))
         return
     if not files:
         raise click.ClickException("which recording? give a FILE; --record makes one")

@@ -47,6 +47,13 @@ def test_a_word_is_explained_without_a_recording() -> None:
     assert "this leader knows" in call("explain", "--word", "■").stdout
 
 
+def test_a_word_is_explained_as_json() -> None:
+    answer = json.loads(call("explain", "--word", "quorum", "--json").stdout)
+    prose = call("explain", "--word", "quorum").stdout
+    assert answer["word"] == "quorum"
+    assert " ".join(answer["meanings"]).split() == prose.split()
+
+
 @pytest.mark.parametrize(
     ("asked", "complaint"),
     [
