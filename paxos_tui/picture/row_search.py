@@ -38,13 +38,19 @@ class RowSearch:
         if query != self._query:
             self._query = query
             self._results.clear()
-        key = (row.seq, row.what, row.told, row.count)
+        key = self._key(row)
         result = self._results.get(key)
         if result is None:
             text = self._text(row, key)
             result = all(_matches(row.instances, text, word) for word in query.lower().split())
             self._results[key] = result
         return result
+
+    def _key(self, row: Row) -> tuple[object, ...]:
+        """Return what the text of a row depends on. Only unsettled rows pay for their fates."""
+        key = (row.seq, row.what, row.told, row.count, row.why, row.instances)
+        is_settled = key in self._texts or all(message.fate for message in row.messages)
+        return key if is_settled else (*key, row.state)
 
     def _text(self, row: Row, key: tuple[object, ...]) -> str:
         if key not in self._texts:

@@ -85,6 +85,7 @@ class TimelineLog:
         self._cursor = cursor
         self._move_ends = move_ends
         self._selection = None
+        self._search = RowSearch(len(cursor.source.header.acceptors))  # a `seq` may be reused
 
     @property
     def _cursor_seq(self) -> int:

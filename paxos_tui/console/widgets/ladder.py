@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import ClassVar, Final
+from typing import ClassVar, Final, NamedTuple
 
 from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
+from paxos_engine.ladder.rows import Row
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -36,6 +37,14 @@ WHEEL: Final = 3
 """Rows moved per step of the mouse wheel."""
 
 
+class _PaintedRow(NamedTuple):
+    """The lines of a row, and the state in which they show it."""
+
+    row: Row
+    state: object
+    lines: list[LadderLine]
+
+
 class LadderPane(Drawn, can_focus=True):
     """Shows the ladder rows around the cursor; later rows are dimmed. A load is folded."""
 
@@ -58,7 +67,7 @@ class LadderPane(Drawn, can_focus=True):
         self._top = 0  # `seq` of the top row while the cursor is in the past
         self._painted: tuple[Timeline, Columns] | None = None
         self._painted_key: tuple[object, ...] = ()
-        self._newest: dict[int, tuple[object, list[LadderLine]]] = {}  # by row: state and lines
+        self._newest: dict[int, _PaintedRow] = {}  # by the row's `seq`
         self._newest_key: tuple[object, ...] = ()
         self._frame: tuple[object, ...] = ()  # the terminal's size, and whether the pane fills it
         self._wheel_rows = 0  # scrolled, but not moved yet
@@ -135,11 +144,14 @@ class LadderPane(Drawn, can_focus=True):
             log.is_folded,
             len(log.opened),
             log.has_all_rows,
+            log.startup_seq,
+            log.shows_elections,
             timeline.view.tells_messages,
             columns,
             self.size,
             wanted,
             self.legend,
+            self.spec,
         )
 
     def on_resize(self) -> None:
@@ -167,12 +179,13 @@ class LadderPane(Drawn, can_focus=True):
             if isinstance(row, Fold):
                 lines += painter.row(row)
                 continue
-            state = (row.what, row.state)
+            state = (row.what, row.why, row.state)
             known = before.get(row.seq)
-            if known is None or known[0] != state:
-                known = state, list(painter.row(row))
+            # Another branch of a lab has other rows with the same `seq`.
+            if known is None or known.row is not row or known.state != state:
+                known = _PaintedRow(row, state, list(painter.row(row)))
             self._newest[row.seq] = known
-            lines += reversed(known[1])
+            lines += reversed(known.lines)
             if len(lines) >= height:
                 break
         return lines[:height][::-1]
