@@ -18,7 +18,8 @@ DOCS = Path(__file__).parent.parent / "docs"
 RUNNER = DOCS / "model" / "run.py"
 MODEL = (DOCS / "model" / "paxos.pml").read_text(encoding="utf-8")
 WRONG_RULES = (DOCS / "model" / "wrong_rules.h").read_text(encoding="utf-8")
-DOCUMENT = (DOCS / "reference/rules.md").read_text(encoding="utf-8")
+RULES_PAGE = (DOCS / "reference/rules.md").read_text(encoding="utf-8")
+NEW_DISKS_PAGE = (DOCS / "reference/progress.md").read_text(encoding="utf-8")
 
 
 def _load() -> ModuleType:
@@ -106,9 +107,10 @@ def test_a_wrong_rule_replaces_exactly_one_rule_of_the_model(rule: str) -> None:
 
 
 def test_the_document_quotes_ten_rules_and_names_every_wrong_one() -> None:
-    assert DOCUMENT.count("```promela") == 10
-    rules = {case.rule for case in (*model.WRONG, *model.NEW_DISKS)} - {"right"}
-    assert [rule for rule in rules if f"`{rule}`" not in DOCUMENT] == []
+    assert RULES_PAGE.count("```promela") == 10
+    for cases, page in ((model.WRONG, RULES_PAGE), (model.NEW_DISKS, NEW_DISKS_PAGE)):
+        rules = {case.rule for case in cases} - {"right"}
+        assert [rule for rule in rules if f"`{rule}`" not in page] == []
 
 
 # ---- The runner, without SPIN --------------------------------------------------------------------
@@ -226,7 +228,7 @@ def test_the_right_rules_never_decide_two_values() -> None:
     (case,) = (c for c in model.RIGHT if (c.acceptors, c.numbers) == (3, 3))
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == "safe"
-    assert f"| 3 acceptors, 3 numbers | {verdict.states:,} |" in DOCUMENT
+    assert f"| 3 acceptors, 3 numbers | {verdict.states:,} |" in RULES_PAGE
 
 
 @pytest.mark.slow
@@ -262,7 +264,9 @@ def test_new_disks_never_decide_two_values_under_the_right_rules(case: Any) -> N
     verdict = model.search(case, TOOLS, MEMORY_MB)
     assert verdict.found == "safe"
     quorums = case.quorums.replace("+", " and ")
-    assert f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in DOCUMENT
+    assert (
+        f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in NEW_DISKS_PAGE
+    )
 
 
 @pytest.mark.slow
@@ -310,7 +314,7 @@ def test_the_table_says_what_was_expected_found_and_visited(
         "steps",
     ]  # fmt: skip
     assert lines[1].split()[:6] == ["right", "3", "2", "2+2", "safe", "safe"]
-    assert f"| 3 acceptors, 2 numbers | {lines[1].split()[6]} |" in DOCUMENT
+    assert f"| 3 acceptors, 2 numbers | {lines[1].split()[6]} |" in RULES_PAGE
     assert lines[2].split()[:6] == ["QuorumsDoNotMeet", "3", "2", "2+2", "broken", "broken"]
     assert {"    = y is decided after x", "    = x is decided after y"} & set(lines)
     assert lines[-1] == "2 of 2 verdicts are as expected."

@@ -1,6 +1,6 @@
 /* One instance of Paxos in which nodes lose their disks, and rejoin under their names.
  *
- * The rules are those of "A new disk" in docs/reference/rules.md. Up to LOSSES disks are lost, at any step:
+ * The rules are those of "A new disk" in docs/reference/progress.md. Up to LOSSES disks are lost, at any step:
  * those of any acceptors, also of one acceptor twice, and that of L2, which owns the even numbers.
  * A message may arrive late or never, also after its sender's disk is gone. Any number may begin
  * at any time, so the primary may change at any step.

@@ -112,7 +112,7 @@ def test_the_references_in_the_six_files_can_be_followed():
     assert re.findall(r" \((?:rule \d|[23](?:\.\d)?|S\d\d\w?)[,)]", source) == []
     for name in set(re.findall(r"scenario (S\w+)", source)):
         assert read_scenario(ENGINE / f"scenarios/canon/{name}.toml").wrong_rule
-    rules = (ROOT / "docs/reference/rules.md").read_text(encoding="utf-8")
+    rules = (ROOT / "docs/reference/progress.md").read_text(encoding="utf-8")
     for number in re.findall(r"new-disk rules? (\d+)", source):
         assert f"\n{number}. **" in rules.partition("## A new disk")[2]
 

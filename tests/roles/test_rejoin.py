@@ -1,4 +1,4 @@
-"""The nine rules for replacing a disk, as numbered in `docs/reference/rules.md`."""
+"""The nine rules for replacing a disk, as numbered in `docs/reference/progress.md`."""
 
 from __future__ import annotations
 
