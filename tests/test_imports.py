@@ -229,6 +229,8 @@ def test_no_modules_import_each_other_in_a_circle_even_for_types() -> None:
             if isinstance(node, ast.ImportFrom)
             for alias in node.names
         }
+        if module != "paxos_engine.exports":  # it loads the public names, for users only
+            names.update(re.findall(r'import_module\("([\w.]+)"\)', source))
         graph[module] = (imports(source) | names) - {module}
     assert "paxos_tui.console.viewer" in graph["paxos_tui.console.app"]
     assert "paxos_engine.why.wait_causes" in graph["paxos_engine.why.waits"]

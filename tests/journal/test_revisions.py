@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 import re
 from dataclasses import replace
 
@@ -100,40 +99,22 @@ def test_a_lab_from_an_old_recording_keeps_the_revision_under_a_wrong_leader() -
     assert type(lab.role("L1")) is lab.config.classes.leader
 
 
-def earlier_subclasses(role) -> set[str]:
-    bases = type(role).__mro__[1:]
-    return {base.__name__ for base in bases if ".revisions." in base.__module__}
-
-
 def test_the_current_revision_uses_the_classes_as_they_are() -> None:
     assert ProtocolConfig().classes == RIGHT
 
 
-def test_no_role_reads_a_released_argument_or_the_revision() -> None:
+def test_no_role_reads_the_revision_or_a_released_argument_of_the_configuration() -> None:
     switch = re.compile("|".join([*KEYWORDS, "ignores_outages", r"\brevision\b"]))
     paths = [path for path in (ENGINE / "roles").rglob("*.py") if path.parent.name != "revisions"]
-    assert [path.name for path in paths if switch.search(path.read_text("utf-8"))] == ["config.py"]
+    found = {path.name: set(switch.findall(path.read_text("utf-8"))) for path in paths}
+    assert found.pop("client.py") == {"asks_all_leaders", "ignores_outages"}  # its own arguments
+    assert [name for name, words in found.items() if words] == ["config.py"]
 
 
 @pytest.mark.parametrize("name", ["L1", "C1"])
 def test_the_released_arguments_together_choose_revision_3(name: str) -> None:
     by_arguments = ProtocolConfig(**dict.fromkeys(KEYWORDS, False))
     assert type(by_arguments.make(name, 1)) is type(ProtocolConfig(revision=3).make(name, 1))
-
-
-@pytest.mark.parametrize(
-    ("keyword", "subclass"),
-    [("asks_all_leaders", "OneFallbackClient"), ("ignores_outages", "LenientClient")],
-)
-def test_a_client_still_takes_its_released_arguments(keyword: str, subclass: str) -> None:
-    def make(**options):
-        return PaxosClient("C1", ["L1"], random.Random(0), **options)
-
-    chosen = earlier_subclasses(make(**{keyword: False}))
-    assert chosen & {"OneFallbackClient", "LenientClient"} == {subclass}
-    assert type(make(**{keyword: True})) is PaxosClient
-    with pytest.raises(TypeError, match="windw"):
-        make(windw=1)
 
 
 def test_a_variant_overrides_an_earlier_revision_and_inherits_from_it() -> None:

@@ -10,7 +10,6 @@ import math
 import random
 from collections import deque
 from collections.abc import Iterable, Sequence
-from importlib import import_module
 from typing import Final
 
 from msgspec import Struct
@@ -79,7 +78,9 @@ class PaxosClient(Role):
         client: the client id in commands; defaults to `name`. Each new client of an existing log
             needs a fresh id, because its sequence numbers start at 1 again.
         eager_bytes: see `Parameters`.
-        released: arguments of earlier releases, which choose a subclass from `revisions/`.
+        asks_all_leaders: whether the second retry goes to every leader, or to one at a time.
+        ignores_outages: whether the wait for an outage is left out of the RTT samples. A client
+            without this or `asks_all_leaders` acts as in version 0.9.0, and shortens no timers.
     """
 
     def __init__(
@@ -95,15 +96,15 @@ class PaxosClient(Role):
         session: int = 0,
         client: str = "",
         eager_bytes: int = EAGER_BYTES,
-        **released: bool,
+        asks_all_leaders: bool = True,
+        ignores_outages: bool = True,
     ) -> None:
-        if released:  # imported only now, because its classes inherit from this one
-            selection = import_module("paxos_engine.roles.revisions.selection")
-            self.__class__ = selection.client_class_for(type(self), **released)
         self.name = name
         self.client = client or name
         self.leaders = tuple(leaders)
         self._rng = rng
+        self._asks_all_leaders = asks_all_leaders
+        self._ignores_outages = ignores_outages
         self.flow = FlowControl(retry_after, max_backoff, window, room)
         self._outages = OutageFilter(max_backoff)
         # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
@@ -349,6 +350,8 @@ class PaxosClient(Role):
 
     def _review_timers(self, answered: Outstanding, now: float) -> None:
         """Let other commands time out sooner, if a reply shows that an outage is over."""
+        if not (self._asks_all_leaders and self._ignores_outages):
+            return
         is_timely = now - answered.first_sent <= self.flow.timeout
         # The backoff stays for as long as the usual timeout may be too short for this network.
         if self._has_backed_off and (is_timely or self.flow.knows_rtt):
@@ -391,6 +394,8 @@ class PaxosClient(Role):
 
     def _has_waited_for_outage(self, answered: Outstanding, now: float) -> bool:
         """Tell the `OutageFilter` of a reply; return whether an outage has delayed it."""
+        if not self._ignores_outages:
+            return False
         oldest = next(iter(self._in_flight.values()), answered)
         oldest_sent_at = min(oldest.first_sent, answered.first_sent)
         self._outages.on_reply(oldest_sent_at, not answered.timeouts, now)
@@ -508,8 +513,15 @@ class PaxosClient(Role):
 
     def _fallback_leaders(self, timeouts: int) -> list[str]:
         """Return the leaders to try besides the primary: the next one, and later all."""
+        if not self._asks_all_leaders:
+            return self._one_fallback_leader(timeouts)
         others = self._other_leaders()
         return others if timeouts > 1 else others[:1]
+
+    def _one_fallback_leader(self, timeouts: int) -> list[str]:
+        """Return each other leader twice in turn, because a follower forwards only a repeat."""
+        others = self._other_leaders()
+        return [others[(timeouts - 1) // 2 % len(others)]] if others else []
 
     def _other_leaders(self) -> list[str]:
         """Return all leaders but the primary, beginning with the one after it."""

@@ -52,11 +52,10 @@ class Revision4Leader(PaxosLeader):
 
 
 class OneFallbackClient(PaxosClient):
-    """Tries one other leader at a time, each twice, because a follower forwards only a repeat."""
+    """Tries one other leader at a time."""
 
     def _fallback_leaders(self, timeouts: int) -> list[str]:
-        others = self._other_leaders()
-        return [others[(timeouts - 1) // 2 % len(others)]] if others else []
+        return self._one_fallback_leader(timeouts)
 
 
 class Revision4Client(PaxosClient):

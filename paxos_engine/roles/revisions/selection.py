@@ -105,12 +105,3 @@ def _combined(classes: tuple[type[Any], ...]) -> type[Any]:
     inherited = {ancestor for kind in classes for ancestor in kind.__mro__[1:]}
     bases = tuple(kind for kind in dict.fromkeys(classes) if kind not in inherited)
     return type(classes[0].__name__, bases, {"__slots__": ()})
-
-
-def client_class_for(
-    client: type[T], *, asks_all_leaders: bool = True, ignores_outages: bool = True
-) -> type[T]:
-    """Return the class that the released arguments of `PaxosClient` ask for."""
-    given = {"asks_all_leaders": asks_all_leaders, "strict_elections": ignores_outages}
-    disabled = frozenset(keyword for keyword, is_enabled in given.items() if not is_enabled)
-    return class_for(client, CURRENT_REVISION, disabled)
