@@ -8,8 +8,8 @@ from paxos_engine.ladder.label_parts import format_nodes
 from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED
 from paxos_engine.roles.leading.election import Timing
-from paxos_engine.roles.learner import MAX_HOLES_REPORTED
 from paxos_engine.trace.holes import HoleTracker
 from paxos_engine.trace.wording import counted
 

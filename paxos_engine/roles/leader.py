@@ -2,8 +2,8 @@
 
 A leader is following, preparing (phase 1 for every open instance) or primary. The main steps are
 `_prepare`, `_begin_phase_two` and `_step_down`. Proposing is in `phase_two.py`, the rule for
-choosing a safe value in `leader_protocol.py`, vote counting and catch-up in `learner.py`, leader
-election in `leading/election.py`, and the admission of new disks in `new_disks/rejoin.py`.
+choosing a safe value in `leader_protocol.py`, vote counting in `learner.py`, and catch-up in
+`history/`. Elections are in `leading/election.py`, and new disks in `new_disks/rejoin.py`.
 """
 
 from __future__ import annotations

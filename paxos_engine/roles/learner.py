@@ -1,7 +1,8 @@
-"""The learner in every leader: vote counting, catch-up from peers, snapshots and compaction.
+"""The learner in every leader: counts votes, and adds the chosen values to the log.
 
 A learner counts the votes itself. With `distinguished`, only the proposing leader does, and sends
-its decisions to the others. Missed instances are fetched from peers.
+its decisions to the others. Its base classes in `history/` take snapshots, and fetch missed
+instances from peers.
 
 Every leader follows every proposal that has reached phase 2 ("Paxos Made Simple", 2.3), so that a
 new primary is nearly up to date.
@@ -9,42 +10,26 @@ new primary is nearly up to date.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from itertools import islice
-from typing import Final, NamedTuple
+from collections.abc import Iterator
+from typing import NamedTuple
 
-from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.assembly.parameters import Parameters
 from paxos_engine.roles.effects import (
     ChosenRecord,
-    CompactedRecord,
     Effects,
-    Record,
-    SnapshotRecord,
 )
 from paxos_engine.roles.events import (
-    Applied,
-    CatchUpAsked,
-    Dropped,
-    GapFilled,
-    GapFound,
     Learned,
-    Refused,
-    SnapshotMade,
 )
 from paxos_engine.roles.history.catch_up import (
-    MAX_PAGE_LENGTH,
     entry_size,
-    last_worth_asking,
-    missing_pages,
-    page_length,
-    page_size,
 )
 from paxos_engine.roles.history.log import ReplicatedLog
-from paxos_engine.roles.history.peer_poll import PeerPoll
-from paxos_engine.roles.history.snapshot import Snapshot
-from paxos_engine.roles.history.transfer import SnapshotFetch, SnapshotSender, TransferProgress
-from paxos_engine.roles.history.window import RequestWindow
+from paxos_engine.roles.history.syncing_replica import (
+    CATCH_UP_SPAN,
+    MAX_HOLES_REPORTED,
+    SyncingReplica,
+)
 from paxos_engine.roles.instance_record import InstanceRecord
 from paxos_engine.roles.leader_protocol import (
     CHOSEN,
@@ -57,31 +42,15 @@ from paxos_engine.roles.messages import (
     Accept,
     Accepted,
     Accepts,
-    CatchUpReply,
-    CatchUpRequest,
     Decision,
     Envelope,
-    SnapshotChunk,
-    SnapshotRequest,
 )
 from paxos_engine.roles.network.coalesce import decisions
-from paxos_engine.roles.network.transfer_time import PageTimer
-from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP, BoundedWatermark
+from paxos_engine.roles.network.watermark import MAX_INSTANCE_JUMP
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.roles.values import ProposalNumber, Value
 
-CATCH_UP_SPAN: Final = 4096
-"""The maximum number of instances in one catch-up request."""
-
-MAX_HOLES_REPORTED: Final = 64
-"""The maximum number of holes per catch-up request that get their own trace event."""
-
-
-class _LogSource(NamedTuple):
-    """The peer that keeps the log after the snapshot it sent, and until when to ask only it."""
-
-    peer: str
-    until: float
+__all__ = ["CATCH_UP_SPAN", "MAX_HOLES_REPORTED", "Learner"]  # the limits were released here
 
 
 class _Tally(NamedTuple):
@@ -91,12 +60,12 @@ class _Tally(NamedTuple):
     chosen_without_value: int
 
 
-class Learner:
-    """Learns chosen values into one leader's log, and catches up when the log lags.
+class Learner(SyncingReplica):
+    """Learns from votes which values are chosen, and adds them to one leader's log.
 
     Args:
         quorums: the acceptors and the quorum sizes.
-        peers: the other leaders, which serve catch-up requests.
+        peers: the other leaders.
         config: the timeouts and limits.
         log: the log to fill.
         protocol: the state machine of one proposal.
@@ -110,32 +79,11 @@ class Learner:
         log: ReplicatedLog,
         protocol: type[PaxosLeaderProtocol],
     ) -> None:
-        self.log = log
-        self._snapshot_every = config.snapshot_every
-        self._attempted_at = 0  # the instance of the last snapshot that was too large
-        # A driver's hook, called before work that takes longer the larger the state is.
-        self.before_snapshot_work: Callable[[], None] | None = None
-        self._window = config.fetch_window
-        self._max_held = config.retain // 2  # instances kept for peers; commands wait at `retain`
-        self._fetch: SnapshotFetch | None = None
-        self._log_source: _LogSource | None = None
-        self._pages: RequestWindow | None = None  # of a catch-up with large values
-        self._eager_bytes = config.eager_bytes
-        self._page_timer = PageTimer(config.eager_bytes)
-        self.poll = PeerPoll(peers, config.timing)
-        self._sender = SnapshotSender()
+        super().__init__(peers, config, log)
         self.records: dict[int, InstanceRecord] = {}
-        self.ask_at: float | None = None  # when the catch-up timer expires
         self._quorums = quorums
-        self.peers = peers
-        self._timing = config.timing
         self._protocol = protocol
         self._distinguished = config.distinguished
-        self._target = 0  # the highest instance that others know as chosen
-        self._instances = BoundedWatermark(MAX_INSTANCE_JUMP)
-        self._asked_from = 0  # the end of the chosen prefix when the catch-up timer was set
-        self._last_chunk_at = 0.0
-        self._turn = 0  # counts catch-up attempts, to ask the peers in turn
 
     def record(self, instance: int) -> InstanceRecord:
         """Return the table of proposals of an undecided instance."""
@@ -144,20 +92,6 @@ class Learner:
             known = InstanceRecord(instance, self._quorums, self._protocol)
             self.records[instance] = known
         return known
-
-    def is_open(self, instance: int) -> bool:
-        """Return whether `instance` is not known as chosen and lies within the tracked window."""
-        known = self.log.chosen_up_to
-        return known < instance <= known + MAX_INSTANCE_JUMP and not self.log.knows(instance)
-
-    def admit_instance(self, instance: int) -> bool:
-        """Advance the instance watermark; return whether `instance` is plausible."""
-        self._instances.raise_to(self.log.chosen_up_to)
-        return self._instances.admit(instance)
-
-    def trust_instance(self, instance: int) -> None:
-        """Make `instance` plausible at once, for a new disk that has nothing to compare it with."""
-        self._instances.raise_to(instance)
 
     def _on_accepts(self, accepts: Accept | Accepts, effects: Effects) -> list[int]:
         """Record proposed values, which votes do not carry; return the newly decided instances."""
@@ -242,171 +176,19 @@ class Learner:
         self.records.pop(instance, None)
         return effects.record_lazily(ChosenRecord(instance, number, value))
 
-    def apply(self, effects: Effects) -> list[Applied]:
-        """Apply the chosen prefix and take a snapshot if due; return the `Applied` events."""
-        applied: list[Applied] = []
-        if self.log.applied_up_to < self.log.chosen_up_to:
-            applied += self.log.apply_ready()
-            effects.events += applied
-            assert self.log.applied_up_to == self.log.chosen_up_to, "nothing chosen may wait"
-        last_snapshot = max(self.snapshot_applied, self._attempted_at)
-        if self.log.applied_up_to >= last_snapshot + self._snapshot_every:
-            self.take_snapshot(effects)
-        return applied
-
-    # --- snapshots and compaction --------------------------------------------------------
-
-    @property
-    def snapshot_applied(self) -> int:
-        """The last instance that the local snapshot covers; 0 if there is none."""
-        return self.log.snapshot.applied if self.log.snapshot else 0
-
-    @property
-    def fetching(self) -> TransferProgress | None:
-        """The progress of the snapshot that is being fetched, if any."""
-        fetch = self._fetch
-        if fetch is None or fetch.transfer.applied <= self.log.applied_up_to:
-            return None
-        return TransferProgress(fetch.source, fetch.transfer.received, fetch.transfer.size)
-
-    def take_snapshot(self, effects: Effects) -> None:
-        """Take and store a snapshot, unless the last one covers everything that is applied."""
-        if self.log.applied_up_to <= self.snapshot_applied:
-            return
-        self._announce_snapshot_work()
-        if (snapshot := self.log.take_snapshot()) is None:
-            self._attempted_at = self.log.applied_up_to
-        else:
-            self._persist_snapshot(snapshot, "taken", effects)
-
-    def snapshot_up_to(self, instance: int, effects: Effects) -> None:
-        """Take a snapshot if `instance` is applied, and no snapshot covers it yet."""
-        if max(self.snapshot_applied, self._attempted_at) < instance <= self.log.applied_up_to:
-            self.take_snapshot(effects)
-
-    def _announce_snapshot_work(self) -> None:
-        if self.before_snapshot_work is not None:
-            self.before_snapshot_work()
-
-    def compact(self, up_to: int, now: float, effects: Effects) -> None:
-        """Compact the log up to `up_to`, as far as the local snapshot covers it.
-
-        That waits while a peer needs the entries after a snapshot, unless the log grows too long.
-        """
-        self._sender.forget_idle_peers(now)
-        if self._sender.needs_any_up_to(up_to) and self.log.kept <= self._max_held:
-            return
-        before = self.log.compacted
-        if self.log.compact(up_to) > before:
-            effects.record(CompactedRecord(self.log.compacted))
-            effects.emit(Dropped(self.log.compacted))
-            effects.compact = True
-
-    def restore(self, record: Record) -> None:
-        """Replay one durable record; the caller applies the chosen prefix afterwards."""
-        match record:
-            case ChosenRecord(instance, number, value):
-                self.log.learn(instance, number, value)
-            case SnapshotRecord(snapshot):
-                if not self.log.install(snapshot) and self.log.restore_error is not None:
-                    raise self.log.restore_error  # the commands that it covers may be gone
-                self.log.snapshot = snapshot
-            case CompactedRecord(up_to):
-                self.log.compact(up_to)
-
-    def checkpoint(self) -> list[Record]:
-        """Return records that rebuild the log: the snapshot, and the chosen values after it."""
-        self._announce_snapshot_work()  # the caller writes them
-        records: list[Record] = []
-        if self.log.snapshot:
-            records.append(SnapshotRecord(self.log.snapshot))
-        for instance, chosen in self.log.all_chosen():
-            if instance > self.snapshot_applied:
-                records.append(ChosenRecord(instance, chosen.number, chosen.value))
-        return records
-
-    def _send_snapshot(
-        self, peer: str, request: SnapshotRequest, now: float, effects: Effects
-    ) -> None:
-        """Send `peer` the requested chunk, or the first chunk of the latest snapshot."""
-        served = self._sender.served(peer, request)
-        if served is None:
-            served = self.log.snapshot
-            self._announce_snapshot_work()  # the first chunk needs the digest
-        if served is not None:
-            effects.send(peer, self._sender.serve(peer, served, request, now))
-
-    def on_snapshot_chunk(
-        self, peer: str, message: str, incoming: SnapshotChunk, now: float, effects: Effects
-    ) -> Snapshot | None:
-        """Handle a snapshot chunk; return the snapshot once it is complete and installed."""
-        if incoming.applied <= self.log.applied_up_to:
-            return None
-        fetch = self._fetch
-        if fetch is None:
-            fetch = SnapshotFetch(peer, incoming, self._window, self._timing)
-            self._fetch = fetch
-        elif peer != fetch.source:
-            return None  # one source at a time: different snapshots would displace each other
-        elif incoming.applied > fetch.transfer.applied:
-            fetch.on_other_snapshot()
-        received_before = fetch.transfer.received
-        snapshot = fetch.transfer.add(incoming)
-        if snapshot is None:
-            if fetch.transfer.received != received_before:  # a duplicate triggers no request
-                for request in fetch.on_new_chunk(incoming.offset, now):
-                    effects.send(peer, request)
-                self._last_chunk_at = now
-                self._page_timer.on_page(len(incoming.data), now)
-                self._page_timer.on_request(now)
-                self.ask_at = now + max(fetch.window.timeout, self._page_timer.timeout)
-            return None
-        self._fetch = None
-        self._page_timer.on_page(len(incoming.data), now)
-        if not self.log.install(snapshot):
-            reason = f"the snapshot of {snapshot.applied} cannot be read"
-            effects.emit(Refused(message, peer, reason))
-            return None
-        covered = [instance for instance in self.records if instance <= snapshot.applied]
+    def _forget_votes_up_to(self, last: int) -> None:
+        covered = [instance for instance in self.records if instance <= last]
         for instance in covered:
             del self.records[instance]
-        assert self.log.applied_up_to == snapshot.applied <= self.log.chosen_up_to
-        self.ask_at = None
-        self._persist_snapshot(snapshot, "installed", effects)
-        effects.compact = True
-        if len(incoming.data) < incoming.size:
-            self._continue_after(fetch, now, effects)
-        self.check_lag(now)
-        return snapshot
-
-    def _continue_after(self, fetch: SnapshotFetch, now: float, effects: Effects) -> None:
-        """Ask the sender of a snapshot for the log after it, which the others may have dropped."""
-        self._log_source = _LogSource(fetch.source, now + fetch.stall_timeout)
-        self._pages = None
-        if self._is_lagging():
-            self._request_catch_up(fetch.source, effects)
-
-    def _persist_snapshot(self, snapshot: Snapshot, kind: str, effects: Effects) -> None:
-        mark = effects.record(SnapshotRecord(snapshot))
-        size = len(snapshot.body)
-        effects.emit(SnapshotMade(kind, snapshot.applied, snapshot.state, size, mark))
 
     # --- messages, and the timers that they set ------------------------------------------
 
     def receive(self, envelope: Envelope, now: float, effects: Effects) -> list[int]:
         """Handle a peer's accept or catch-up message; return the newly decided instances."""
-        sender = envelope.sender
         match envelope.message:
             case Accept() | Accepts() as accepts:
                 return self._receive_accepts(accepts, now, effects)
-            case CatchUpReply() as reply:
-                return self._on_catch_up_reply(sender, envelope.id, reply, now, effects)
-            case CatchUpRequest() as request:
-                self._sender.on_catch_up_request(sender, request.first, now)
-                self._on_catch_up_request(sender, request, effects)
-            case SnapshotRequest() as request:
-                self._send_snapshot(sender, request, now, effects)
-        return []
+        return super().receive(envelope, now, effects)
 
     def _receive_accepts(
         self, accepts: Accept | Accepts, now: float, effects: Effects
@@ -433,177 +215,3 @@ class Learner:
             last_decided = max((high for _, high in votes.intervals), default=0)
             self.on_peer_progress(last_decided, now)
         return new
-
-    # --- catching up ---------------------------------------------------------------------
-
-    def on_peer_progress(self, chosen_up_to: int, now: float) -> None:
-        """Record that a peer knows the instances up to `chosen_up_to`; catch up if needed."""
-        self._raise_target(chosen_up_to, now)
-        if chosen_up_to > self.log.chosen_up_to:
-            self._stop_waiting_for_accepts(now)
-
-    def _raise_target(self, chosen_up_to: int, now: float) -> None:
-        self._instances.raise_to(self.log.chosen_up_to)
-        self._target = max(self._target, self._instances.advance(chosen_up_to))
-        self.check_lag(now)
-
-    def _stop_waiting_for_accepts(self, now: float) -> None:
-        """Allow large accepts no more time: unlike votes, a primary's news travels behind them."""
-        is_fetching = self._fetch is not None or self._page_timer.is_under_way(now)
-        if self.ask_at is not None and not is_fetching:
-            self.ask_at = min(self.ask_at, now + self._timing.catch_up_after)
-
-    def check_lag(self, now: float) -> None:
-        """Schedule a catch-up if the log lags or has a hole, unless one is scheduled."""
-        if self.ask_at is None and self._is_lagging() and self.peers:
-            self._schedule_catch_up(now)
-
-    def catch_up_now(self, now: float) -> None:
-        """Request catch-up at the next tick instead of waiting for a stall."""
-        if self._is_lagging() and self.peers:
-            self._asked_from = self.log.chosen_up_to
-            self.ask_at = now
-
-    def tick(self, primary: str | None, now: float, effects: Effects) -> None:
-        """Send a catch-up or chunk request if the timer has expired without progress."""
-        if self.ask_at is None or now < self.ask_at:
-            return
-        self.ask_at = None
-        if (fetch := self._fetch) is not None:
-            if self._keeps_fetching(fetch, now):
-                for request in fetch.on_timeout():
-                    effects.send(fetch.source, request)
-                self._page_timer.on_request(now)
-                self.ask_at = now + fetch.window.timeout
-                return
-            self._fetch = None  # the sender is down, or has a different snapshot by now
-        if self._is_lagging() and self.log.chosen_up_to == self._asked_from:
-            self._pages = None
-            self._page_timer.on_request(now)
-            self._request_catch_up(self._next_peer(primary, now), effects)
-        self.check_lag(now)
-
-    def poll_peer(self, now: float, effects: Effects) -> None:
-        """Ask a peer for the next instance, if a poll is due. Its reply shows any further lag."""
-        if self.ask_at is None and (peer := self.poll.next_peer(self._catch_up_timeout, now)):
-            first = self.log.chosen_up_to + 1
-            effects.send(peer, CatchUpRequest(first, first))
-
-    def _keeps_fetching(self, fetch: SnapshotFetch, now: float) -> bool:
-        """Return whether the snapshot is still needed, and its source may still answer."""
-        first_repeat_at = self._last_chunk_at + self._page_timer.timeout
-        return self.fetching is not None and now <= first_repeat_at + fetch.stall_timeout
-
-    def _on_catch_up_request(self, peer: str, request: CatchUpRequest, effects: Effects) -> None:
-        """Send `peer` as many of the requested log entries as fit one message."""
-        base, kept, _ = self.log.tail
-        if request.first <= base:
-            effects.send(peer, CatchUpReply(request.first, (), self.log.chosen_up_to, base))
-            return
-        last = min(request.last, request.first + CATCH_UP_SPAN - 1)
-        rows = kept[request.first - base - 1 : max(0, last - base)]
-        size = 0
-        count = 0
-        for row in rows:
-            size += entry_size(row.value)
-            if count and size > PAGE_BYTES:
-                break
-            count += 1
-        page = tuple((row.number, row.value) for row in rows[:count])
-        effects.send(peer, CatchUpReply(request.first, page, self.log.chosen_up_to))
-
-    def _on_catch_up_reply(
-        self, peer: str, message: str, reply: CatchUpReply, now: float, effects: Effects
-    ) -> list[int]:
-        """Learn the entries that `peer` sent, and request the next page if there is one.
-
-        No votes are needed: a peer sends only chosen values, which never change.
-        """
-        if reply.compacted > self.log.chosen_up_to:
-            if self._fetch is None:
-                effects.send(peer, SnapshotRequest(0, 0))
-            return []
-        new: list[int] = []
-        holes = set(self._holes())
-        for offset, (number, value) in enumerate(reply.entries):
-            instance = reply.first + offset
-            if self.is_open(instance):
-                mark = self.commit(instance, number, value, effects)
-                effects.emit(Learned(instance, number, value, "catch-up", (), peer, message, mark))
-                new.append(instance)
-                if instance in holes:
-                    effects.emit(GapFilled(instance, "missed", "catch-up", value))
-        self._time_page(reply, bool(new), now)
-        self.on_peer_progress(reply.chosen_up_to, now)
-        if self._pages is not None:
-            self._pages.on_reply(reply.first, now)
-        if new and reply.chosen_up_to > self.log.chosen_up_to:
-            self._page_timer.on_request(now)
-            self._request_next_pages(peer, reply, now, effects)
-            self.ask_at = None
-        self.check_lag(now)
-        return new
-
-    def _time_page(self, reply: CatchUpReply, is_new: bool, now: float) -> None:
-        """Time a page, unless it is a second copy: that does not answer the last request."""
-        if is_new or not reply.entries:
-            self._page_timer.on_page(page_size(reply), now)
-
-    def _request_next_pages(
-        self, peer: str, reply: CatchUpReply, now: float, effects: Effects
-    ) -> None:
-        """Request the next page, or a window of them if pages like `reply` hold few entries."""
-        length = page_length(reply)
-        last = min(reply.chosen_up_to, self._last_missing)
-        if self._pages is None:
-            two_pages_fit = length <= MAX_PAGE_LENGTH
-            needs_several_pages = last - self.log.chosen_up_to > length
-            if self._window <= 1 or not (two_pages_fit and needs_several_pages):
-                self._request_catch_up(peer, effects)
-                return
-            self._pages = RequestWindow(self._window, self._timing)
-        missing = missing_pages(self.log, self._pages, last, length)
-        for page in self._pages.fill(missing, now):
-            effects.emit(CatchUpAsked(peer, page.start, page.stop - 1))
-            effects.send(peer, CatchUpRequest(page.start, page.stop - 1))
-
-    def _holes(self) -> list[int]:
-        return list(islice(self.log.holes(), MAX_HOLES_REPORTED))
-
-    def _schedule_catch_up(self, now: float) -> None:
-        """Set the catch-up timer, and remember the chosen prefix to detect progress."""
-        self._asked_from = self.log.chosen_up_to
-        self.ask_at = now + self._catch_up_timeout
-
-    @property
-    def _catch_up_timeout(self) -> float:
-        return max(self._timing.catch_up_after, self._page_timer.timeout)
-
-    @property
-    def _last_missing(self) -> int:
-        return max(self._target, self.log.highest_chosen)
-
-    def _is_lagging(self) -> bool:
-        return self._target > self.log.chosen_up_to or self.log.has_holes
-
-    def _next_peer(self, primary: str | None, now: float) -> str:
-        """Return whom to ask: the primary every other time, and between that each peer in turn."""
-        if self._log_source is not None and now < self._log_source.until:
-            return self._log_source.peer
-        self._turn += 1
-        if primary in self.peers and self._turn % 2:
-            return primary
-        return self.peers[self._turn // 2 % len(self.peers)]
-
-    def _request_catch_up(self, peer: str, effects: Effects) -> None:
-        first = self.log.chosen_up_to + 1
-        last = self._end_of_request(min(self._last_missing, first + CATCH_UP_SPAN - 1))
-        assert first <= last, "only a leader that is behind asks"
-        for hole in self._holes():
-            effects.emit(GapFound(hole, "missed"))
-        effects.emit(CatchUpAsked(peer, first, last))
-        effects.send(peer, CatchUpRequest(first, last))
-
-    def _end_of_request(self, last: int) -> int:
-        """Return `last`, or less to leave out known values, if a window can fetch what follows."""
-        return last_worth_asking(self.log, last, self._eager_bytes) if self._window > 1 else last

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.learner import MAX_HOLES_REPORTED
+from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED
 
 Spans: TypeAlias = tuple[tuple[int, int], ...]
 """Instances, as ascending pairs of first and last."""

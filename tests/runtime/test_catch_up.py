@@ -13,7 +13,7 @@ from paxos_engine.roles.effects import (
     RoundRecord,
 )
 from paxos_engine.roles.events import CatchUpAsked, Sent
-from paxos_engine.roles.learner import CATCH_UP_SPAN
+from paxos_engine.roles.history.syncing_replica import CATCH_UP_SPAN
 from paxos_engine.roles.messages import CatchUpReply
 from paxos_engine.roles.values import Command, ProposalNumber, value_size
 from tests.runtime.driving import new_cluster, until

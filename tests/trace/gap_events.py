@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from paxos_engine import ClusterView, Entry
 from paxos_engine.roles import events as ev
-from paxos_engine.roles.learner import MAX_HOLES_REPORTED
+from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED
 from tests.trace.view_feeder import N1, X
 
 HEADER = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), "multi", 0, {})
