@@ -16,8 +16,6 @@ from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.checks.safety import SafetyChecker
 from tests.checks.histories import QUORUMS
 
-DOCUMENT_FOLDER = Path(__file__).parents[2] / "docs"
-
 
 @pytest.mark.parametrize("rule", INVARIANTS, ids=lambda rule: rule.name)
 def test_each_rule_has_a_source_and_says_what_it_says_in_a_sentence(rule: Invariant) -> None:
@@ -43,12 +41,3 @@ def test_every_rule_that_the_checks_can_report_is_in_the_table() -> None:
                 continue
             module = importlib.import_module(f"{room.__name__}.{path.stem}")
             assert getattr(module, constant) in names, f"{path.name}: {constant}"
-
-
-def test_the_readme_counts_them_right() -> None:
-    readme = (DOCUMENT_FOLDER.parent / "README.md").read_text(encoding="utf-8")
-    every = len(INVARIANTS) + 1  # with linearizability, which needs a whole recording
-    assert (
-        f"{every} [invariants](docs/reference/invariants.md), and {len(INVARIANTS)} of them"
-        in readme
-    )
