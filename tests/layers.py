@@ -55,8 +55,8 @@ FOLDER_ORDER = {
 """A folder may import only those before it; "" stands for the package's own modules."""
 
 TUI_ORDER = (
-    "", "activity", "folding", "picture", "timeline", "course", "console", "web", "marking", "site",
-    "commands", "cli", "__main__",
+    "", "activity", "folding", "picture", "timeline", "course", "console", "web", "grade_report",
+    "marking", "site", "commands", "cli", "__main__",
 )  # fmt: skip
 """The same for `paxos_tui`. Its two entry points come last, unlike its other modules."""
 

@@ -157,7 +157,10 @@ def _grade_file(
 ) -> None:
     from paxos_engine.grader.program import Program
     from paxos_engine.grader.steps import CodeError
-    from paxos_tui.grade_report import EXIT_CODES, grade_with_progress
+    from paxos_tui.grade_report.as_json import report_data
+    from paxos_tui.grade_report.as_text import report_lines
+    from paxos_tui.grade_report.progress import grade_with_progress
+    from paxos_tui.grade_report.report import EXIT_CODES
     from paxos_tui.text import visible
 
     try:
@@ -182,7 +185,7 @@ def _grade_file(
             timeline = counterexample_timeline(program, report.narration, report.summary)
             if code := open_console(prepare_console(**console), timeline=timeline):
                 sys.exit(code)
-        for line in [json.dumps(report.as_data())] if as_json else report.lines():
+        for line in [json.dumps(report_data(report))] if as_json else report_lines(report):
             click.echo(line)
         if in_lab and report.narration is None and not report.grade.error:
             name = visible(shlex.quote(str(file)), full=True)

@@ -17,7 +17,7 @@ from paxos_engine.grader.source import read_source
 from paxos_engine.grader.stages import Grade, grade
 from paxos_engine.grader.steps import CodeError
 from paxos_engine.grader.vacuity import vacuous_safety
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.report import GradeReport
 from paxos_tui.marking.mark import Mark, as_sentence
 from paxos_tui.marking.outline import is_skeleton, outline_of
 

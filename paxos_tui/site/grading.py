@@ -11,14 +11,10 @@ from paxos_engine.grader.levels import LEVELS, Level
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.responder import Responder
 from paxos_engine.grader.steps import EXIT_CODE, IN_USER_CODE, LINE, CodeError, GraderError
-from paxos_tui.grade_report import (
-    MAX_WIDTH,
-    MIN_WIDTH,
-    GradeReport,
-    fixed_width,
-    grade_with_progress,
-    labelled,
-)
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.layout import MAX_WIDTH, MIN_WIDTH, fixed_width, labelled
+from paxos_tui.grade_report.progress import grade_with_progress
+from paxos_tui.grade_report.report import GradeReport
 from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
 from paxos_tui.site.messages import Send
@@ -83,7 +79,7 @@ def grade(source: str, send: Send, *, with_level: bool = False) -> GradeReport |
         layouts = [
             {"columns": width, "text": _report_text(report, level, width)} for width in WIDTHS
         ]
-        line = report.as_data()["line"]
+        line = report.place and report.place.line
     except CodeError as error:
         text = f"The code cannot be loaded: {visible(str(error), full=True)}"
         send("verdict", {"text": text, "line": error.line})
@@ -123,4 +119,4 @@ def _level_text(report: GradeReport, send: Send) -> str:
 def _report_text(report: GradeReport, level: str, columns: int) -> str:
     with fixed_width(columns):
         heading = labelled("level    ", level) if level else ()
-        return "\n".join([*heading, *report.lines(with_command=False)])
+        return "\n".join([*heading, *report_lines(report, with_command=False)])

@@ -24,7 +24,7 @@ with importing():
     from paxos_tui.text import sentence, visible
 
 if TYPE_CHECKING:
-    from paxos_tui.grade_report import GradeReport
+    from paxos_tui.grade_report.report import GradeReport
     from paxos_tui.site.console import SiteApp
     from paxos_tui.timeline.timeline import Timeline
 

@@ -6,7 +6,8 @@ import pytest
 
 from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import Grade
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 from tests.grader.files import line_with, loaded
 from tests.grader.scripts import L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, play
 
@@ -82,9 +83,11 @@ def test_the_report_shows_the_disk_and_the_node_after_the_restart(tmp_path):
     with loaded(tmp_path, {RESTORE: EMPTY}) as program:
         counterexample = play(program, VOTE)
         lines = list(
-            GradeReport(
-                program, Grade(counterexample=counterexample), narrate(program, counterexample)
-            ).lines()
+            report_lines(
+                GradeReport(
+                    program, Grade(counterexample=counterexample), narrate(program, counterexample)
+                )
+            )
         )
     assert "Step 8 shows the cause: compare what is saved with what is restored." in lines
     assert "A2 forgets its vote under (1, 1) in its crash in step 8" in "".join(lines)

@@ -15,7 +15,10 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import Grade
 from paxos_tui.course.pages import pseudocode
-from paxos_tui.grade_report import GradeReport, grade_with_progress
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.progress import grade_with_progress
+from paxos_tui.grade_report.report import GradeReport
 from tests.grader.files import TRIES_ONCE, loaded
 from tests.grader.lazy_files import SHORTCUTS
 from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
@@ -104,9 +107,9 @@ def test_the_report_names_the_lesson(tmp_path: Path, edits, script: str, name: s
         report = GradeReport(
             program, Grade(counterexample=counterexample), narrate(program, counterexample)
         )
-        assert report.as_data()["story"]["lesson"] == name
-        assert (f"paxos-tui learn {name}" in " ".join(report.lines())) == bool(name)
-        assert ("See lesson" in " ".join(report.lines(with_command=False))) == bool(name)
+        assert report_data(report)["story"]["lesson"] == name
+        assert (f"paxos-tui learn {name}" in " ".join(report_lines(report))) == bool(name)
+        assert ("See lesson" in " ".join(report_lines(report, with_command=False))) == bool(name)
 
 
 ALL = "== len(self.node.acceptors)"
@@ -182,4 +185,4 @@ def test_a_stuck_file_is_sent_to_the_lesson_that_does_what_it_refuses(
 def cited_lesson(folder: Path, source: str) -> str | None:
     (folder / "mine.py").write_text(source)
     with Program(folder / "mine.py") as program:
-        return grade_with_progress(program).as_data()["story"]["lesson"]
+        return report_data(grade_with_progress(program))["story"]["lesson"]

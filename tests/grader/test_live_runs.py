@@ -19,7 +19,8 @@ from paxos_engine.grader.log.live_runs import live_run
 from paxos_engine.grader.log.runs import LogBounds
 from paxos_engine.grader.messages import CRASH
 from paxos_engine.grader.program import Program
-from paxos_tui.grade_report import grade_with_progress
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.progress import grade_with_progress
 from tests.grader.log_bugs import BUGS_IN_STYLES
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -229,7 +230,7 @@ def test_the_site_tells_the_same_counterexample_without_a_child(tmp_path, monkey
     path = Path("mine.py")
     path.write_text(log_variant(UNSAFE["a reported no-op is ignored"]))
     with Program(path) as program:
-        expected = "\n".join(grade_with_progress(program).lines())
+        expected = "\n".join(report_lines(grade_with_progress(program)))
     command = [sys.executable, "-c", IN_ONE_PROCESS, path]
     output = subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": "0"})
     assert json.loads(output) == expected.replace(": paxos-tui learn no-op", "."), "it has no shell"

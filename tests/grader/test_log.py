@@ -30,7 +30,9 @@ from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import skeleton
 from paxos_engine.grader.stages import LOG_STAGES, Stage, grade
 from paxos_engine.grader.steps import CodeError
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 from paxos_tui.marking.level_search import marks
 from paxos_tui.marking.mark import Mark
 from tests.grader.log_bugs import BUGS_IN_STYLES
@@ -70,7 +72,7 @@ def report_on(tmp_path, monkeypatch):
 
 
 def text_of(report):
-    lines = list(report.lines())
+    lines = list(report_lines(report))
     assert max(map(cell_len, lines)) <= 80
     return " ".join(" ".join(lines).split())
 
@@ -99,7 +101,7 @@ def test_a_round_that_jumps_after_a_nack_has_to_be_saved(report_on):
     report = report_on(log_variant(UNSAFE["the jump after a nack is not saved"]), stages)
     assert report.grade.verdict == "unsafe"
     assert {"nack", "crash"} <= {move.message.kind for move in report.grade.counterexample.moves}
-    assert false_claims(report.as_data()["story"]) == []
+    assert false_claims(report_data(report)["story"]) == []
     assert report_on(log_variant({}), stages).grade.verdict == "passed"
 
 
@@ -109,7 +111,7 @@ def test_a_pass_says_what_was_searched(report_on):
     assert text.startswith("verdict PASSED: no fault was found kept in slot 1:")
     assert "the log: 3 commands, 3 takeovers, 2 to 5 acceptors 5 random runs" in text
     assert "proposer" not in text
-    assert report.as_data()["exercise"] == "log"
+    assert report_data(report)["exercise"] == "log"
 
 
 @pytest.mark.slow
@@ -127,7 +129,7 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
     assert code in report.place.code
     assert report.narration.focus.method == method
     assert "learn" not in text_of(report).replace("paxos-tui learn ", "")
-    assert false_claims(report.as_data()["story"]) == []
+    assert false_claims(report_data(report)["story"]) == []
     assert report.narration.counterexample == confirm(
         report.program, report.narration.counterexample
     )
@@ -149,7 +151,7 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
 def test_a_fault_between_slots_gets_its_step_and_rule_but_no_line(report_on, bug, method, words):
     report = report_on(log_variant((UNSAFE | STUCK)[bug]), [TAKEOVERS])
     text = text_of(report)
-    counterexample = report.as_data()["story"]
+    counterexample = report_data(report)["story"]
     assert report.grade.verdict == ("unsafe" if bug in UNSAFE else "stuck")
     assert f"Step {counterexample['step']} is the cause, in {method}." in text
     assert (words in text, "the rule" in text, "lines run" in text) == (True, True, True)
@@ -359,4 +361,4 @@ def test_a_bug_gets_its_verdict(report_on, bug):
     report = report_on(log_variant(edits, style))
     assert report.grade.verdict == verdict
     assert report.narration.focus.detail in text_of(report)
-    assert false_claims(report.as_data()["story"]) == []
+    assert false_claims(report_data(report)["story"]) == []

@@ -13,7 +13,9 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shortest
 from paxos_engine.grader.stages import Grade
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 from tests.grader.log_claims import false_claims
 
 pytestmark = pytest.mark.usefixtures("forked_children")
@@ -46,7 +48,7 @@ class Cluster:
             Grade(counterexample=counterexample),
             narrate(self.program, counterexample),
         )
-        return report.as_data(), " ".join(" ".join(report.lines()).split())
+        return report_data(report), " ".join(" ".join(report_lines(report)).split())
 
 
 @pytest.fixture

@@ -17,7 +17,9 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, grade
 from paxos_engine.grader.steps import ACCEPTOR, CodeError, GraderError
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 from tests.grader.files import FIRST_LINE, TIMEOUT_BODY, loaded, write
 from tests.tui.command import call
 
@@ -136,8 +138,8 @@ def test_a_bug_in_a_package_has_its_file_and_line(tmp_path: Path) -> None:
     with Program(mine) as program:
         result = grade(program, stages=STAGES[:1])
         found = GradeReport(program, result, narrate(program, result.counterexample))
-    data = found.as_data()
-    report = " ".join(" ".join(found.lines()).split())
+    data = report_data(found)
+    report = " ".join(" ".join(report_lines(found)).split())
     assert (data["line_file"], data["line"]) == (str(package / "roles.py"), line)
     assert f"roles.py:{line} self.majority =" in report
     assert "sends prepare (1, 1) paxos/roles.py:49" in report

@@ -9,7 +9,7 @@ import pytest
 from benchmarks.grading.paxos_variants import Edits, variant
 from paxos_engine.grader.narration import Focus, narrate
 from paxos_engine.grader.program import Program
-from paxos_tui.grade_report import _changes
+from paxos_tui.grade_report.node_state import _changes
 from tests.grader.files import line_with
 from tests.grader.scripts import ALONE, L1_ASKS, L1_WINS, L2_ASKS, L2_WINS, asks, play
 

@@ -15,7 +15,8 @@ from paxos_engine.grader.lab import play_counterexample, rules_of
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.stages import STAGES, Stage, grade
 from paxos_engine.lab import Lab
-from paxos_tui.grade_report import grade_with_progress
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.progress import grade_with_progress
 from paxos_tui.marking.level_search import marks
 from tests.grader.lazy_files import INVENTIONS, ONLY_STUCK, OWN, SHORTCUTS
 from tests.grader.scripts import L2_ASKS, L2_WINS, play
@@ -48,7 +49,7 @@ def write(folder: Path, source: str) -> Path:
 def test_an_invented_value_is_unsafe_and_its_line_is_named(tmp_path, name):
     with Program(write(tmp_path, INVENTIONS[name].source)) as program:
         report = grade_with_progress(program)
-        data = report.as_data()
+        data = report_data(report)
         assert data["verdict"] == "unsafe"
         assert "that nobody has asked for is chosen" in report.summary
         assert INVENTIONS[name].line in report.place.code

@@ -14,7 +14,7 @@ from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
 from docs.tools.reference import DOCS
 from paxos_engine.lessons.catalog import read_course
 from paxos_tui.commands.reports.grade_class import VERDICTS
-from paxos_tui.grade_report import EXIT_CODES
+from paxos_tui.grade_report.report import EXIT_CODES
 from paxos_tui.marking.mark import Mark
 from paxos_tui.web.protocol import Answered, Finished
 from paxos_tui.web.server import Site

@@ -15,13 +15,8 @@ from rich.cells import cell_len
 
 from paxos_engine.grader.levels import LEVELS, Level
 from paxos_engine.trace.wording import counted, listed
-from paxos_tui.grade_report import (
-    HEADLINES,
-    effort_hint,
-    effort_option,
-    labelled,
-    report_width,
-)
+from paxos_tui.grade_report.as_text import HEADLINES, effort_hint, effort_option
+from paxos_tui.grade_report.layout import labelled, report_width
 from paxos_tui.marking.canvas import may_be_group
 from paxos_tui.marking.exercise import DESCRIPTIONS, Exercise, choose_exercise
 from paxos_tui.marking.mark import Mark

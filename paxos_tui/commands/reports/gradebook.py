@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from paxos_engine.trace.wording import counted
-from paxos_tui.grade_report import labelled
+from paxos_tui.grade_report.layout import labelled
 from paxos_tui.marking.rosters import Enrolled
 from paxos_tui.marking.student import Student
 from paxos_tui.marking.transfer import Difference, Notice, Transfer

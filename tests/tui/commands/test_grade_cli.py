@@ -18,7 +18,9 @@ from paxos_engine.grader.narration import narrate
 from paxos_engine.grader.stages import STAGES, Grade, Searched, Stage, grade
 from paxos_engine.lab import Lab
 from paxos_tui.console.app import PaxosApp
-from paxos_tui.grade_report import GradeReport
+from paxos_tui.grade_report.as_json import report_data
+from paxos_tui.grade_report.as_text import report_lines
+from paxos_tui.grade_report.report import GradeReport
 from paxos_tui.timeline.graded import counterexample_timeline
 from paxos_tui.timeline.lab import LabTimeline
 from tests.grader.files import (
@@ -106,8 +108,8 @@ def test_a_pass_lists_the_rules_with_their_bounds_and_shows_a_doubt(tmp_path: Pa
         result = grade(program, stages=[Stage(2, NodeBounds("A1", 2))])
         result.searched += [Searched(stage, 123_456, False) for stage in STAGES]
         report = GradeReport(program, result, None)
-        lines = list(report.lines())
-        data = json.loads(json.dumps(report.as_data()))
+        lines = list(report_lines(report))
+        data = json.loads(json.dumps(report_data(report)))
     sends = f"times out  sends prepare (1, 0)  line {line_with(program.path, 'node.prepare')}"
     assert lines[:4] == [
         "verdict  PASSED: no fault was found, but the code breaks 1 rule",
@@ -132,8 +134,8 @@ def test_a_counterexample_marks_the_breach_beside_its_cause(tmp_path: Path) -> N
         report = GradeReport(
             program, Grade(counterexample=counterexample), narrate(program, counterexample)
         )
-        lines = list(report.lines())
-        data = report.as_data()
+        lines = list(report_lines(report))
+        data = report_data(report)
     assert [line[:3] for line in lines if line[0] in ">!"] == ["> 7", "!10"]
     assert "Step 10 is the first to break the rule that a promise hides no vote." in lines
     assert data["story"]["breach"] == {"step": 10, "rule": "a promise hides no vote"}
@@ -144,9 +146,11 @@ def test_the_headline_has_the_line_that_raises_and_not_that_of_the_cause(tmp_pat
         counterexample = play(
             program, f"{L1_ASKS}, {L1_WINS}, crash L1, L1, accepted A1 L1, accepted A2 L1"
         )
-        data = GradeReport(
-            program, Grade(counterexample=counterexample), narrate(program, counterexample)
-        ).as_data()
+        data = report_data(
+            GradeReport(
+                program, Grade(counterexample=counterexample), narrate(program, counterexample)
+            )
+        )
     assert data["summary"].startswith(f"line {line_with(program.path, 'learn(')}: None is not")
     assert data["line"] == line_with(program.path, "node.prepare")
 
@@ -155,9 +159,11 @@ def test_a_long_row_of_timeouts_is_folded(tmp_path: Path) -> None:
     with loaded(tmp_path, {TIMEOUT_BODY: "self.round += 1 // (self.round < 9)"}) as program:
         counterexample = play(program, ",".join(["L1"] * 10))
         lines = list(
-            GradeReport(
-                program, Grade(counterexample=counterexample), narrate(program, counterexample)
-            ).lines()
+            report_lines(
+                GradeReport(
+                    program, Grade(counterexample=counterexample), narrate(program, counterexample)
+                )
+            )
         )
     assert lines[lines.index("     (steps 2 to 9 are timeouts too)") + 1].startswith(">10  L1")
 
@@ -189,7 +195,7 @@ def test_without_a_fault_it_says_what_was_searched(
         STAGES[0]._replace(budget=budgets[0]),
         Stage(3, runs=2, budget=budgets[1], progress=True),
     )
-    monkeypatch.setattr("paxos_tui.grade_report.grade", partial(grade, stages=stages))
+    monkeypatch.setattr("paxos_tui.grade_report.progress.grade", partial(grade, stages=stages))
     done = call("grade", str(write(tmp_path, {})))
     text = " ".join(done.stdout.split())
     assert done.returncode == code

@@ -1,0 +1,1 @@
+"""The report of `paxos-tui grade` for one file: its progress bar, its text and its JSON."""
