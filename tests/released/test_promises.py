@@ -194,7 +194,9 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 # These have the format of 4062804.
 @pytest.mark.slow
 @each_release_with(
-    "nodes.tar.xz", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528"), soak=("b7d54aa",)
+    "nodes.tar.xz",
+    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244"),
+    soak=("b7d54aa",),
 )
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
@@ -279,14 +281,17 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 # These are the file of 4062804.
 @pytest.mark.slow
 @each_release_with(
-    "unsafe.py.txt", soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528")
+    "unsafe.py.txt",
+    soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244"),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with("right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528"))
+@each_release_with(
+    "right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244")
+)
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],
@@ -314,6 +319,14 @@ def test_a_variant_keeps_its_verdict(release, tmp_path, monkeypatch, name, flags
 @pytest.mark.parametrize("verdict", ["safe", "violated"])
 def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, verdict: str) -> None:
     extract(release / "process-logs.tar.xz", tmp_path)
+    files = sorted(map(str, (tmp_path / verdict).glob("*.jsonl")))
+    assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
+
+
+@each_release_with("logger-logs.tar.xz")
+@pytest.mark.parametrize("verdict", ["safe", "violated"])
+def test_logs_with_the_fields_of_a_logger_keep_their_verdict(release, tmp_path, verdict) -> None:
+    extract(release / "logger-logs.tar.xz", tmp_path)
     files = sorted(map(str, (tmp_path / verdict).glob("*.jsonl")))
     assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
 

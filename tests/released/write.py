@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest.mock import patch
 from urllib.parse import urlsplit
@@ -75,6 +76,7 @@ continue = "f6"
 page-down = "f7"
 """
 THEME = "paxos-light"
+LOGGER_START = datetime(2026, 12, 30, 9, tzinfo=UTC)
 ENDLESS = """
 import sys
 from pathlib import Path
@@ -317,12 +319,26 @@ def _write_process_logs(folder: Path) -> None:
     with (
         tempfile.TemporaryDirectory() as scratch,
         tarfile.open(folder / "process-logs.tar.xz", "w:xz") as archive,
+        tarfile.open(folder / "logger-logs.tar.xz", "w:xz") as logger_archive,
     ):
         for name, flags in (("safe", []), ("violated", ["--bug"])):
             logs = Path(scratch) / name
             command = [sys.executable, EXAMPLES / "three_processes.py", logs, *flags]
             subprocess.run(command, check=True)
             archive.add(logs, name, filter=_without_owner)
+            for file in logs.iterdir():
+                _rewrite_as_a_logger_would(file)
+            logger_archive.add(logs, name, filter=_without_owner)
+
+
+def _rewrite_as_a_logger_would(file: Path) -> None:
+    """Give each line a level and a time of day, and put other output before them."""
+    lines = ["listening on a free port"]
+    for line in file.read_text(encoding="utf-8").splitlines():
+        fields = json.loads(line)
+        time = LOGGER_START + timedelta(seconds=fields.pop("t"))
+        lines.append(json.dumps({"level": "info", "timestamp": time.isoformat(), **fields}))
+    file.write_text("\n".join(lines) + "\n", encoding="utf-8")
 
 
 def _without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
