@@ -43,7 +43,11 @@ MAY_IMPORT = {
         "tomlfile",
     },
     "lessons": {"roles", "trace", "checks", "scenarios", "lab"},
-    "variants": {"roles", "simulation", "scenarios", "lab", "lessons"},
+    "explore": {"roles", "simulation", "scenarios"},
+    "variants": {
+        "roles", "trace", "checks", "faults", "simulation", "scenarios", "lab", "lessons",
+        "explore",
+    },
     "grader": {"roles", "trace", "checks", "scenarios", "lab", "why"},
 }  # fmt: skip
 """Engine package -> the other engine packages that it may import."""

@@ -83,9 +83,11 @@ def _judge_variant(
     **options: Any,
 ) -> int:
     """Judge a variant. Options of the search replace the default searches with that one."""
+    from paxos_engine.explore.request import CampaignRequest
     from paxos_engine.simulation import processors
-    from paxos_tui.commands.reports.explore_report import CampaignRequest
-    from paxos_tui.commands.reports.variant import chosen_search, default_searches, variant_command
+    from paxos_engine.variants.exhaustive import chosen_search, default_searches
+    from paxos_tui.commands.reports.exhaustive import require_small
+    from paxos_tui.commands.reports.variant import variant_command
 
     if options["shrunk"] and runs != 1:
         fail("--shrunk is about a single run: add --runs 1")
@@ -95,6 +97,7 @@ def _judge_variant(
         variant = replace(variant, min_acceptors=len(fixed.acceptors))
     max_states = search.pop("max_states")
     if exhaustive or any(map(_is_given, search)):
+        require_small(quorums)
         searches = [chosen_search(variant, quorums, **search)]
     else:
         searches = default_searches(variant, fixed) if runs > 1 else []

@@ -15,6 +15,9 @@ from typing import Final, TypeAlias
 from paxos_engine.simulation.exhaustive.counterexample import Counterexample, build_counterexample
 from paxos_engine.simulation.exhaustive.moves import Bounds, Moves, State
 
+MAX_ACCEPTORS: Final = 5
+"""The largest cluster that `explore` searches."""
+
 MAX_STATES: Final = 3_000_000
 """About a gigabyte of memory."""
 

@@ -17,14 +17,13 @@ from paxos_engine import RIGHT, RecorderError, write_trace
 from paxos_engine.roles.quorum import Quorums, majority
 from paxos_engine.scenarios import BEYOND, NEED_A_CRASH, WRONG_RULES
 from paxos_engine.simulation import Bounds, Search, Searched, play_path, tell_path
+from paxos_engine.simulation.exhaustive.search import MAX_ACCEPTORS
 from paxos_tui.commands.reports.explore_text import WIDTH
 from paxos_tui.text import counted
 from paxos_tui.wrapping import fit, wrap
 
 EXIT_CODES: Final = {"safe": 0, "violated": 1, "not whole": 3}
 """The exit code for each verdict. Code 2 is for bad input."""
-
-MAX_ACCEPTORS: Final = 5
 
 
 def exhaustive_command(

@@ -5,12 +5,11 @@ from __future__ import annotations
 import atexit
 import contextlib
 import json
-import shlex
 import signal
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import BrokenExecutor, wait
+from collections.abc import Callable, Iterator
+from concurrent.futures import BrokenExecutor
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -19,18 +18,23 @@ import click
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 
-from paxos_engine import RecorderError, Rules, relax_collector
+from paxos_engine import RecorderError, relax_collector
+from paxos_engine.explore.failures import (
+    SavedFailure,
+    StopSignal,
+    file_name,
+    save_failure,
+    shrink_failure,
+    shrink_on,
+)
+from paxos_engine.explore.request import CampaignRequest
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios.variant_file import load_variant, source_files
 from paxos_engine.simulation import (
-    BREAKS_OFF,
-    LIVENESS,
     CampaignBroken,
     Players,
     SchedulerError,
-    Shrunk,
-    Stuck,
     Tally,
     dask_players,
     local_players,
@@ -39,13 +43,10 @@ from paxos_engine.simulation import (
     player_here,
     processors,
     record_run,
-    record_small,
-    record_stuck,
-    shrunken_plan,
-    smallest_of,
 )
+from paxos_engine.simulation.campaign import POLL_SECONDS
 from paxos_engine.variants.loop_guard import stopping_loops
-from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
+from paxos_tui.commands.reports.explore_report import CampaignReport
 from paxos_tui.commands.reports.explore_text import lines
 from paxos_tui.signals import handle_signals
 from paxos_tui.wrapping import fit
@@ -53,22 +54,9 @@ from paxos_tui.wrapping import fit
 MAX_SAVED: Final = 8
 """Maximum failing runs saved: one per violated rule, the most frequent rules first."""
 
-POLL_SECONDS: Final = 0.1
-"""Interval between checks for a stop signal."""
-
 
 class NothingToShrink(ValueError):
     """The run to shrink does not fail, or cannot be run to completion."""
-
-
-class StopSignal:
-    """A campaign's stop predicate; `number` is the signal received, or 0."""
-
-    number = 0
-
-    def __call__(self) -> bool:
-        """Return whether a signal has been received."""
-        return self.number != 0
 
 
 def explore(request: CampaignRequest, jobs: int, scheduler: str, save: Path) -> CampaignReport:
@@ -225,15 +213,6 @@ def explore_shrunk(request: CampaignRequest, file: Path | None, save: Path) -> C
 # --- saving ----------------------------------------------------------------------------------
 
 
-def file_name(request: CampaignRequest, seed: int) -> str:
-    """Return the name for the trace of a failing run."""
-    rule = f"-{Path(request.rule).stem}" if request.rule else ""
-    disks = "-new-disks" if request.new_disks else ""
-    pages = "-small-pages" if request.small_pages else ""
-    liveness = "-liveness" if request.liveness else ""
-    return f"failure-seed{seed}{rule}{disks}{pages}{liveness}.jsonl.gz"
-
-
 def _save_failures(
     report: CampaignReport, workers: Players, directory: Path, stop: StopSignal
 ) -> Iterator[SavedFailure]:
@@ -245,80 +224,6 @@ def _save_failures(
             return
         seed, shrunk_run = result
         yield save_failure(request, seed, broken, directory / file_name(request, seed), shrunk_run)
-
-
-def shrink_on(
-    workers: Players, stop: StopSignal, request: CampaignRequest, broken: str, seeds: Sequence[int]
-) -> tuple[int, Shrunk | Stuck | None] | None:
-    """Run `shrink_failure` on a worker; return None if a signal comes first."""
-    shrinking = workers.executor.submit(shrink_failure, broken, seeds, *request.plan_options)
-    while not (stop() or wait([shrinking], timeout=POLL_SECONDS).done):
-        pass
-    return None if stop() else shrinking.result()
-
-
-def shrink_failure(
-    broken: str,
-    seeds: Sequence[int],
-    rules: Rules,
-    quorums: Quorums | None,
-    new_disks: bool = False,
-    small_pages: bool = False,
-    liveness: bool = False,
-) -> tuple[int, Shrunk | Stuck | None]:
-    """Shrink failing runs; return the seed of the smallest and its shrunk form.
-
-    The form is a list of steps for a safety violation, a fault plan for a run that does not
-    complete, or None if shrinking fails.
-
-    Args:
-        broken: the rule that the runs violate.
-        seeds: the seeds of the runs, shortest run first.
-        rules: the classes that implement the roles.
-        quorums: see `CampaignRequest`.
-        new_disks: see `CampaignRequest`.
-        small_pages: see `CampaignRequest`.
-        liveness: see `CampaignRequest`.
-    """
-    if broken in (LIVENESS, BREAKS_OFF):
-        return seeds[0], shrunken_plan(seeds[0], rules, quorums, new_disks, small_pages, liveness)
-    best = smallest_of(
-        seeds,
-        rules,
-        quorums=quorums,
-        new_disks=new_disks,
-        small_pages=small_pages,
-        liveness=liveness,
-    )
-    return best or (seeds[0], None)
-
-
-def save_failure(
-    request: CampaignRequest, seed: int, broken: str, path: Path, shrunk_run: Shrunk | Stuck | None
-) -> SavedFailure:
-    """Write the trace of `shrunk_run` to `path`, or of the full run if that is None."""
-    command = request.command(seed, shrunk=shrunk_run is not None)
-    again = f"{command} --record {shlex.quote(path.name)}"
-    saved = partial(SavedFailure, broken, seed, str(path), again)
-    match shrunk_run:
-        case None:
-            record_run(
-                seed,
-                path,
-                request.rules,
-                command,
-                request.quorums,
-                request.has_new_disks,
-                request.small_pages,
-                request.liveness,
-            )
-            return saved()
-        case Stuck():
-            record_stuck(shrunk_run, path, command)
-            return saved(shrunk_run.size)
-        case _:
-            record_small(shrunk_run, path, command)
-            return saved(shrunk_run.size, shrunk_run.deliveries, shrunk_run.between_servers)
 
 
 # --- signals and progress --------------------------------------------------------------------

@@ -24,9 +24,9 @@ class StageBar:
         self._progress = progress
         self._task = task
 
-    def advance(self) -> None:
-        """Count one more script or chain as done."""
-        self._progress.advance(self._task)
+    def advance(self, steps: int = 1) -> None:
+        """Count more scripts, chains or runs as done."""
+        self._progress.advance(self._task, steps)
 
     def show_states(self, states: int, depth: int) -> None:
         """Show how far the present exhaustive search has got."""

@@ -11,8 +11,8 @@ from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.value_text import with_session_names
+from paxos_engine.variants.report import Finding, Takeovers, VariantReport
 from paxos_tui.commands.reports.explore_text import WIDTH
-from paxos_tui.commands.reports.variant_report import Finding, Takeovers, VariantReport
 from paxos_tui.text import counted, visible
 from paxos_tui.wrapping import wrap
 

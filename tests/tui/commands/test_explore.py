@@ -20,10 +20,12 @@ import psutil
 import pytest
 
 from paxos_engine import Rules
+from paxos_engine.explore.failures import SavedFailure
+from paxos_engine.explore.request import CampaignRequest
 from paxos_engine.extras import install_command
 from paxos_engine.simulation import BREAKS_OFF, LIVENESS, Failures, Tally
 from paxos_tui.commands.reports.explore import NothingToShrink, explore, explore_shrunk
-from paxos_tui.commands.reports.explore_report import CampaignReport, CampaignRequest, SavedFailure
+from paxos_tui.commands.reports.explore_report import CampaignReport
 from paxos_tui.commands.reports.explore_text import WIDTH, lines
 from tests.layers import ROOT
 from tests.tui.command import PROGRAM, call

@@ -118,7 +118,7 @@ def test_chains_of_takeovers_find_harm_that_needs_five_acceptors(
     tmp_path: Path, monkeypatch
 ) -> None:
     # Scenario S05 would find it first, and the contended chains have only three acceptors.
-    monkeypatch.setattr("paxos_tui.commands.reports.variant.built_in_scripts", lambda *_: [])
+    monkeypatch.setattr("paxos_engine.variants.judge.built_in_scripts", lambda *_: [])
     monkeypatch.setattr("paxos_engine.variants.chains.RUNS_PER_CONTENDED_CHAIN", 500)
     body = """
         def value_to_propose(self, own):

@@ -9,7 +9,7 @@ from typing import Final
 from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import Command, Value, commands_of
-from paxos_engine.simulation import Stuck
+from paxos_engine.simulation.shrink.liveness import Stuck
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.value_text import format_instance_range, with_session_names
 

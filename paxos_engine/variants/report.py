@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import asdict, dataclass, field
 from typing import Any, NamedTuple
 
+from paxos_engine.explore.request import CampaignRequest
 from paxos_engine.roles.assembly.variant import Variant
-from paxos_engine.simulation import Searched, Tally
-from paxos_tui.commands.reports.exhaustive import as_data as search_data
-from paxos_tui.commands.reports.explore_report import CampaignRequest
+from paxos_engine.simulation.campaign import Tally
+from paxos_engine.simulation.exhaustive.search import Searched
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,27 +156,3 @@ class VariantReport:
         if self.finding is not None:
             return 1
         return 0 if self.is_complete else 3
-
-    def as_data(self) -> dict[str, Any]:
-        """Return the report as JSON-serialisable data."""
-        return {
-            "good": self.exit_code == 0,
-            "rule": self.request.rule,
-            "verdict": self.verdict,
-            "complete": self.is_complete,
-            "finding": self.finding and self.finding.as_data(),
-            "leads": [warning._asdict() for warning in self.warnings],
-            "mistakes": self.mistakes,
-            "scripts": self.scripts,
-            "searches": [search_data(self.request.rule, search) for search in self.searches],
-            "search_refused": self.search_refusal or None,
-            "takeovers": self.takeovers and self.takeovers._asdict(),
-            "contended_takeovers": self.contended and self.contended._asdict(),
-            "error": self.error or None,
-            "asked": self.request.runs,
-            "first_seed": self.request.seed,
-            "seconds": round(self.seconds, 3),
-            "players": self.workers,
-            "recorded": self.recorded or None,
-            **self.tally.as_data(),
-        }
