@@ -12,10 +12,11 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
-SHARED = {"exports", "system_files"}
+SHARED = {"caller", "exports", "system_files"}
 """What any part of the engine may import."""
 
 MAY_IMPORT = {
+    "caller": set(),
     "exports": set(),
     "system_files": set(),
     "extras": set(),

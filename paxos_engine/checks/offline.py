@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
+from paxos_engine.caller import user_path
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.design_choices import WEAKER_SERVICES
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
@@ -126,7 +127,7 @@ def judge_trace(
         TraceFormatError: it is not a trace, or of a later version.
         OSError: the file cannot be read.
     """
-    file = PinnedFile(Path(path))
+    file = PinnedFile(user_path(path))
     return judge_recording(lambda: Recording(file_lines(file), str(path)), progress)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.caller import user_path
 from paxos_engine.journal.codec import (
     JournalError,
     compress_block,
@@ -104,7 +105,7 @@ def load_past(
     path: Path | str, known: Sequence[Rules], progress: Callable[[int], object], name: str
 ) -> Past:
     """Like `read_past`, under any `known` rules; reports the entries read. Errors say `name`."""
-    file = PinnedFile(Path(path))
+    file = PinnedFile(user_path(path))
     recording = Recording(file_lines(file), name)
     past: RecordedPast | None = None
     entries: list[Entry] = []

@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from paxos_engine.caller import user_path
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
@@ -116,7 +117,9 @@ class Lab:
     ) -> Lab:
         """Continue a recorded run; see `from_past`. That of a variant needs its file."""
         variant = _load(wrong_rule) if is_variant_name(wrong_rule) else None
-        return cls._at(recording_origin(Path(path), at, progress, variant), variant or wrong_rule)
+        return cls._at(
+            recording_origin(user_path(path), at, progress, variant), variant or wrong_rule
+        )
 
     @classmethod
     def from_scenario(
@@ -138,7 +141,7 @@ class Lab:
         """
         try:
             if not isinstance(scenario, Scenario):
-                scenario = shipped_scenario(str(scenario)) or read_scenario(Path(scenario))
+                scenario = shipped_scenario(str(scenario)) or read_scenario(scenario)
             return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
         except ScenarioError as error:
             raise LabError(str(error)) from error
@@ -531,7 +534,7 @@ class Lab:
             FileExistsError: a file exists, and `overwrite` is not set.
             LabError: the files cannot be written.
         """
-        return save_branch(self._origin, self._saved_branch(), Path(path), overwrite, progress)
+        return save_branch(self._origin, self._saved_branch(), user_path(path), overwrite, progress)
 
     def export(self, name: str) -> tuple[str, str]:
         """Return the moves as the text of a scenario `name` that holds no path.

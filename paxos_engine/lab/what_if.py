@@ -14,6 +14,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from paxos_engine.caller import user_path
 from paxos_engine.journal.past import Past
 from paxos_engine.lab.branches import Difference, decisions
 from paxos_engine.lab.choices import move_for
@@ -102,7 +103,7 @@ def what_if(
             partial(Lab.from_scenario, source, wrong=wrong),
             lambda lab: LaterActions(lab, (e for e in entries if e.seq > lab.begins), True, report),
         )
-    past = source if isinstance(source, Past) else recorded_past(Path(source), None, report)
+    past = source if isinstance(source, Past) else recorded_past(user_path(source), None, report)
     last = past.newest
     return _in_run(
         _find(past.entries(at, last), ids, report),

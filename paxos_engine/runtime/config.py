@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.caller import user_path
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
@@ -230,7 +231,7 @@ def _check_range(name: str, value: int, minimum: int, maximum: int) -> None:
 
 def _path(name: str, value: Path | str | None) -> Path | None:
     try:
-        return None if value is None else Path(value)
+        return None if value is None else user_path(value)
     except TypeError:
         raise _field_error(name, f"is {value!r}: give a path") from None
 

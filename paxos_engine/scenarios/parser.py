@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final, TypeVar, cast
 
+from paxos_engine.caller import user_path
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.assembly.parameters import node_names
@@ -73,12 +74,13 @@ class ScenarioError(ValueError):
     problem = ""  # the text without the file, if it names no line
 
 
-def read_scenario(path: Path, *, pipes: bool = True) -> Scenario:
+def read_scenario(path: Path | str, *, pipes: bool = True) -> Scenario:
     """Read and parse a scenario file, which must be a regular one unless `pipes` is set.
 
     Raises:
         ScenarioError: the file cannot be read, or is no scenario.
     """
+    path = user_path(path)
     try:
         text = read_text_file(path, pipes=pipes)
     except OSError as error:

@@ -11,6 +11,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
+from paxos_engine.caller import user_path
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig, Rules
 from paxos_engine.roles.events import Answered, Applied, Entry, Submitted, Violation
 from paxos_engine.roles.quorum import Quorums
@@ -31,7 +32,7 @@ SMALL_DELIVERIES: Final = 15
 
 def record_run(
     seed: int,
-    path: Path,
+    path: Path | str,
     rules: Rules = RIGHT,
     command: str = "",
     quorums: Quorums | None = None,
@@ -70,7 +71,7 @@ def record_run(
     return tally
 
 
-def record_small(run: Shrunk, path: Path, command: str = "") -> Shrunk:
+def record_small(run: Shrunk, path: Path | str, command: str = "") -> Shrunk:
     """Replay a shrunk safety failure, write its trace, and return the replayed run.
 
     Args:
@@ -146,7 +147,7 @@ def smallest_of(
     return best
 
 
-def record_stuck(run: Stuck, path: Path, command: str = "") -> Stuck:
+def record_stuck(run: Stuck, path: Path | str, command: str = "") -> Stuck:
     """Rerun a shrunk liveness failure, write its trace, and return `run`.
 
     Args:
@@ -194,10 +195,10 @@ class RunWriter:
         OSError: the file cannot be opened.
     """
 
-    def __init__(self, path: Path, config: ProtocolConfig) -> None:
+    def __init__(self, path: Path | str, config: ProtocolConfig) -> None:
         self.input_log = InputLog()
         self._config = config
-        self._writer = TraceWriter(path)
+        self._writer = TraceWriter(user_path(path))
         self._block: list[Entry] = []
         self._seq = 0
         self._t = 0.0

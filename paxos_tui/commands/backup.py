@@ -16,6 +16,7 @@ import click
 
 from paxos_tui.commands.shared.backup_file import NO_QUORUM_NOTE, load_backup, print_origin
 from paxos_tui.commands.shared.cluster_dir import json_option, one_line_errors, timeout_option
+from paxos_tui.commands.shared.files import UserPath
 
 if TYPE_CHECKING:
     from paxos_engine.distributed.backup.download import Downloaded, OnProgress
@@ -23,9 +24,9 @@ if TYPE_CHECKING:
 
 
 @click.command()
-@click.argument("directory", metavar="DIR", required=False, type=click.Path(path_type=Path))
+@click.argument("directory", metavar="DIR", required=False, type=UserPath(path_type=Path))
 @click.argument(
-    "file", metavar="FILE", required=False, type=click.Path(allow_dash=True, readable=False)
+    "file", metavar="FILE", required=False, type=UserPath(allow_dash=True, readable=False)
 )
 @click.option("--force", is_flag=True, help="Replace FILE if it exists, once the new one is whole.")
 @click.option(
@@ -37,7 +38,7 @@ if TYPE_CHECKING:
 @click.option(
     "--check",
     metavar="FILE",
-    type=click.Path(allow_dash=True, path_type=Path),
+    type=UserPath(allow_dash=True, path_type=Path),
     help="Take no backup, but read this one whole, and print its time, last instance and size.",
 )
 @timeout_option(30.0, "Give up when there is no progress for this long.")

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import click
 
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.repeats import merge_lists
 
 BENCHMARKS_DIR = Path(__file__).resolve().parents[2] / "benchmarks"
@@ -25,7 +26,7 @@ BENCHMARKS_DIR = Path(__file__).resolve().parents[2] / "benchmarks"
 @click.option("--list", "listing", is_flag=True, help="List the benchmarks, and run none.")
 @click.option(
     "--baseline",
-    type=click.Path(path_type=Path),
+    type=UserPath(path_type=Path),
     metavar="DIR",
     help="Also measure the earlier checkout in DIR.",
 )

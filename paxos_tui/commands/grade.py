@@ -18,6 +18,7 @@ import click
 
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import console_options, pop_console_options
 from paxos_tui.commands.shared.user_code import grader_failures, refuse_log
 
@@ -53,7 +54,7 @@ class _ClassOptions:
     nargs=-1,
     required=True,
     metavar="FILE...",
-    type=click.Path(path_type=Path, readable=False),
+    type=UserPath(path_type=Path, readable=False),
 )
 @click.option("--new", is_flag=True, help="Write a commented skeleton to FILE.")
 @click.option(
@@ -77,12 +78,12 @@ class _ClassOptions:
 @click.option(
     "--csv",
     "table",
-    type=click.Path(dir_okay=False, allow_dash=True, path_type=Path),
+    type=UserPath(dir_okay=False, allow_dash=True, path_type=Path),
     help="For a class: write the marks to this file; - is standard output.",
 )
 @click.option(
     "--gradebook",
-    type=click.Path(path_type=Path, readable=False),
+    type=UserPath(path_type=Path, readable=False),
     metavar="FILE",
     help="For a class: fill in a copy of this CSV export of Canvas or Moodle.",
 )

@@ -13,6 +13,7 @@ import click
 from paxos_engine.trace.wording import counted
 from paxos_tui.commands.shared.backup_file import load_backup, print_origin
 from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import quorum_options
 from paxos_tui.commands.shared.repeats import merge_lists
 
@@ -56,7 +57,7 @@ _phase1_option, _phase2_option = _QUORUM_OPTIONS
 @click.option(
     "--from",
     "source",
-    type=click.Path(exists=True, allow_dash=True, path_type=Path),
+    type=UserPath(exists=True, allow_dash=True, path_type=Path),
     metavar="OLD",
     help="Restore this backup file; - is standard input. Or take over the history and settings of"
     " this stopped cluster or --data-dir, and retire it.",

@@ -15,6 +15,7 @@ import click
 
 from paxos_engine.extras import install_command
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.commands.shared.options import option_with_default
 from paxos_tui.web.limits import DEFAULT_IDLE_MINUTES, DEFAULT_VISITORS, MAX_NAMES
 
@@ -28,7 +29,7 @@ _REPORT_OPTIONS: Final = ("as_csv", "as_json", "questions")
 
 
 @click.command()
-@click.argument("course_dir", required=False, type=click.Path(path_type=Path))
+@click.argument("course_dir", required=False, type=UserPath(path_type=Path))
 @click.option("--host", default="127.0.0.1", help="Listen here; 0.0.0.0 lets other machines in.")
 @option_with_default("--port", default=8000, type=click.IntRange(0, 65535), help="Listen here.")
 @click.option("--public-url", metavar="URL", help="The address that a proxy with TLS offers.")
@@ -47,7 +48,7 @@ _REPORT_OPTIONS: Final = ("as_csv", "as_json", "questions")
 )
 @click.option(
     "--data-dir",
-    type=click.Path(path_type=Path),
+    type=UserPath(path_type=Path),
     metavar="DIR",
     help="Keep the link and the progress here, and not in the state directory.",
 )

@@ -8,11 +8,12 @@ from pathlib import Path
 import click
 
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import UserPath
 
 
 @click.command()
-@click.argument("out", type=click.Path(file_okay=False, path_type=Path))
-@click.argument("course", required=False, type=click.Path(path_type=Path))
+@click.argument("out", type=UserPath(file_okay=False, path_type=Path))
+@click.argument("course", required=False, type=UserPath(path_type=Path))
 def site(out: Path, course: Path | None) -> None:
     """Write the whole console as a static web site.
 

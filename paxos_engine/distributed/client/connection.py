@@ -12,6 +12,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
+from paxos_engine.caller import user_path
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.submissions import FutureCallback
@@ -47,7 +48,7 @@ def connect(directory: str | os.PathLike[str], timeout: float = 10.0) -> Connect
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.spec import load_spec
 
-    spec = load_spec(directory)
+    spec = load_spec(user_path(directory))
     connection = Connection(spec, load_key(spec.directory), timeout)
     try:
         connection._submitter.wait_for_contact()  # noqa: SLF001 - this is its factory

@@ -9,6 +9,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.caller import user_path
 from paxos_engine.roles.events import Entry, Event, Header, Skipped
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.caveats import own_advice
@@ -388,7 +389,7 @@ def read_trace(path: Path | str) -> Recording:
             file, the line and the reason.
         OSError: the file cannot be read.
     """
-    return Recording(file_lines(Path(path)), str(path))
+    return Recording(file_lines(user_path(path)), str(path))
 
 
 def _validate_header(event: Event | None) -> Header:

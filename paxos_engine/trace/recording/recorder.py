@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.caller import user_path
 from paxos_engine.roles.events import Entry
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.runner import THREADS, Runner
@@ -73,7 +74,7 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
     Raises:
         RecorderError: the file cannot be opened or written.
     """
-    writer = TraceWriter(Path(path))
+    writer = TraceWriter(user_path(path))
     try:
         writer.write(entries)
     except OSError as error:

@@ -16,6 +16,7 @@ from pathlib import Path
 from time import time
 from typing import Final, NamedTuple
 
+from paxos_engine.caller import user_path
 from paxos_engine.roles.events import Entry, Header
 from paxos_engine.trace.recording.files import DamagedFile, FileChunk, file_chunks, file_lines
 from paxos_engine.trace.recording.json_codec import TraceFormatError
@@ -45,7 +46,7 @@ class TraceFile:
     """
 
     def __init__(self, path: Path | str) -> None:
-        self.path = Path(path)
+        self.path = user_path(path)
         self._file = PinnedFile(self.path)
         recording = Recording(file_lines(self._file), str(path))
         self.start = Place(recording.line, next(recording))

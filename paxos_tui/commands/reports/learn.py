@@ -13,6 +13,7 @@ from paxos_engine.lessons.catalog import BUILT_IN, Course, read_course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios import ScenarioError
 from paxos_engine.trace.wording import counted
+from paxos_tui.commands.shared.files import expand_tilde
 from paxos_tui.course.progress import CourseProgress
 from paxos_tui.prose import readable
 from paxos_tui.wrapping import fit
@@ -25,7 +26,7 @@ def select(arguments: Sequence[str], *, tolerant: bool) -> tuple[Course, Lesson 
         arguments: the command's arguments.
         tolerant: whether a whole course may have mistakes, because they are about to be listed.
     """
-    names = list(arguments)
+    names = list(map(expand_tilde, arguments))
     folder = BUILT_IN
     if len(names) > 2:
         raise click.UsageError("give at most a folder and one lesson")

@@ -22,7 +22,7 @@ from paxos_engine.scenarios import (
     shipped_scenarios,
 )
 from paxos_engine.scenarios.shipped import scenarios_by_topic
-from paxos_tui.commands.shared.files import source
+from paxos_tui.commands.shared.files import expand_tilde, source
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
 from paxos_tui.wrapping import fit, wrap
@@ -45,7 +45,7 @@ def find_scenario(name: str) -> Scenario:
         ScenarioError: there is none, or the file is no scenario.
     """
     if name.endswith(".toml") or "/" in name or name == "-":
-        return read_scenario(source(name))
+        return read_scenario(source(expand_tilde(name)))
     found = shipped_scenario(name)
     if found is None and Path(name).is_file():
         raise ScenarioError(f"{name} is not a scenario: the name of a scenario file ends in .toml")

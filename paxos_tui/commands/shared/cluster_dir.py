@@ -10,10 +10,10 @@ from pathlib import Path
 import click
 
 from paxos_engine import ConfigError, StorageError
-from paxos_tui.commands.shared.files import F
+from paxos_tui.commands.shared.files import F, UserPath
 from paxos_tui.commands.shared.options import option_with_default
 
-directory_argument = click.argument("directory", metavar="DIR", type=click.Path(path_type=Path))
+directory_argument = click.argument("directory", metavar="DIR", type=UserPath(path_type=Path))
 json_option = click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import expand_tilde
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
@@ -105,7 +106,7 @@ def _theme_options(flag: str | None, settings: Settings) -> dict[str, Any]:
             if not os.path.isfile(path):
                 raise ThemeError(f"no theme or file {theme!r:.60}{suggestion(theme, shipped)}")
         else:
-            path = Path(flag)
+            path = Path(expand_tilde(flag))
         own = load_theme(path)
     except ThemeError as error:
         if flag is not None:

@@ -10,12 +10,34 @@ from typing import Any, Final, TypeVar
 
 import click
 
+from paxos_engine.caller import user_path
 from paxos_tui.output import checked_output
 
 INCOMPLETE: Final = 3
 """The exit code if the answer needs events that were not seen; `check` uses the same."""
 
 F = TypeVar("F", bound=Callable[..., Any])
+
+
+class UserPath(click.Path):
+    """The type of every path. It expands `~`, which shells leave as it is after `--option=`."""
+
+    def convert(
+        self,
+        value: str | os.PathLike[str],
+        param: click.Parameter | None,
+        ctx: click.Context | None,
+    ) -> str | bytes | os.PathLike[str]:
+        """Expand the path, and then check it as click does."""
+        return super().convert(expand_tilde(os.fspath(value)), param, ctx)
+
+
+def expand_tilde(name: str) -> str:
+    """Return an argument with its tilde handled as by `user_path`; any other stays as typed."""
+    path = user_path(name, lambda text: click.echo(f"paxos-tui: warning: {text}", err=True))
+    if path == Path(name):
+        return name
+    return f"{path}/" if name.endswith("/") else str(path)
 
 
 def trace_argument(*, required: bool = True) -> Callable[[F], F]:
@@ -25,7 +47,7 @@ def trace_argument(*, required: bool = True) -> Callable[[F], F]:
         expose_value=False,
         nargs=-1,
         metavar="FILE..." if required else "[FILE]...",
-        type=click.Path(dir_okay=False, allow_dash=True),
+        type=UserPath(dir_okay=False, allow_dash=True),
         callback=lambda context, parameter, names: context.params.update(files=_sources(names)),
         required=required,
     )
@@ -58,7 +80,7 @@ def record_option(description: str) -> Callable[[F], F]:
     """
     return click.option(
         "--record",
-        type=click.Path(dir_okay=False, allow_dash=True),
+        type=UserPath(dir_okay=False, allow_dash=True),
         callback=lambda context, parameter, file: _target(context, file),
         help=f"{description} .gz and .zst compress it; - is standard output. An existing file"
         " is replaced.",

@@ -11,7 +11,7 @@ import click
 
 from paxos_engine import PROFILES, TraceLevel
 from paxos_engine.roles.assembly.rule_set import is_variant_name
-from paxos_tui.commands.shared.files import F, record_option
+from paxos_tui.commands.shared.files import F, UserPath, record_option
 from paxos_tui.commands.shared.repeats import merge_lists
 
 option_with_default: Final = partial(click.option, show_default=True)
@@ -23,7 +23,7 @@ def disk_options() -> list[Callable[[Any], Any]]:
     return [
         click.option(
             "--data-dir",
-            type=click.Path(file_okay=False, path_type=Path),
+            type=UserPath(file_okay=False, path_type=Path),
             help="Keep every node's records on disk, in this directory.",
         ),
         click.option(
@@ -242,7 +242,7 @@ def campaign_options(command: F) -> F:
         ),
         click.option(
             "--save",
-            type=click.Path(file_okay=False, path_type=Path),
+            type=UserPath(file_okay=False, path_type=Path),
             default=Path(),
             metavar="DIRECTORY",
             help="Where to save recordings of failing runs; by default, here. They are named after"

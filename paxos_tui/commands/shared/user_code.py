@@ -14,6 +14,7 @@ import click
 
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import UserPath
 from paxos_tui.exit_codes import EXIT_INTERNAL_ERROR
 
 if TYPE_CHECKING:
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 code_option = click.option(
     "--code",
-    type=click.Path(path_type=Path, readable=False),
+    type=UserPath(path_type=Path, readable=False),
     metavar="FILE",
     help="Run your own Paxos: see paxos-tui help grade.",
 )

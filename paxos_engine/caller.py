@@ -1,0 +1,74 @@
+"""Handles what a calling program gives: warns of its mistakes, and expands `~` in its paths."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import sys
+import warnings
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final, NamedTuple
+
+_PASSED_OVER: Final = ("paxos_engine", "contextlib", "dataclasses")
+"""The packages that can stand between the calling program and a check of its arguments."""
+
+
+class CallSite(NamedTuple):
+    """A line of the calling program, and the number of frames between it and the engine's code."""
+
+    file: str
+    line: int
+    depth: int
+
+
+def call_site() -> CallSite:
+    """Return the line that has called into the engine. The caller of this function has depth 0."""
+    frame = sys._getframe(1)  # noqa: SLF001 - `inspect.stack` would read the source files
+    depth = 0
+    while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] in _PASSED_OVER:
+        frame = frame.f_back
+        depth += 1
+    return CallSite(frame.f_code.co_filename, frame.f_lineno, depth)
+
+
+def warn_caller(message: str) -> None:
+    """Issue a RuntimeWarning at the line that has called into the engine."""
+    warnings.warn(message, RuntimeWarning, stacklevel=call_site().depth + 1)
+
+
+def check_callback(name: str, callback: object) -> None:
+    """Warn if calling `callback`, the argument `name`, cannot run the user's code."""
+    if not callable(callback):
+        warn_caller(f"{name} is {callback!r:.60}, which cannot be called: give a function")
+    elif inspect.iscoroutinefunction(callback):
+        warn_caller(f"{name} is async, so it never runs: give a plain function")
+
+
+def user_path(path: str | os.PathLike[str], warn: Callable[[str], None] = warn_caller) -> Path:
+    """Return `path` with a leading `~` expanded. A second call leaves the result as it is.
+
+    Earlier versions took the tilde literally, and made a folder named `~`. If that holds the
+    path, it is returned instead, and `warn` gets a line about it.
+    """
+    text = os.fspath(path)
+    literal = Path(text)
+    expanded = Path(os.path.expanduser(literal))
+    if expanded == literal:
+        return literal
+    if not text.startswith("~"):  # such as ./~/x, which `Path` shortens to ~/x
+        return literal.absolute()
+    if not _holds_data(literal):
+        return expanded
+    warn(
+        f"{text} is in a folder named {literal.parts[0]}, so {literal.absolute()} is used:"
+        f" move it to use {expanded}"
+    )
+    return literal.absolute()
+
+
+def _holds_data(path: Path) -> bool:
+    try:
+        return any(path.iterdir())
+    except OSError:
+        return os.path.lexists(path)
