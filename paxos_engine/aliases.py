@@ -29,6 +29,7 @@ def _accept_old_keyword(cls: type[Any], old: str, new: str) -> None:
 
 
 _accept_old_keyword(Row, "letters", "messages")
+_accept_old_keyword(Row, "told", "last_seq")
 
 Letter = RowMessage
 Piece = LabelPart

@@ -90,7 +90,7 @@ def _is_plain_count(row: Row, replies: Receipts, acceptors: int, at: int) -> boo
     """
     if len(_heard(row, replies)) == acceptors:
         return True
-    sent = {tally.until(min(at, row.told)) for tally in row.tallies}
+    sent = {tally.until(min(at, row.last_seq)) for tally in row.tallies}
     is_disturbed = (
         row.single or replies.lost or any(0 < message.delayed <= at for message in replies.messages)
     )
@@ -155,7 +155,7 @@ def voter_parts(row: Row, acceptors: int, at: int) -> Iterator[LabelPart]:
 
     Yield nothing if the count is unknown, or differs between the row's instances.
     """
-    counts = {tally.until(min(at, row.told)) for tally in row.tallies}
+    counts = {tally.until(min(at, row.last_seq)) for tally in row.tallies}
     if acceptors and len(counts) == 1 and len(row.tallies) == instance_count(row):
         [count] = counts
         yield LabelPart(f"by {count} of {acceptors}", "count", f"by {count}/{acceptors}")
@@ -168,7 +168,7 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     if brevity is Brevity.MINIMAL and instance_count(row) > 1:
         instances = instances._replace(short=f"#{row.instances[0][0]}…")
     yield instances
-    until = min(at, row.told)
+    until = min(at, row.last_seq)
     replies = Receipts.of(row, at)
     votes = {tally.until(until) for tally in row.tallies}
     heard = _heard(row, replies)

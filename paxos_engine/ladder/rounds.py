@@ -131,7 +131,7 @@ class Round(Struct, frozen=True, gc=False):
 
     def add(self, row: Row, message: RowMessage) -> Round:
         """Add a message to the row, and return the updated round."""
-        row.told = message.seq
+        row.last_seq = message.seq
         if len(row.messages) < MAX_MESSAGES_PER_ROW or _is_counted(row, message):
             row.messages.append(message)
         return Round(row.seq, _with_link(self.links, message.sender, message.to), message.t)

@@ -127,7 +127,7 @@ class Row:
         tallies: the votes for its instances (of many, the first and the last), or the promises.
         choices: the deciding vote and the instance of each value that is chosen in this row.
         second: whether there is a second value for an instance among them.
-        told: the `seq` of its last message.
+        last_seq: the `seq` of its last message.
         violation: the violation that this row shows.
         active: the nodes that send, receive or act in this row.
         kind: the kind of its messages, which differs from `what` in an arrival.
@@ -160,7 +160,7 @@ class Row:
     tallies: tuple[VoteTally, ...] = ()
     choices: list[tuple[int, int]] = field(default_factory=list)
     second: bool = False
-    told: int = 0
+    last_seq: int = 0
     violation: Violation | None = None
     active: set[str] = field(default_factory=set)
     kind: str = ""
@@ -186,6 +186,15 @@ class Row:
     @letters.setter
     def letters(self, messages: list[RowMessage]) -> None:
         self.messages = messages
+
+    @property
+    def told(self) -> int:
+        """The released name of `last_seq`."""
+        return self.last_seq
+
+    @told.setter
+    def told(self, seq: int) -> None:
+        self.last_seq = seq
 
     @property
     def goes_down(self) -> bool:
@@ -220,7 +229,7 @@ class Row:
     def state(self) -> tuple[object, ...]:
         """The mutable parts of the row, as a cache key for rendering."""
         fates = tuple([(message.end, message.why, message.twice) for message in self.messages])
-        return self.told, self.count, self.instances, len(self.choices), self.second, fates
+        return self.last_seq, self.count, self.instances, len(self.choices), self.second, fates
 
     def changes_between(self, after: int, until: int) -> bool:
         """Return whether an entry after `after`, up to `until`, began the row or changed it."""

@@ -68,7 +68,7 @@ def _round(row: Row, at: int, drawn: Container[str]) -> Iterator[Label]:
 
 
 def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator[Label]:
-    until = min(at, row.told)
+    until = min(at, row.last_seq)
     if any(not tally.until(until) for tally in row.tallies):
         return  # the full label says that the vote is not on disk
     start = [LabelPart("accepted", "what"), *_shortened([instances_part(row)])]

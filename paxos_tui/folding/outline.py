@@ -167,7 +167,7 @@ class RunOutline:
         outline = whole.prefix(start)
         outline.unloaded_from = self._commands.unloaded_from(seq)
         outline.extend(
-            line if line.is_folded or line.row.told <= seq else self.line_of(line.row, seq)
+            line if line.is_folded or line.row.last_seq <= seq else self.line_of(line.row, seq)
             for line in whole.lines[start:end]
         )
         return outline
@@ -221,6 +221,6 @@ class RunOutline:
 
 def _has_begun(narrowed: Row, at: int) -> bool:
     """Return whether a narrowed row has a message about its notable command by entry `at`."""
-    if narrowed.told <= at:
+    if narrowed.last_seq <= at:
         return True
     return any(message.seq > narrowed.chosen for message in narrowed.until(at))

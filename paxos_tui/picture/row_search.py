@@ -48,7 +48,7 @@ class RowSearch:
 
     def _key(self, row: Row) -> tuple[object, ...]:
         """Return what the text of a row depends on. Only unsettled rows pay for their fates."""
-        key = (row.seq, row.what, row.told, row.count, row.why, row.instances)
+        key = (row.seq, row.what, row.last_seq, row.count, row.why, row.instances)
         is_settled = key in self._texts or all(message.fate for message in row.messages)
         return key if is_settled else (*key, row.state)
 

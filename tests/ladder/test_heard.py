@@ -65,7 +65,7 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
         if row.what not in ("promise", "accepted") or len(row.messages) >= MAX_MESSAGES_PER_ROW:
             continue
         leader = row.number.leader
-        for at in (row.told, (row.told + row.end) // 2, NOW):
+        for at in (row.last_seq, (row.last_seq + row.end) // 2, NOW):
             replies = [message for message in row.messages if message.to == leader]
             fates = {
                 reply.ident: "late" if reply.late else end.event.name
@@ -130,7 +130,7 @@ def test_narrow_rows_of_votes_have_whole_parts_and_no_count_that_contradicts_cho
         votes = [row for row in rows_of(entries) if row.kind == "accepted"]
         for row, room in product(votes, (25, 32)):
             columns = replace(lay_out(nodes, 200), label_x=200 - room)
-            for at in ((row.told + row.end) // 2, NOW):
+            for at in ((row.last_seq + row.end) // 2, NOW):
                 label = text_of(draw(row, columns, acceptors, at))[columns.label_x :]
                 assert label.count("[") == label.count("]"), label
                 assert not re.search(r"[◁✗]|#\d+…? \d+( \[|$)|arr\w{,3}…", label), label

@@ -109,7 +109,7 @@ def assert_no_quorum_is_counted_above_its_choice(rows, quorum):
         assert not counted & {(row.number, instance) for _, instance in row.choices}, label_text(
             row
         )
-        if row.what == "accepted" and min(it.until(row.told) for it in row.tallies) >= quorum:
+        if row.what == "accepted" and min(it.until(row.last_seq) for it in row.tallies) >= quorum:
             counted |= {(row.number, instance) for span in row.instances for instance in span}
 
 
@@ -174,7 +174,7 @@ def test_a_row_says_in_flight_only_while_one_of_its_messages_is(scenario):
     entries = played(scenario).entries
     columns = lay_out(nodes_of(entries[0].event, []), 160)
     for row in rows_of(entries):
-        for at in {message.end for message in row.messages if message.end} | {row.told}:
+        for at in {message.end for message in row.messages if message.end} | {row.last_seq}:
             line = text_of(draw(row, columns, 3, at))
             is_under_way = any(not 0 < message.end <= at for message in row.until(at))
             assert is_under_way or not re.search("in flight|[▷◁]", line), line

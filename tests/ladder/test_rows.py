@@ -126,7 +126,7 @@ def test_promises_that_come_late_are_counted_on_and_one_that_comes_twice_is_one(
             if row.what == "promise":
                 (tally,) = row.tallies
                 topic = (seed, row.number, row.messages[0].body.first)  # type: ignore[attr-defined]
-                counts.setdefault(topic, []).append(tally.until(row.told))
+                counts.setdefault(topic, []).append(tally.until(row.last_seq))
     assert any(count[0] < count[-1] for count in counts.values())
     assert all(count == sorted(count) for count in counts.values())
     assert max(count[-1] for count in counts.values()) <= 7

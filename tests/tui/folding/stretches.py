@@ -1,4 +1,4 @@
-"""Runs whose instances tell a story, and the rows that the instance table makes of them."""
+"""Runs with faults and takeovers, and the rows that the instance table makes of them."""
 
 from __future__ import annotations
 

@@ -66,7 +66,7 @@ class Events:
             assert f"+{delay * 1000:.0f} ms" in text
         elif found := re.search(r"accepted #(\d+) .*by (\d)", text):
             votes = self.votes[int(found[1]), row.number]
-            assert int(found[2]) == len({it.node for it in votes if it.seq < row.told}), text
+            assert int(found[2]) == len({it.node for it in votes if it.seq < row.last_seq}), text
 
 
 @pytest.mark.parametrize(
