@@ -24,6 +24,7 @@ CallName: TypeAlias = Literal[
     "write off",
     "suspect",
     "snapshot",
+    "skip rounds",
 ]
 
 
@@ -63,6 +64,9 @@ def dispatch_call(call: Call, role: Role, now: float) -> Effects:
             return role.write_off(leaders)
         case Call("snapshot"), PaxosLeader():
             return role.take_snapshot(now)
+        case Call("skip rounds", (int() as last,)), PaxosLeader():
+            role.election.rounds.raise_to(last)
+            return Effects()
         case Call("suspect"), PaxosLeader():
             role.election.suspect_at = now
             return Effects()

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
+from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.assembly.rule_set import USER_CODE, RuleSet, is_variant_name
 from paxos_engine.scenarios.actions import Action, SwitchRules
 from paxos_engine.scenarios.patterns import EventPattern, MessagePattern
@@ -86,6 +87,8 @@ class Setup:
         thrifty: send an accept to a quorum first, and to the others only after a timeout.
         distinguished: acceptors send votes only to the proposer, which announces decisions.
         snapshot_every: the number of instances between snapshots.
+        page_bytes: the bytes of votes in one page of a promise. With 1, each vote gets a page.
+        first_round: the round with which the leaders' proposal numbers begin.
         latency: the seconds that a message takes.
         hold: the messages to hold from the first step on.
         source: the run that the steps continue as moves of the lab: "lab", "single", a scenario
@@ -111,6 +114,8 @@ class Setup:
     thrifty: bool = False
     distinguished: bool = False
     snapshot_every: int = 10_000
+    page_bytes: int = field(default=PAGE_BYTES, kw_only=True)
+    first_round: int = field(default=1, kw_only=True)
     latency: float = 0.001
     hold: tuple[MessagePattern, ...] = ()
     source: str = ""

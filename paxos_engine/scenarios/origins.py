@@ -116,6 +116,7 @@ def built_in_origin(start: Setup, rules: Rules = RIGHT) -> Origin:
     if start.source == SINGLE_START:
         setup = replace(start, timers=False, distinguished=True)
         world = ScriptedWorld(plan_of(setup, single_instance_rules(rules)), [entries.append])
+        world.begin_at_round(setup.first_round)
         for node in world.cluster.nodes.values():
             if isinstance(node.role, SingleInstanceLeader):
                 wanted = node.role.wanted

@@ -196,6 +196,8 @@ def _parse_setup(table: TomlTable) -> Setup:
         thrifty=table.flag("thrifty"),
         distinguished=table.flag("distinguished"),
         snapshot_every=table.number("snapshot_every", default.snapshot_every, 1, 1_000_000),
+        page_bytes=table.number("page_bytes", default.page_bytes, 1, default.page_bytes),
+        first_round=table.number("first_round", default.first_round, 1, 1_000_000),
         latency=table.seconds("latency", default.latency, 1.0),
         hold=tuple(
             _parse_line(table, "hold", line, message_pattern) for line in table.texts("hold")

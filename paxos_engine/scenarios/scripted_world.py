@@ -69,6 +69,7 @@ class ScriptedWorld(World):
 
     def set_up(self, start: Setup) -> str:
         """Elect the primary and open all client sessions; return an error message, or ""."""
+        self.begin_at_round(start.first_round)
         if start.primary:
             self.execute(NodeAction("suspect", (start.primary,)))
             self.settle()
@@ -83,6 +84,12 @@ class ScriptedWorld(World):
         for pattern in start.hold:
             self._message_rules.insert(0, MessageAction("hold", pattern))
         return ""
+
+    def begin_at_round(self, first_round: int) -> None:
+        """Let every leader skip the rounds before `first_round`."""
+        if first_round > 1:
+            for name in self.plan.shape.leader_names:
+                self.node(name).call(Call("skip rounds", (first_round - 1,)), self.now)
 
     @property
     def is_quiet(self) -> bool:
@@ -333,6 +340,7 @@ def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
         thrifty=start.thrifty,
         distinguished=start.distinguished,
         snapshot_every=start.snapshot_every,
+        page_bytes=start.page_bytes,
         phase1=start.phase1,
         phase2=start.phase2,
         rules=rules,
