@@ -150,7 +150,7 @@ class LabWorld(ScriptedWorld):
     def unanswered(self) -> int:
         """How many commands of running clients have no answer."""
         roles = (node.role for node in self.cluster.nodes.values() if node.status == "up")
-        return sum(role.unanswered for role in roles if isinstance(role, PaxosClient))
+        return sum(role.unanswered_commands for role in roles if isinstance(role, PaxosClient))
 
     @property
     def has_timers(self) -> bool:

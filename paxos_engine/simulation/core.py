@@ -100,7 +100,7 @@ class Core:
             client = self._world.node(name).role
             assert isinstance(client, PaxosClient)
             if client.unanswered and not (self._is_cut_off(name) or self._lacks_history()):
-                return f"{name} has no answer to {counted(client.unanswered, 'command')}"
+                return f"{name} has no answer to {counted(client.unanswered_commands, 'command')}"
         return ""
 
     def _describe_lag(self) -> str:

@@ -182,9 +182,9 @@ def describe_unfinished(world: World) -> str:
     for name in world.plan.shape.client_names:
         client = world.node(name).role
         assert isinstance(client, PaxosClient)
-        if client.unanswered:
-            verb = "has" if client.unanswered == 1 else "have"
-            return f"{counted(client.unanswered, 'command')} of {name} {verb} no answer"
+        if count := client.unanswered_commands:
+            verb = "has" if count == 1 else "have"
+            return f"{counted(count, 'command')} of {name} {verb} no answer"
     submitted = sum(ask.t <= world.now for ask in world.plan.asks)
     if submitted < len(world.plan.asks):
         return "not everything has been asked yet"

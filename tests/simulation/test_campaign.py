@@ -27,6 +27,7 @@ from paxos_engine.simulation.campaign import (
     seed_batches,
 )
 from paxos_engine.simulation.executors import local_players, player_here
+from paxos_engine.simulation.swarm import generate_plan
 from tests.simulation.broken_roles import Deaf, Falls, Stillborn
 
 P = ParamSpec("P")
@@ -105,7 +106,8 @@ def test_a_failure_is_named_after_the_rule_that_it_breaks() -> None:
 def test_a_run_that_does_not_end_is_a_failure_of_liveness() -> None:
     tally = play_seeds(range(1), Rules(client=Deaf))
     assert [*tally.failures] == [LIVENESS]
-    assert "have no answer" in tally.failures[LIVENESS].text
+    commands = sum(ask.client == "C1" for ask in generate_plan(0).asks)  # its session is none
+    assert tally.failures[LIVENESS].text == f"{commands} commands of C1 have no answer"
 
 
 def test_a_defect_is_a_failure_with_a_seed_and_one_line() -> None:

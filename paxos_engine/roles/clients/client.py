@@ -138,8 +138,14 @@ class PaxosClient(Role):
 
     @property
     def unanswered(self) -> int:
-        """How many commands have no answer yet."""
+        """How many requests have no answer yet: the commands, and the one that opens a session."""
         return len(self._waiting) + len(self._in_flight)
+
+    @property
+    def unanswered_commands(self) -> int:
+        """How many of the submitted commands have no answer yet."""
+        is_opening_session = 0 in self._in_flight
+        return self.unanswered - 1 if is_opening_session else self.unanswered
 
     @property
     def timers(self) -> dict[str, float | None]:

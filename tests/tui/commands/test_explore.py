@@ -247,7 +247,7 @@ def test_the_plan_of_a_run_that_does_not_end_is_made_small_and_saved(
     checked = call("check", saved.file)
     assert checked.returncode == 1
     assert f"VIOLATED, as the recording itself reports: {LIVENESS}" in checked.stdout
-    assert "have no answer" in checked.stdout
+    assert "1 command of C1 has no answer" in " ".join(checked.stdout.split())
 
 
 @pytest.mark.slow
