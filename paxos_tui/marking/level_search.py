@@ -78,7 +78,7 @@ def _lower_levels(load: Callable[[], Program], mark: Mark, effort: int) -> Itera
             reason = vacuous_safety(program)
         if reason:
             cause = f"Its safety does not count, since {reason}."
-            yield replace(mark, missed=Level.LOSS, level_cause=cause)
+            yield replace(mark, missed=Level.LOSS, level_cause=cause, is_vacuous=True)
             return
     while mark.missed is not None and not mark.is_final:
         level = Level(mark.missed - 1)
@@ -87,7 +87,7 @@ def _lower_levels(load: Callable[[], Program], mark: Mark, effort: int) -> Itera
         if found.missed:
             mark = _lowered(mark, found, min(level, found.missed))
         elif found.verdict == "passed":
-            mark = replace(mark, level=level)
+            mark = replace(mark, level=level, doubts=found.doubts)
         else:
             yield mark.unfinished("incomplete", f"the search of level {level} is incomplete")
             return

@@ -37,7 +37,8 @@ class Mark(msgspec.Struct, frozen=True):
         missed: the lowest level that it is known to miss.
         level_cause: why it is not known to get further, unless `cause` is the reason.
         cut: the titles of the searches that were cut short or left out.
-        doubts: each rule that a file breaks without a fault, with the steps that do so.
+        doubts: each rule that it breaks in the search that gave it its level, with the steps.
+        is_vacuous: whether it stays below the levels of safety because it does too little.
         exercise: "value" or "log"; empty for a skeleton, and where that is not known.
         skeleton_of: the exercise, if the file is only its skeleton.
         skipped: the statements of a notebook that were left out.
@@ -53,6 +54,7 @@ class Mark(msgspec.Struct, frozen=True):
     level_cause: str = ""
     cut: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
+    is_vacuous: bool = False
     exercise: str = ""
     skeleton_of: str = ""
     skipped: tuple[Skipped, ...] = ()

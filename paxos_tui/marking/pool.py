@@ -19,7 +19,6 @@ from typing import Final
 
 import msgspec
 
-from paxos_engine.grader.levels import Level
 from paxos_engine.grader.source import MAX_FILE_BYTES
 from paxos_tui.marking.files import UnreadableError
 from paxos_tui.marking.mark import Mark, as_sentence
@@ -85,7 +84,8 @@ class _Job:
     def start(self, solution: Solution, selector: selectors.BaseSelector) -> None:
         """Start the worker, unless the solution cannot be graded."""
         if problem := solution.problem:
-            self.mark = Mark("invalid", as_sentence(problem), missed=Level.LOADS, is_done=True)
+            # No level is known to be missed: a solution may be in what cannot be read.
+            self.mark = Mark("invalid", as_sentence(problem), is_done=True)
             return
         try:
             folder = tempfile.TemporaryDirectory(prefix="paxos-grade-", ignore_cleanup_errors=True)

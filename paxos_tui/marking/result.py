@@ -55,8 +55,10 @@ def best_result(
     best, *rest = sorted(submission.solutions, key=rank)
     mark = exercise.counted(marks[best])
     others = [(solution, marks[solution]) for solution in rest]
-    ceilings = [exercise.counted(other).ceiling for _, other in others]
-    if mark.is_final and max(ceilings, default=0) > mark.level:
+    may_be_better = [other for other in rest if exercise.counted(marks[other]).ceiling > mark.level]
+    if mark.is_final and may_be_better:
         cause = "Another solution may reach a higher level, but its grading did not finish."
+        if all(other.problem for other in may_be_better):
+            cause = "A file that could not be read may reach a higher level."
         mark = replace(mark, missed=None, level_cause=cause)
     return Result(submission, best, mark, others, exercise)

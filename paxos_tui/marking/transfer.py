@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from paxos_engine.grader.levels import Level
+from paxos_engine.trace.wording import counted
 from paxos_tui.marking.candidates import Candidates
 from paxos_tui.marking.gradebook import Gradebook
 from paxos_tui.marking.matching import match_students
@@ -46,8 +47,8 @@ class Transfer:
         by_name: those whose row was found by their name, and not by an id.
         replaced: those who had another mark before.
         kept: those who have another mark, and keep it.
-        to_check: those whose mark is entered, but may be too low through no fault of theirs.
-        doubtful_passes: those whose mark is entered for a file that passes, but breaks a rule.
+        to_check: those whose mark is entered, but may be too low.
+        rule_breakers: those whose mark is entered, but may be too high: the file breaks a rule.
         skeletons: those whose mark is entered for an untouched skeleton.
         left_out: those who seem to be on both sides, but get no mark.
     """
@@ -58,7 +59,7 @@ class Transfer:
     replaced: list[Difference] = field(default_factory=list)
     kept: list[Difference] = field(default_factory=list)
     to_check: list[Notice] = field(default_factory=list)
-    doubtful_passes: list[Notice] = field(default_factory=list)
+    rule_breakers: list[Notice] = field(default_factory=list)
     skeletons: list[Notice] = field(default_factory=list)
     left_out: list[Notice] = field(default_factory=list)
     only_in_download: list[Notice] = field(default_factory=list)
@@ -118,8 +119,10 @@ def _enter(transfer: Transfer, result: Result, student: Enrolled, *, keep_marks:
         transfer.skeletons.append(Notice(student))
     if reason := _reason_to_check(result):
         transfer.to_check.append(Notice(student, reason))
-    if result.mark.verdict == "passed" and result.mark.doubts:
-        transfer.doubtful_passes.append(Notice(student, " ".join(result.mark.doubts)))
+    if result.mark.doubts:
+        first, *others = result.mark.doubts
+        more = f" It also breaks {counted(len(others), 'other rule')}." if others else ""
+        transfer.rule_breakers.append(Notice(student, first + more))
 
 
 def _reason_to_withhold(result: Result) -> str:
@@ -143,13 +146,20 @@ def _reason_to_check(result: Result) -> str:
     """Return why a mark may be too low, or nothing.
 
     A file may fail to load only here: it was renamed, it was not joined with its other half, or it
-    imports a package that the student has installed.
+    imports a package that the student has installed. A file whose safety did not count may be a
+    safe Paxos with one bug of progress, which no search tells from a shortcut.
     """
     if result.mark.level < Level.LOADS:
         return result.mark.cause
-    if result.mark.level < Level.PROGRESS:
-        for solution, mark in result.others:
-            if mark.level < Level.LOADS and not result.exercise.excludes(mark):
-                return f"{solution.main.name.name} may be better, but does not load. {mark.cause}"
-        return " ".join(result.skipped_notes())
-    return ""
+    if result.mark.level == Level.PROGRESS:
+        return ""
+    reasons = [result.mark.level_cause] if result.mark.is_vacuous else []
+    for solution, mark in result.others:
+        name = solution.main.name.name
+        if result.exercise.excludes(mark):
+            continue
+        if mark.level < Level.LOADS:
+            reasons.append(f"{name} may be better, but does not load. {mark.cause}")
+        elif mark.is_vacuous:
+            reasons.append(f"{name} may be better. {mark.level_cause}")
+    return " ".join([*reasons, *result.skipped_notes()])

@@ -115,3 +115,16 @@ def test_a_mark_has_the_steps_of_a_doubt(tmp_path: Path, monkeypatch: pytest.Mon
     assert doubt in " ".join(" ".join(report.lines()).split())
     assert doubt in report.as_csv().decode()
     assert report.as_data()["files"][0]["doubt"] == doubt
+
+
+@pytest.mark.slow
+def test_a_file_that_does_not_pass_keeps_the_doubts_from_the_search_for_its_level(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paxos_engine.grader.stages.EXTRA_RUNS", 0)
+    for search in (grade, grade_level):
+        target = f"paxos_tui.marking.level_search.{search.__name__}"
+        monkeypatch.setattr(target, partial(search, stages=QUICK_STAGES))
+    *_, mark = marks(write(tmp_path, SHARES_NUMBERS | NEEDS_A3))
+    assert (mark.verdict, mark.level) == ("stuck", 5)
+    assert ["proposers share no number" in doubt for doubt in mark.doubts] == [True]

@@ -125,6 +125,7 @@ def test_a_mark_says_why_safety_does_not_count(tmp_path):
         "Its safety does not count, since after L1 has decided on a perfect network,"
         " L2 learns nothing."
     )
+    assert mark.is_vacuous
 
 
 @pytest.mark.soak

@@ -249,7 +249,7 @@ def test_a_pass_that_breaks_a_rule_gets_its_mark_and_is_listed(tmp_path, doubts)
     data = report.as_data()
     assert data["filled"] == 1
     assert [notice["reason"] for notice in data["to_check"]] == list(doubts)
-    title = "Check before the import, since the file passes but breaks a rule:"
+    title = "Check before the import, since the mark may be too high:"
     assert (title in report.lines()) == bool(doubts)
 
 

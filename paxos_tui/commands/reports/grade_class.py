@@ -272,9 +272,8 @@ def _summary_lines(marks: Sequence[Mark]) -> Iterator[str]:
     parts = [f"{counts[verdict]} {word}" for verdict, word in TOTALS.items() if counts[verdict]]
     yield from labelled("", f"{counted(len(marks), 'student')}: {', '.join(parts)}.")
     if not all(mark.is_final for mark in marks):
-        yield from labelled(
-            "", "A + marks a level that may be higher, since grading did not finish."
-        )
+        reason = "a file could not be read, or grading did not finish"
+        yield from labelled("", f"A + marks a level that may be higher: {reason}.")
 
 
 def _layout_text(found: Submissions) -> str:

@@ -49,7 +49,7 @@ class GradebookReport:
             "matched_by_name": list(map(_student_data, transfer.by_name)),
             "replaced": list(map(_difference_data, transfer.replaced)),
             "kept": list(map(_difference_data, transfer.kept)),
-            "to_check": list(map(_notice_data, transfer.to_check + transfer.doubtful_passes)),
+            "to_check": list(map(_notice_data, transfer.to_check + transfer.rule_breakers)),
             "skeletons": list(map(_notice_data, transfer.skeletons)),
             "warnings": self._warnings(),
         }
@@ -92,8 +92,8 @@ class GradebookReport:
         for notice in transfer.to_check:
             title = "Check before the import, since the mark may be too low"
             lists[title].append(f"{_label(notice.student)}: {notice.reason}")
-        for notice in transfer.doubtful_passes:
-            title = "Check before the import, since the file passes but breaks a rule"
+        for notice in transfer.rule_breakers:
+            title = "Check before the import, since the mark may be too high"
             lists[title].append(f"{_label(notice.student)}: {notice.reason}")
         for notice in transfer.skeletons:
             lists["The mark is for an untouched skeleton"].append(_label(notice.student))

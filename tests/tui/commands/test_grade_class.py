@@ -133,7 +133,7 @@ def test_a_zipped_download_is_marked_into_the_gradebook(tmp_path: Path) -> None:
         ("cruzcleo", "103", "0"),
     ]
     assert "\ncruzcleo_103_9004_p.zip,invalid," in (tmp_path / "marks.csv").read_text("utf-8")
-    assert "p.zip/p/empty.ipynb DOES NOT LOAD 0 The notebook is damaged" in text
+    assert "p.zip/p/empty.ipynb DOES NOT LOAD 0+ The notebook is damaged" in text
     assert len(list(tmp_path.iterdir())) == 4
 
 
