@@ -9,6 +9,10 @@ from paxos_engine.simulation.cpu_quota import cpu_quota
 V1 = "4:memory:/docker/a\n2:cpu,cpuacct:/docker/a"
 
 
+def v1_limit(folder, cores):
+    return {f"{folder}/cpu.cfs_quota_us": cores * 1000, f"{folder}/cpu.cfs_period_us": 1000}
+
+
 @pytest.mark.parametrize(
     ("cores", "quota", "workers"), [(2, None, 3), (64, None, 8), (64, 1, 2), (1, 4, 2)]
 )
@@ -29,6 +33,9 @@ def test_workers_are_for_the_usable_cores(pytestconfig, monkeypatch, cores, quot
         ("0::/a/b", {"a/cpu.max": "150000 100000", "a/b/cpu.max": "400000 100000"}, 2),
         (V1, {"cpu/cpu.cfs_quota_us": "300000", "cpu/cpu.cfs_period_us": "100000"}, 3),
         (V1, {"cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"}, None),
+        (V1, v1_limit("cpu,cpuacct", 3), 3),
+        (V1, v1_limit("cpuacct,cpu/docker/a", 2), 2),
+        (V1, v1_limit("cpuset,cpuacct", 1) | v1_limit("cpu", 4), 4),
     ],
 )
 def test_the_lowest_limit_of_the_control_groups_counts(tmp_path, groups, files, expected):

@@ -21,13 +21,20 @@ def cpu_quota(root: Path = Path("/")) -> int | None:
             if not controllers:  # cgroup v2
                 quota, _, period = _read(mount / ancestor / "cpu.max").partition(" ")
             elif "cpu" in controllers.split(","):
-                quota = _read(mount / "cpu" / ancestor / "cpu.cfs_quota_us")
-                period = _read(mount / "cpu" / ancestor / "cpu.cfs_period_us")
+                folder = _v1_cpu_mount(mount) / ancestor
+                quota = _read(folder / "cpu.cfs_quota_us")
+                period = _read(folder / "cpu.cfs_period_us")
             else:
                 break
             if quota.isdecimal() and period.isdecimal():  # "max" and "-1" mean no limit
                 limits.append(math.ceil(int(quota) / int(period)))
     return min(limits, default=None)
+
+
+def _v1_cpu_mount(mount: Path) -> Path:
+    """Return the folder of the controller `cpu`, which may share it, as in `cpu,cpuacct`."""
+    shared = (folder for folder in mount.glob("*,*") if "cpu" in folder.name.split(","))
+    return next(shared, mount / "cpu")
 
 
 def _read(path: Path) -> str:
