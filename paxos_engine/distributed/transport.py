@@ -38,7 +38,7 @@ MAX_CALLER_SOCKETS: Final = 16_384
 """ZeroMQ's default of 1,023 would run out before the leaders refuse a subscription."""
 
 REDIAL_SECONDS: Final = 10.0
-"""How long a connection may be down before it is dialled anew at the same IP address."""
+"""How long a connection may be down or misdirected before the same IP address is dialled again."""
 
 LOCAL_RETRY_SECONDS: Final = 0.1
 
@@ -148,6 +148,7 @@ class Dialer:
     ZeroMQ reconnects by itself. But it would resolve names on its only I/O thread, where a slow
     name server stalls all connections, so `check` does that in the background. It follows a name
     to its new address while the connection is down, or while its owner has set `is_misdirected`.
+    It also dials the same address again then, because NAT or a proxy may now lead elsewhere.
     It never leaves a connection that works, because the name server's answer may be the stale one.
 
     It prefers the address `local`, if something on this machine listens there.
@@ -183,11 +184,10 @@ class Dialer:
         is_writable = bool(_events(self.socket) & _WRITABLE)
         if is_writable and self._is_closing:
             return False
-        if is_writable:
-            self._redial_at = now + REDIAL_SECONDS
-        else:
+        if not is_writable:
             self.is_misdirected = False
         if is_writable and not self.is_misdirected:
+            self._redial_at = now + REDIAL_SECONDS
             self._down_since = None
             return True
         if self._down_since is None:
@@ -205,6 +205,10 @@ class Dialer:
                     self._dial(resolved, now)
                 return False
         return is_writable
+
+    def reconnect(self) -> None:
+        """Close the connection, so that `check` dials a new one."""
+        self._hang_up(time.monotonic())
 
     def reset_backoff(self) -> None:
         """If the connection is down, look its name up as often as if it had just been lost."""

@@ -1,4 +1,7 @@
-"""A connection that is down or misdirected follows its host name. The name server is a mock."""
+"""A connection that is down or misdirected follows its host name, or its forwarding.
+
+The name server is a mock.
+"""
 
 from __future__ import annotations
 
@@ -28,9 +31,11 @@ from paxos_engine.distributed.transport import Dialer, Listeners, caller_context
 from paxos_engine.runtime.config import ConfigError
 from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.mock_servers import serving
+from tests.distributed.proxy import Proxy
 
 OLD = "127.0.0.1"
 NEW = "127.0.0.2"
+WRONG = "127.0.0.3"
 
 pytestmark = pytest.mark.skipif(not is_local(NEW), reason="needs a second loopback address")
 
@@ -43,6 +48,7 @@ class NamedHost(ExitStack):
         self.address = Address(f"host{secrets.token_hex(4)}", free_ports(3))
         self.answers = itertools.repeat(OLD)
         self.lookups = 0
+        self.peer_ports = {}
         self.may_answer = threading.Event()
         self.may_answer.set()
         self.callback(self.may_answer.set)
@@ -65,12 +71,12 @@ class NamedHost(ExitStack):
     def plan(self):
         """Return a cluster with L1 on this host, and L2 on the same ports of another."""
         spec = plan_cluster(Path("c"), acceptors=1, clients=1)
-        leaders = {"L1": self.address, "L2": self.address._replace(host="127.0.0.3")}
+        leaders = {"L1": self.address, "L2": self.address._replace(host=WRONG)}
         return replace(spec, nodes={**spec.nodes, **leaders})
 
     def start_node(self, spec, name, ip):
         """Open a node's peer and control ports at `ip`. Return the requests that it accepts."""
-        self.listen(ip)
+        self.peer_ports[name] = self.listen(ip)
         requests = []
 
         def answer(request):
@@ -82,7 +88,7 @@ class NamedHost(ExitStack):
         return requests
 
     def start_acceptor(self, spec):
-        """Return the pump of A1, reduced to a `check` of its connection to L1."""
+        """Return the pump of A1, reduced to a `check` of its connection to L1, and its `dialer`."""
         listeners = self.enter_context(closing(Listeners(self.key)))
         pump = ZmqPump("A1", spec, self.key, listeners, Mock(), Mock(), disks=Mock())
         self.callback(pump.close)
@@ -91,7 +97,14 @@ class NamedHost(ExitStack):
             pump.check_connections()
             return "L1" not in pump.unreachable()
 
-        return SimpleNamespace(check=check)
+        return SimpleNamespace(check=check, dialer=pump._peers["L1"])
+
+    def forward_to_wrong_node(self, spec):
+        """Return a proxy at the address of L1 that leads to L2, although L1 runs at `NEW`."""
+        self.start_node(spec, "L2", WRONG)
+        self.start_node(spec, "L1", NEW)
+        ports = [self.address.for_port(kind).port for kind in ("peer", "control")]
+        return self.enter_context(Proxy(OLD, ports, WRONG))
 
     def pass_time(self, seconds, *dialers):
         for _ in range(round(seconds * 16)):
@@ -249,6 +262,48 @@ def test_a_program_leaves_the_wrong_node_as_soon_as_the_name_follows(host):
             client.call(GetSettings(), dict, TIMEOUT)
         host.answers = itertools.repeat(NEW)
         host.pass_time(0.5, SimpleNamespace(check=client.is_connected))
+        assert client.call(GetSettings(), dict, TIMEOUT) == spec.settings
+
+
+def test_a_node_reconnects_soon_after_the_forwarding_is_corrected(host):
+    spec = host.plan()
+    proxy = host.forward_to_wrong_node(spec)
+    acceptor = host.start_acceptor(spec)
+    wait_for(acceptor.check)
+    wait_for(lambda: not acceptor.check())
+    proxy.target = NEW
+    host.pass_time(identity_check.MISDIRECTED_RECHECK_SECONDS, acceptor)
+    wait_for(acceptor.check)
+    acceptor.dialer.send(b"vote")
+    assert host.peer_ports["L1"].poll(TIMEOUT * 1000)
+
+
+def test_a_correction_between_a_dial_and_its_check_leaves_no_wrong_connection(host):
+    spec = host.plan()
+    proxy = host.forward_to_wrong_node(spec)
+    acceptor = host.start_acceptor(spec)
+    wait_for(acceptor.check)
+    wait_for(lambda: not acceptor.check())
+    host.pass_time(transport.REDIAL_SECONDS + 1, acceptor.dialer)
+    wait_for(acceptor.dialer.check)  # a new connection to the wrong node, which no check has seen
+    proxy.target = NEW
+
+    def reaches_the_right_node():
+        if acceptor.check():
+            acceptor.dialer.send(b"vote")
+        return host.peer_ports["L1"].poll(10)
+
+    wait_for(reaches_the_right_node)
+
+
+def test_a_program_reconnects_after_the_forwarding_is_corrected(host):
+    spec = host.plan()
+    proxy = host.forward_to_wrong_node(spec)
+    with RpcClient(spec, host.key, "L1") as client:
+        with pytest.raises(WrongNode):
+            client.call(GetSettings(), dict, TIMEOUT)
+        proxy.target = NEW
+        host.pass_time(transport.REDIAL_SECONDS, SimpleNamespace(check=client.is_connected))
         assert client.call(GetSettings(), dict, TIMEOUT) == spec.settings
 
 

@@ -3,6 +3,9 @@
 Machines with the same ports can swap addresses. All nodes have the same key, so the handshake with
 the wrong one succeeds, and a peer port never replies. But the control port beside it refuses a
 request that is meant for another node, in every version.
+
+Each check opens a new connection, so it shows where the address leads now. Behind NAT or a proxy,
+an older connection to the peer port may still lead to the wrong node.
 """
 
 from __future__ import annotations
@@ -23,6 +26,9 @@ from paxos_engine.distributed.transport import Dialer
 RECHECK_SECONDS: Final = 30.0
 """The time between two checks. ZeroMQ may have reconnected unnoticed while the node was busy."""
 
+MISDIRECTED_RECHECK_SECONDS: Final = 1.0
+"""The same after a check has failed, so that a corrected forwarding is noticed soon."""
+
 
 def shares_port(spec: ClusterSpec, name: str) -> bool:
     """Return whether another node has the port of `name`, and so could be taken for it."""
@@ -31,7 +37,10 @@ def shares_port(spec: ClusterSpec, name: str) -> bool:
 
 
 class IdentityCheck:
-    """Keeps `dialer.is_misdirected` up to date. The connection is used until it proves wrong."""
+    """Sets `dialer.is_misdirected`, and reconnects once the address leads to the right node again.
+
+    An IP address is used until a check fails there, and then not until one passes.
+    """
 
     def __init__(self, spec: ClusterSpec, key: ClusterKey, peer: str, dialer: Dialer) -> None:
         self._spec = spec
@@ -39,9 +48,15 @@ class IdentityCheck:
         self._peer = peer
         self._dialer = dialer
         self._endpoint: Address | None = None  # of the connection that is checked
+        self._wrong_endpoint: Address | None = None  # set if the last check has failed
         self._recheck_at = 0.0
         self._client: RpcClient | None = None  # open until the reply has come
         self._request: int | None = None
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the last check has found another node at the address that is dialled now."""
+        return self._wrong_endpoint is not None and self._wrong_endpoint == self._dialer.endpoint
 
     def tick(self) -> None:
         """Begin or continue a check, without blocking."""
@@ -73,6 +88,10 @@ class IdentityCheck:
             response.result(dict[str, str])
         except RpcError:
             self._dialer.is_misdirected = True
+            self._wrong_endpoint = self._endpoint
+            self._recheck_at = time.monotonic() + MISDIRECTED_RECHECK_SECONDS
         else:
-            self._dialer.is_misdirected = False
+            if self.has_failed:
+                self._dialer.reconnect()  # the connection may be older than the correction
+            self._wrong_endpoint = None
         self.close()

@@ -82,11 +82,11 @@ class ZmqPump(Sender):
             for peer in (spec.nodes if name in spec.leaders else spec.leaders)
             if peer != name
         }
-        self._identity_checks = [
-            IdentityCheck(spec, key, peer, dialer)
+        self._identity_checks = {
+            peer: IdentityCheck(spec, key, peer, dialer)
             for peer, dialer in self._peers.items()
             if shares_port(spec, peer)
-        ]
+        }
 
     @property
     def deadline(self) -> float | None:
@@ -104,7 +104,7 @@ class ZmqPump(Sender):
             self._peer_connections = self._listeners.peer_connections
             for dialer in self._peers.values():
                 dialer.reset_backoff()
-        for check in self._identity_checks:
+        for check in self._identity_checks.values():
             check.tick()
 
     def unreachable(self) -> tuple[str, ...]:
@@ -122,8 +122,7 @@ class ZmqPump(Sender):
 
     def reaches(self, peer: str) -> bool:
         """Return whether something can be sent to `peer` now."""
-        dialer = self._peers[peer]
-        return dialer.check() and not dialer.is_misdirected
+        return self._peers[peer].check() and not self._is_misdirected(peer)
 
     def announce_pause(self, peers: Sequence[str], *, begins: bool) -> None:
         """Tell `peers` at once that a pause begins or has ended; see `SnapshotPauses`."""
@@ -167,8 +166,12 @@ class ZmqPump(Sender):
         self.socket.close()
         for peer in self._peers.values():
             peer.socket.close()
-        for check in self._identity_checks:
+        for check in self._identity_checks.values():
             check.close()
+
+    def _is_misdirected(self, peer: str) -> bool:
+        check = self._identity_checks.get(peer)
+        return check is not None and check.has_failed
 
     def _decode(self, frame: bytes) -> list[Envelope]:
         if frame.startswith(_PAUSE_NOTICE):
@@ -208,7 +211,7 @@ class ZmqPump(Sender):
         header = self._disks.header()
         for to, data, ids in self._outbox:
             dialer = self._peers.get(to)
-            if dialer and not dialer.is_misdirected and dialer.send(header + data):
+            if dialer and not self._is_misdirected(to) and dialer.send(header + data):
                 self.bytes_sent += len(data)
             else:
                 self.lose(to, ids, "unreachable")
