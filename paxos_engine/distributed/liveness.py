@@ -1,4 +1,4 @@
-"""Finds nodes that are up, but do not hear their peers or make no progress.
+"""Finds nodes that are up, but do not hear their peers, are behind or make no progress.
 
 A connection proves neither, so this goes by what the nodes have received and applied.
 """
@@ -63,3 +63,12 @@ def stalled_leaders(nodes: Nodes, primary: NodeStatus, first: Mapping[str, NodeS
         if node.applied < target and not has_moved:
             stalled.append(node)
     return stalled
+
+
+def lagging_leaders(nodes: Nodes, instance: int) -> Nodes:
+    """Return the leaders that take part, and have not yet applied `instance`."""
+    return [
+        node
+        for node in nodes
+        if counts(node) and node.applied is not None and node.applied < instance
+    ]

@@ -16,7 +16,7 @@ from paxos_engine.distributed.advice import Nodes, compaction_point
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.disk_use import room_to_go_on
 from paxos_engine.distributed.disk_worker import hanging_text
-from paxos_engine.distributed.liveness import stalled_leaders, unheard_peers
+from paxos_engine.distributed.liveness import lagging_leaders, stalled_leaders, unheard_peers
 from paxos_engine.distributed.redundancy import are_connected, counts, shortage, takes_commands
 from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.distributed.state_hashes import differing_instance, last_common_instance
@@ -42,6 +42,7 @@ Kind: TypeAlias = Literal[
     "unreachable",
     "no_contact",
     "stalled",
+    "behind",
     "down",
 ]
 
@@ -61,9 +62,17 @@ class Risk(NamedTuple):
 
 
 def find_risks(
-    spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None, first: Mapping[str, NodeStatus]
+    spec: ClusterSpec,
+    nodes: Nodes,
+    primary: NodeStatus | None,
+    first: Mapping[str, NodeStatus],
+    required_instance: int,
 ) -> Iterator[Risk]:
-    """Yield the risks that the reports show. `first` has an earlier report of each node, if any."""
+    """Yield the risks that the reports show.
+
+    `first` has an earlier report of each node, if any. Every leader should have applied
+    `required_instance`.
+    """
     yield from lost_nodes(nodes)
     yield from _filling_volumes(spec, nodes)
     yield from _divergence(nodes)
@@ -84,7 +93,7 @@ def find_risks(
         yield from list(_lack_of_spares(spec, nodes, primary)) or _down_nodes(spec, nodes)
     if primary is not None:
         yield from _lack_of_contact(spec, nodes, primary)
-        yield from _lack_of_progress(nodes, primary, first)
+        yield from _lack_of_progress(nodes, primary, first, required_instance)
 
 
 def find_unchecked(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus | None) -> Iterator[Risk]:
@@ -234,11 +243,19 @@ def _lack_of_contact(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> It
 
 
 def _lack_of_progress(
-    nodes: Nodes, primary: NodeStatus, first: Mapping[str, NodeStatus]
+    nodes: Nodes, primary: NodeStatus, first: Mapping[str, NodeStatus], required_instance: int
 ) -> Iterator[Risk]:
-    for node in stalled_leaders(nodes, primary, first):
+    stalled = stalled_leaders(nodes, primary, first)
+    for node in stalled:
         text = f"{node.name} applies nothing after instance {node.applied:,}, although more wait"
         yield Risk("stalled", text, (node.name,), may_pass=True)
+    for node in lagging_leaders(nodes, required_instance):
+        if node not in stalled:
+            text = (
+                f"{node.name} has applied only {node.applied:,} of {required_instance:,} instances:"
+                " let it catch up before you stop another leader"
+            )
+            yield Risk("behind", text, (node.name,), may_pass=True)
 
 
 def _lack_of_spares(spec: ClusterSpec, nodes: Nodes, primary: NodeStatus) -> Iterator[Risk]:

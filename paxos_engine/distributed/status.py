@@ -188,6 +188,9 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
     A cluster that looks healthy gets the time to confirm it, even if `timeout` is shorter.
     """
     first: dict[str, NodeStatus] = {}  # the first report of each node
+    # What each primary had applied when it was first seen to lead. Under load, the other leaders
+    # are always a little behind its latest report, but they soon reach this.
+    first_applied: dict[str, int] = {}
     disks = LocalDisks(spec)
     ends_at = time.monotonic() + timeout
     with StatusPoller(spec, key, spec.nodes) as poller:
@@ -196,7 +199,11 @@ def cluster_status(spec: ClusterSpec, key: ClusterKey, timeout: float) -> Cluste
             nodes = poller.poll(min(timeout, ROUND_SECONDS))
             disks.probe(nodes)
             first.update({n.name: n for n in nodes if n.clock and n.name not in first})
-            return assess(spec, nodes, poller.warning, first)
+            for node in nodes:
+                if node.leading:
+                    first_applied.setdefault(node.name, node.applied or 0)
+            required_instance = max(first_applied.values(), default=0)
+            return assess(spec, nodes, poller.warning, first, required_instance)
 
         status = _wait_for_contact(spec, look, first, timeout)
         deadline = time.monotonic() + SETTLE_SECONDS
@@ -388,10 +395,12 @@ def assess(
     nodes: Sequence[NodeStatus],
     difference: str = "",
     first: Mapping[str, NodeStatus] | None = None,
+    required_instance: int = 0,
 ) -> ClusterStatus:
     """Decide from the status of each node whether the cluster can choose, and what endangers it.
 
     `difference` describes another cluster file, and `first` has earlier reports of the nodes.
+    A leader that has not applied `required_instance` is behind.
     """
     up = {node.name: node for node in nodes if node.status == "up"}
     primary = next((node for node in up.values() if node.leading), None)
@@ -430,6 +439,6 @@ def assess(
         conflict = ""
     setup = (Risk("cluster_file", difference), Risk("versions", conflict))
     warnings = [risk for risk in setup if risk.text]
-    warnings += find_risks(spec, nodes, primary, first or {})
+    warnings += find_risks(spec, nodes, primary, first or {}, required_instance)
     unchecked = list(find_unchecked(spec, nodes, primary))
     return ClusterStatus(nodes, primary_name, reason, warnings, unchecked, is_unknown=is_unknown)

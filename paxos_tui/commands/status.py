@@ -43,8 +43,8 @@ def status(directory: Path, timeout: float, strict: bool, as_json: bool) -> None
     file in DIR has a mistake.
 
     It warns of lost, hanging or nearly full disks, leaders whose states differ, a log that nears
-    retain, nodes that are down, miss a peer or make no progress, and a cluster that one more
-    failure would stop.
+    retain, nodes that are down or miss a peer, leaders that are behind or make no progress, and a
+    cluster that one more failure would stop.
     """
     from paxos_engine.distributed.advice_text import advice_steps, one_line
     from paxos_engine.distributed.keys import load_key

@@ -203,23 +203,57 @@ def proposed(instance: int) -> dict:
     return {"position": ProtocolPosition(0, NUMBER, instance)}
 
 
+def fetching(received: int) -> dict:
+    return {"applied": 0, "fetching": TransferProgress("L1", received, 99)}
+
+
 @pytest.mark.parametrize(
-    ("changes", "stalled"),
+    ("changes", "expected"),
     [
-        (lambda n: {"L2": {"applied": 195}}, ["L2"]),
-        (lambda n: {"L2": {"applied": 100 + n // 9}}, []),
-        (lambda n: {"L2": {"applied": 0, "fetching": TransferProgress("L1", 5, 99)}}, ["L2"]),
-        (lambda n: {"L2": {"applied": 0, "fetching": TransferProgress("L1", n, 99)}}, []),
-        (lambda n: {"L1": proposed(201)}, ["L1"]),
+        (lambda n: {"L2": {"applied": 195}}, ["stalled L2"]),
+        (lambda n: {"L2": {"applied": 100 + n // 9}}, ["behind L2"]),
+        (lambda n: {"L2": {"applied": min(190 + n, 200)}}, []),
+        (lambda n: {"L2": fetching(5)}, ["stalled L2"]),
+        (lambda n: {"L2": fetching(n)}, ["behind L2"]),
+        (lambda n: {"L1": proposed(201)}, ["stalled L1"]),
         (lambda n: {"L1": proposed(200)}, []),
         (lambda n: {"L1": proposed(300 + n) | {"applied": 200 + n // 9}}, []),
     ],
 )
-def test_strict_fails_on_a_leader_that_has_work_and_does_not_move(show, changes, stalled) -> None:
+def test_strict_fails_on_a_leader_that_is_behind_or_does_not_move(show, changes, expected) -> None:
     result = show(changes, "--strict", "--json")
-    found = [(risk["kind"], *risk["nodes"]) for risk in json.loads(result.stdout)["warnings"]]
-    assert found == [("stalled", name) for name in stalled]
-    assert result.exit_code == bool(stalled)
+    warnings = json.loads(result.stdout)["warnings"]
+    assert [" ".join([risk["kind"], *risk["nodes"]]) for risk in warnings] == expected
+    assert result.exit_code == bool(expected)
+
+
+def test_a_leader_that_is_behind_is_told_how_far(show) -> None:
+    result = show(lambda n: {"L1": {"applied": 2003 + n}, "L2": fetching(n) | {"applied": 24}})
+    assert result.exit_code == 0
+    assert "L2 has applied only 24 of 2,003 instances" in result.stderr
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_strict_passes_if_a_takeover_would_soon_have_what_was_answered(show, seed) -> None:
+    """The primary may still start at first. Under load, L2 never reaches its latest instance."""
+    rng = random.Random(seed)
+    leads_from = rng.choice([0, 0, 1, 5])
+    load = rng.choice([0, 1, 500])
+    speed = load + rng.choice([0, 1, 20])
+    answered = 100_000
+    lag_in_polls = rng.choice([rng.randrange(15), rng.randrange(30, 90)])
+    lag = lag_in_polls * max(speed, 1)
+
+    def changes(n: int) -> dict:
+        elapsed = n - leads_from
+        follower = {"applied": answered - lag + speed * elapsed}
+        if elapsed < 0:
+            return {"L1": {"status": "starting", "leading": False, "applied": None}, "L2": follower}
+        primary = {"applied": answered + load * elapsed}
+        return {"L1": primary, "L2": {"applied": min(primary["applied"], follower["applied"])}}
+
+    catches_up_soon = lag == 0 or (speed > 0 and lag_in_polls < 15)
+    assert show(changes, "--strict").exit_code == (0 if catches_up_soon else 1)
 
 
 def test_what_an_older_version_cannot_tell_is_neither_a_warning_nor_a_fact(show) -> None:
