@@ -27,6 +27,7 @@ from paxos_engine.roles.events import Entry, Proposed, Sent, ValueChosen, Violat
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Envelope
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.scenarios.actions import SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
 from paxos_engine.scenarios.lab_world import missing_rules
@@ -58,17 +59,31 @@ class Lab:
             is run. The grader passes the user's code.
         acceptors: the number of acceptors.
         leaders: the number of leaders.
+        revision: the revision of the protocol; by default the current one. Up to version 1.0.0,
+            labs ran revision 3.
     """
 
     def __init__(
-        self, wrong_rule: str | RuleSet = "", *, acceptors: int = 3, leaders: int = 2
+        self,
+        wrong_rule: str | RuleSet = "",
+        *,
+        acceptors: int = 3,
+        leaders: int = 2,
+        revision: int | None = None,
     ) -> None:
-        self._begin(_built_in(DEFAULT_START, acceptors, leaders), wrong_rule)
+        self._begin(_built_in(DEFAULT_START, acceptors, leaders, revision), wrong_rule)
 
     @classmethod
-    def single(cls, wrong_rule: str | RuleSet = "", *, acceptors: int = 3, leaders: int = 2) -> Lab:
+    def single(
+        cls,
+        wrong_rule: str | RuleSet = "",
+        *,
+        acceptors: int = 3,
+        leaders: int = 2,
+        revision: int | None = None,
+    ) -> Lab:
         """Return the textbook case: one instance, L1 wants X, L2 wants Y, and nothing is sent."""
-        return cls._at(_built_in(SINGLE_START, acceptors, leaders), wrong_rule)
+        return cls._at(_built_in(SINGLE_START, acceptors, leaders, revision), wrong_rule)
 
     @classmethod
     def from_cluster(
@@ -129,6 +144,8 @@ class Lab:
         after: int | None = None,
         wrong: bool = False,
         wrong_rule: str = "",
+        *,
+        revision: int | None = None,
     ) -> Lab:
         """Continue a scenario, by default before its first step. Its message rules end there.
 
@@ -138,10 +155,13 @@ class Lab:
             after: the number of the last step to play.
             wrong: whether the scenario runs under its own wrong rule.
             wrong_rule: the name of a wrong rule to switch to.
+            revision: the revision of the protocol; by default the scenario's own.
         """
         try:
             if not isinstance(scenario, Scenario):
                 scenario = shipped_scenario(str(scenario)) or read_scenario(scenario)
+            if revision is not None:
+                scenario = scenario.with_revision(_known_revision(revision))
             return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
         except ScenarioError as error:
             raise LabError(str(error)) from error
@@ -567,8 +587,18 @@ def _load(file: str) -> RuleSet:
         raise LabError(str(error)) from error
 
 
-def _built_in(source: str, acceptors: int, leaders: int) -> Origin:
+def _built_in(source: str, acceptors: int, leaders: int, revision: int | None) -> Origin:
     for kind, count in (("acceptors", acceptors), ("leaders", leaders)):
         if not 1 <= count <= MAX_NODES[kind]:
             raise LabError(f"the lab has 1 to {MAX_NODES[kind]} {kind}, not {count}")
-    return built_in_origin(Setup(acceptors, leaders, timers=source == DEFAULT_START, source=source))
+    revision = CURRENT_REVISION if revision is None else _known_revision(revision)
+    timers = source == DEFAULT_START
+    start = Setup(acceptors, leaders, timers=timers, source=source, revision=revision)
+    return built_in_origin(start)
+
+
+def _known_revision(revision: int) -> int:
+    if type(revision) is not int or not FIRST_REVISION <= revision <= CURRENT_REVISION:
+        known = f"{FIRST_REVISION} to {CURRENT_REVISION}"
+        raise LabError(f"the protocol has the revisions {known}, not {revision!r}")
+    return revision

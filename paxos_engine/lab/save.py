@@ -53,13 +53,14 @@ def save_branch(
     recording = path.with_suffix(RECORDING_SUFFIX)
     past = origin.past
     files: dict[Path, str | Iterable[Entry]]
+    start = replace(origin.start, revision=origin.revision)
     if past is None:
-        files = {path: _scenario_text(path, _relative_start(origin.start, path), branch)}
+        files = {path: _scenario_text(path, _relative_start(start, path), branch)}
     elif past.oldest > 0:
         files = {recording: chain([origin.header()], origin.history(1), branch.entries)}
     else:
         files = {
-            path: _scenario_text(path, replace(origin.start, source=recording.name), branch),
+            path: _scenario_text(path, replace(start, source=recording.name), branch),
             recording: recording_of(past, origin.cut.seq, origin.positions),
         }
     for target in files:
@@ -90,6 +91,7 @@ def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str
         else:
             start = opening[0]
             branch = branch._replace(moves=(*opening[1], *branch.moves))
+    start = replace(start, revision=origin.revision)
     return _scenario_text(Path(name), start, branch), needed
 
 

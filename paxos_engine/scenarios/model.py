@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
@@ -97,6 +97,8 @@ class Setup:
         after: the step after which that run stops, if it is a scenario.
         wrong: whether that scenario runs under its wrong rule.
         edition: the edition of that scenario, if it is built in. Only S13 has a second one.
+        revision: the revision of the protocol that the nodes run. Name the current one in a new
+            file: without this key, a file runs revision 3, or that of your file in `from`.
     """
 
     acceptors: int = 3
@@ -123,6 +125,7 @@ class Setup:
     after: int | None = None
     wrong: bool = False
     edition: int = 1
+    revision: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -286,6 +289,10 @@ class Scenario:
     code: RuleSet | None = None
     about: Subject = "votes"
     edition: int = 1
+
+    def with_revision(self, revision: int) -> Scenario:
+        """Return the same scenario for another revision of the protocol."""
+        return replace(self, start=replace(self.start, revision=revision))
 
     @property
     def code_line(self) -> int | None:

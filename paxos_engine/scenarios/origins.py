@@ -64,6 +64,11 @@ class Origin:
     clients_from: int = 0
     code: RuleSet | None = None
 
+    @property
+    def revision(self) -> int:
+        """The revision of the protocol that the nodes run."""
+        return self.cut.config.revision
+
     def header(
         self,
         command: str = LAB_COMMAND,

@@ -12,6 +12,7 @@ from paxos_engine.caller import user_path
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.roles.assembly.parameters import node_names
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.roles.values import MAX_BATCH
 from paxos_engine.scenarios.actions import (
     nodes_in,
@@ -191,6 +192,7 @@ def _parse_setup(table: TomlTable) -> Setup:
         timers=table.flag("timers") if "timers" in table else source == DEFAULT_START,
         source=source,
         wrong=False,
+        revision=_parse_revision(table),
         pipeline=table.number("pipeline", default.pipeline, 1, 1000),
         batch=table.number("batch", default.batch, 1, MAX_BATCH),
         thrifty=table.flag("thrifty"),
@@ -207,14 +209,30 @@ def _parse_setup(table: TomlTable) -> Setup:
 
 def _parse_continuation(table: TomlTable, source: str) -> Setup:
     """Parse a `[start]` that continues another run, which decides what the cluster is like."""
-    table.allow_only("from", "at", "after", "wrong", "edition")
+    table.allow_only("from", "at", "after", "wrong", "edition", "revision")
     if "\0" in source:
         raise table.error("from", "this is not the name of a file")
     at, after = (
         table.number(key, 0, 0, 2**48) if key in table else None for key in ("at", "after")
     )
-    edition = table.number("edition", 1, 1, 1000)
-    return Setup(source=source, at=at, after=after, wrong=table.flag("wrong"), edition=edition)
+    return Setup(
+        source=source,
+        at=at,
+        after=after,
+        wrong=table.flag("wrong"),
+        edition=table.number("edition", 1, 1, 1000),
+        revision=_parse_revision(table),
+    )
+
+
+def _parse_revision(table: TomlTable) -> int | None:
+    if "revision" not in table:
+        return None
+    revision = table.number("revision", CURRENT_REVISION, FIRST_REVISION, 1000)
+    if revision > CURRENT_REVISION:
+        problem = f"this needs a newer paxos-tui: this one has revisions up to {CURRENT_REVISION}"
+        raise table.error("revision", problem)
+    return revision
 
 
 def _parse_line(table: TomlTable, key: str, text: str, parser: Callable[[str], T]) -> T:

@@ -20,6 +20,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
+from paxos_engine.roles.revisions.selection import LEGACY_SCENARIO_REVISION
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
 from paxos_engine.scenarios.lab_world import NEEDS_CODE, LabWorld, missing_rules
@@ -37,7 +38,7 @@ from paxos_engine.scenarios.origins import Origin, built_in_origin, recording_or
 from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
-from paxos_engine.scenarios.shipped import shipped_edition
+from paxos_engine.scenarios.shipped import is_shipped_file, shipped_edition
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
@@ -236,24 +237,39 @@ def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
             return built_in_origin(start)
         if depth >= MAX_SOURCE_DEPTH:
             raise LabError("the scenarios continue one another without end")
-        source = shipped_edition(start.source, start.edition)
-        if source is None and start.edition > 1:
-            raise LabError(f"it has no edition {start.edition}")
-        if path.suffix.lower() == ".toml":
-            source = read_scenario(path, pipes=False)
-        if source is not None:
+        if (source := _source_scenario(start, path)) is not None:
             source = replace(source, code=scenario.code)
             return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
         if start.after is not None or start.wrong:
             raise LabError("after and wrong need a scenario, and this is none")
         if os.path.exists(path) and not os.path.isfile(path):
             raise LabError(f"{path} is not a regular file")
-        return recording_origin(path, start.at, code=scenario.code)
+        origin = recording_origin(path, start.at, code=scenario.code)
+        if start.revision not in (None, origin.revision):
+            raise LabError(f"it ran revision {origin.revision}, not {start.revision}")
+        return origin
     except (LabError, ScenarioError) as error:
         problem = f"cannot start from {start.source!r}: {error}"
         failure = ScenarioError(str(error) if depth else f"{scenario.file}: {problem}")
         failure.problem = problem
         raise failure from error
+
+
+def _source_scenario(start: Setup, path: Path) -> Scenario | None:
+    """Return the scenario that `start` continues, in the revision that it needs; or None."""
+    source = shipped_edition(start.source, start.edition)
+    if source is None and start.edition > 1:
+        raise LabError(f"it has no edition {start.edition}")
+    is_shipped = source is not None
+    if path.suffix.lower() == ".toml":
+        source = read_scenario(path, pipes=False)
+        is_shipped = is_shipped_file(path)
+    if source is None:
+        return None
+    if start.revision is not None:
+        return source.with_revision(start.revision)
+    # Our own files move on with each release, but a branch of them must keep its run.
+    return source.with_revision(LEGACY_SCENARIO_REVISION) if is_shipped else source
 
 
 def _expected(scenario: Scenario, wrong: bool) -> Expectations:

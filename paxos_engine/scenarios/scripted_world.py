@@ -13,7 +13,7 @@ from paxos_engine.roles.events import Delayed, Duplicated, Event, Lost
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState, Timing
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.roles.revisions.selection import SCENARIO_REVISION
+from paxos_engine.roles.revisions.selection import LEGACY_SCENARIO_REVISION
 from paxos_engine.scenarios.actions import (
     Action,
     Cut,
@@ -327,7 +327,7 @@ class ScriptedWorld(World):
 def plan_of(start: Setup, rules: Rules) -> SimulationPlan:
     """Return the plan for the cluster that `start` describes."""
     config = ProtocolConfig(
-        revision=SCENARIO_REVISION,
+        revision=start.revision or LEGACY_SCENARIO_REVISION,
         leaders=start.leaders,
         acceptors=start.acceptors,
         clients=start.clients,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from importlib import resources
 from importlib.resources.abc import Traversable
+from pathlib import Path
 from typing import Final
 
 from paxos_engine.scenarios.model import Scenario
@@ -71,6 +72,11 @@ def shipped_edition(name: str, edition: int) -> Scenario | None:
     if edition == latest.edition:
         return latest
     return _read(_folder("earlier_editions") / f"{latest.id}-{edition}{SUFFIX}", latest.id, edition)
+
+
+def is_shipped_file(path: Path) -> bool:
+    """Return whether a file is one of the program's own scenarios or lessons."""
+    return path.resolve().is_relative_to(Path(__file__).resolve().parents[1])
 
 
 def scenarios_by_topic() -> dict[str, list[Scenario]]:

@@ -19,6 +19,7 @@ from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.quorum import Quorums
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION
 from paxos_engine.scenarios.model import DEFAULT_START, Setup
 from paxos_engine.scenarios.parser import MAX_NODES
 from paxos_engine.simulation.cut import LabError
@@ -102,7 +103,9 @@ def chain_searches(rules: Rules, runs: int, quorums: Quorums | None = None) -> l
 
 
 def _start(default_acceptors: int, quorums: Quorums | None) -> Setup:
-    start = Setup(default_acceptors, LEADERS, timers=True, source=DEFAULT_START)
+    start = Setup(
+        default_acceptors, LEADERS, timers=True, source=DEFAULT_START, revision=CURRENT_REVISION
+    )
     if quorums is None:
         return start
     return replace(

@@ -24,8 +24,8 @@ T = TypeVar("T")
 FIRST_REVISION: Final = 1
 """The protocol up to version 0.3.0, whose recordings name no revision."""
 
-SCENARIO_REVISION: Final = 3
-"""That of scenarios and lessons, whose saved steps name repeated messages and event numbers."""
+LEGACY_SCENARIO_REVISION: Final = 3
+"""That of a scenario file that names none. Up to version 1.0.0, all scenarios and labs ran it."""
 
 CURRENT_REVISION: Final = 6
 
