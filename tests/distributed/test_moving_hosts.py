@@ -287,13 +287,9 @@ def test_a_correction_between_a_dial_and_its_check_leaves_no_wrong_connection(ho
     host.pass_time(transport.REDIAL_SECONDS + 1, acceptor.dialer)
     wait_for(acceptor.dialer.check)  # a new connection to the wrong node, which no check has seen
     proxy.target = NEW
-
-    def reaches_the_right_node():
-        if acceptor.check():
-            acceptor.dialer.send(b"vote")
-        return host.peer_ports["L1"].poll(10)
-
-    wait_for(reaches_the_right_node)
+    wait_for(acceptor.check)
+    acceptor.dialer.send(b"vote")
+    assert host.peer_ports["L1"].poll(TIMEOUT * 1000)
 
 
 def test_a_program_reconnects_after_the_forwarding_is_corrected(host):
