@@ -25,7 +25,8 @@ MAX_WIDTH: Final = 100
 def help(page: str) -> None:  # noqa: A001 - a command is named after its module
     """Show a page of the manual, or list the pages.
 
-    On a terminal, the page opens in a pager. Otherwise it is printed as Markdown.
+    On a terminal, the page opens in a pager. Otherwise it is printed as Markdown. For a command
+    without a page, this shows the command's --help.
     """
     by_section = sections()
     if not page:
@@ -43,16 +44,28 @@ def help(page: str) -> None:  # noqa: A001 - a command is named after its module
         return
     known = {name: file for files in by_section.values() for name, file in files.items()}
     name = PurePath(page).stem  # the pages refer to each other as ../reference/console.md
+    if name not in known and (usage := _command_help(page)):
+        click.echo(usage)
+        return
     if name not in known:
         raise click.ClickException(
-            f"there is no page {page!r}: choose from {', '.join(known)};"
-            " for a command: paxos-tui COMMAND --help"
+            f"there is no page or command {page!r}: choose from {', '.join(known)};"
+            " paxos-tui --help lists the commands"
         )
     text = known[name].read_text(encoding="utf-8")
     if sys.stdout.isatty():
         click.echo_via_pager(render_markdown(text))
     else:
         click.echo(text, nl=False)
+
+
+def _command_help(name: str) -> str:
+    """Return what `paxos-tui NAME --help` prints, or "" if there is no such command."""
+    root = click.get_current_context().find_root()
+    group = root.command
+    if not isinstance(group, click.Group) or (command := group.get_command(root, name)) is None:
+        return ""
+    return command.get_help(click.Context(command, root, name))
 
 
 def render_markdown(text: str) -> str:

@@ -10,7 +10,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from paxos_tui.cli import cli
+from paxos_tui.cli import LAZY_COMMANDS, cli
 from paxos_tui.commands.help import help as help_command
 from paxos_tui.commands.help import render_markdown
 from tests.tui.terminals import Terminal
@@ -50,11 +50,16 @@ def test_a_pipe_gets_the_markdown_of_a_page(name: str) -> None:
     assert shown(name) == (DOCS / "reference/console.md").read_text(encoding="utf-8")
 
 
+@pytest.mark.parametrize("command", sorted(set(LAZY_COMMANDS) - set(PAGES)))
+def test_a_command_without_a_page_shows_its_own_help(command: str) -> None:
+    assert shown(command) == CliRunner().invoke(cli, [command, "--help"]).output
+
+
 def test_a_page_that_is_not_there_is_one_line_that_names_those_that_are() -> None:
-    done = CliRunner().invoke(cli, ["help", "run"])
+    done = CliRunner().invoke(cli, ["help", "nothing"])
     assert done.exit_code != 0
     (line,) = done.output.splitlines()
-    assert "there is no page 'run'" in line
+    assert "there is no page or command 'nothing'" in line
     assert set(PAGES) <= set(re.findall(r"[a-z-]+", line))
 
 
