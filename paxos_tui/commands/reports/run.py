@@ -26,8 +26,10 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 from paxos_engine import Cluster, Reply, why_waiting
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.value_text import text_of
+from paxos_tui.commands.shared.files import STANDARD_OUTPUT
 from paxos_tui.commands.shared.workloads import Workload, opaque
 from paxos_tui.errorlog import deferred_log
+from paxos_tui.output import EXIT_BROKEN_PIPE
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 from paxos_tui.wrapping import fit
 
@@ -202,10 +204,7 @@ def run_demo(
         timeout: seconds without any reply after which the remaining commands count as missing.
         workload: generates the value of each command.
     """
-    cluster.start()
-    _report_existing_history(cluster)
-    for node in failing:
-        cluster.fail(node)
+    _start(cluster, failing)
     began = cluster.now
     tracker = _CommandTracker(cluster.runner)
     growth: list[ResourceUsage] = []
@@ -216,6 +215,7 @@ def run_demo(
             # Limiting the commands in flight bounds memory, however long the run is.
             if not tracker.wait_below(MAX_IN_FLIGHT, timeout, stalls.report):
                 break
+            _exit_if_reader_has_left(cluster)
             tracker.add(workload(number), cluster)
             if sample_points and tracker.answered >= sample_points[0]:
                 growth.append(_resource_usage(sample_points.pop(0), cluster.config.data_dir))
@@ -229,6 +229,7 @@ def run_demo(
     histories = {name: _history(cluster, name, reached[name][0]) for name in up}
     # The checker lags the replies slightly; stopping the cluster lets it finish.
     cluster.stop()
+    _exit_if_reader_has_left(cluster)
     return RunReport(
         commands=commands,
         chosen=tracker.answered,
@@ -255,6 +256,21 @@ def run_demo(
         histories=histories,
         failures=cluster.failures,
     )
+
+
+def _start(cluster: Cluster, failing: list[str]) -> None:
+    cluster.start()
+    _report_existing_history(cluster)
+    for node in failing:
+        cluster.fail(node)
+
+
+def _exit_if_reader_has_left(cluster: Cluster) -> None:
+    """End like any other writer into a pipe, once the reader of `--record -` has closed it."""
+    if not cluster.recording_error or cluster.config.record != STANDARD_OUTPUT:
+        return
+    if STANDARD_OUTPUT.is_fifo():
+        sys.exit(EXIT_BROKEN_PIPE)
 
 
 def _report_existing_history(cluster: Cluster) -> None:
@@ -352,6 +368,7 @@ class _StallReporter:
 
     def report(self) -> None:
         """Print the current reason, unless it was the last one printed."""
+        _exit_if_reader_has_left(self._cluster)
         reason = why_waiting(self._cluster) or f"no answer for {STALL_SECONDS:g} s"
         if reason != self._last_reason:
             self._last_reason = reason

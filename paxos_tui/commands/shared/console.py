@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.files import expand_tilde
+from paxos_tui.commands.shared.files import STANDARD_OUTPUT, expand_tilde
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
@@ -40,7 +40,7 @@ def require_terminal(instead: str) -> None:
 
 def refuse_recording_to_screen(record: Path | None) -> None:
     """Exit with an error if the recording would go to the terminal that the console draws on."""
-    if record == Path("/dev/stdout") and os.isatty(1):
+    if record == STANDARD_OUTPUT and os.isatty(1):
         fail("--record - would write over the console: redirect standard output, or name a file")
 
 

@@ -16,6 +16,9 @@ from paxos_tui.output import checked_output
 INCOMPLETE: Final = 3
 """The exit code if the answer needs events that were not seen; `check` uses the same."""
 
+STANDARD_OUTPUT: Final = Path("/dev/stdout")
+"""The file of `--record -`."""
+
 F = TypeVar("F", bound=Callable[..., Any])
 
 
@@ -91,4 +94,4 @@ def _target(context: click.Context, name: str | None) -> Path | None:
     if name != "-":
         return None if name is None else Path(name)
     context.with_resource(checked_output(sys.stderr))  # for the report
-    return Path("/dev/stdout")
+    return STANDARD_OUTPUT

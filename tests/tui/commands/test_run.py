@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -13,7 +14,7 @@ from paxos_tui.commands.reports import run
 from paxos_tui.commands.reports.run import run_demo
 from paxos_tui.commands.shared.workloads import KEYS, WORKLOADS
 from tests.runtime.driving import new_cluster, until
-from tests.tui.command import call
+from tests.tui.command import PROGRAM, call
 
 SMALL = ("--snapshot-every", "50", "--retain", "200")
 
@@ -132,3 +133,18 @@ def test_a_report_says_what_its_lists_leave_out(monkeypatch) -> None:
     assert "command-10 and 15 more" in done.stdout
     monkeypatch.setattr(run, "MAX_HISTORY", 3)
     assert "only the last 3 instances" in call("run", "--commands", "9", "--full").stdout
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.parametrize("options", [(), ("--fail", "A1,A2,A3", "--timeout", "3600")])
+def test_a_run_ends_when_the_reader_of_its_recording_does(options: tuple[str, ...]) -> None:
+    command = [*PROGRAM, "run", "--commands", "10000000", "--record", "-", *options]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        try:
+            assert json.loads(process.stdout.readline())["event"] == "header"
+            process.stdout.close()
+            assert process.wait(60) == 141
+        finally:
+            process.kill()
+        assert b"Traceback" not in process.stderr.read()
