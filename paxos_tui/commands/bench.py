@@ -6,6 +6,7 @@ The benchmarks measure the engine's internals, and are not installed with the pr
 from __future__ import annotations
 
 import importlib.util
+import json
 import sys
 from pathlib import Path
 
@@ -51,6 +52,10 @@ def bench(
         )
     from benchmarks import runner, suite  # only a checkout has them
 
+    if listing and as_json:
+        descriptions = {name: found.description for name, found in suite.BENCHMARKS.items()}
+        click.echo(json.dumps(descriptions))
+        return
     if listing:
         for name, benchmark in suite.BENCHMARKS.items():
             click.echo(f"{name:12}{benchmark.description}")
