@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from paxos_engine import StorageError
+from paxos_engine.runtime.failures import VIOLATION_LOGGER
 from paxos_tui.text import display_character
 
 MAX_RECORDS: Final = 20
@@ -22,6 +23,8 @@ class _Buffer(logging.Handler):
         self.count = 0
 
     def emit(self, record: logging.LogRecord) -> None:
+        if record.name == VIOLATION_LOGGER:
+            return  # the screen and the report explain it
         error = record.exc_info[1] if record.exc_info else None
         if isinstance(error, OSError):
             return  # a full disk is no bug: the screen and the report name it in a line

@@ -222,13 +222,8 @@ class NodeStore:
 
     def read_state(self) -> NodeState | None:
         """Return the node's state, or None if it has none; refuse that of another cluster."""
-        with storage_errors(self._state_file):
-            try:
-                state = msgspec.json.decode(self._state_file.read_bytes(), type=NodeState)
-            except FileNotFoundError:
-                return None
-            except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-                raise LostDisk(f"{self._state_file} is damaged", self.name) from error
+        if (state := self.read_any_state()) is None:
+            return None
         if "id" in state.identity:
             state.identity["id"] = state.identity["id"].removesuffix(_NUMBERED)
         if difference := describe_difference(self._spec.identity, state.identity):
@@ -237,6 +232,16 @@ class NodeStore:
                 f" ({difference}): undo that edit; only init --from can change this"
             )
         return state
+
+    def read_any_state(self) -> NodeState | None:
+        """Return the node's state as it is stored, even if the cluster file says otherwise."""
+        with storage_errors(self._state_file):
+            try:
+                return msgspec.json.decode(self._state_file.read_bytes(), type=NodeState)
+            except FileNotFoundError:
+                return None
+            except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+                raise LostDisk(f"{self._state_file} is damaged", self.name) from error
 
     def require_state(self) -> NodeState:
         """Return the node's state. Only a client may begin with a new one."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 import pkgutil
 import re
@@ -32,6 +33,7 @@ from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
+from paxos_engine.runtime.machine_check import machine_mistakes
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 CLUSTER_FILE: Final = "cluster.toml"
@@ -39,6 +41,8 @@ MAX_FILE_BYTES: Final = 64 << 10
 MIN_EVENT_BYTES: Final = 64 << 10
 
 _DEFAULTS: Final = ClusterConfig()
+
+_log = logging.getLogger(__name__)
 
 
 class Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -230,6 +234,8 @@ class ClusterSpec:
         for method in ("apply", "snapshot", "restore"):
             if not callable(getattr(machine, method, None)):
                 raise ConfigError(f"the machine {self.machine} has no method {method}")
+        for mistake in machine_mistakes(machine):
+            _log.warning("%s", mistake)
         return factory
 
     def to_toml(self) -> str:

@@ -25,6 +25,7 @@ from paxos_engine.runtime.journal_writer import JournalWriter, make_journal_writ
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.lifecycle import Lifecycle
 from paxos_engine.runtime.loop import loops_for
+from paxos_engine.runtime.machine_check import MachineFactory
 from paxos_engine.runtime.network import UdpNetwork
 from paxos_engine.runtime.new_disks import NewDisks
 from paxos_engine.runtime.node import RunningNode
@@ -33,6 +34,7 @@ from paxos_engine.runtime.scheduler import TurnScheduler
 from paxos_engine.runtime.shutdown import close_nodes
 from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.ui_priority import UiPriority
+from paxos_engine.runtime.waits import WaitGuard
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
@@ -48,27 +50,26 @@ class Assembly:
         self.clock: Callable[[], float] = lambda: clock() - began
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
         run = secrets.token_hex(3) if config.data_dir is not None else ""
-        protocol = config.shape
+        machine = MachineFactory(config.machine)
+        protocol = machine.install(config.shape)
         self.leaders = list(protocol.leader_names)
         self.acceptors = list(protocol.acceptor_names)
         self.quorums = protocol.quorums
+        self.waits = WaitGuard()
         self.failures = Failures(protocol, self._fail_waiters)
         trace_clock = self.failures.guard_clock(clock, began)
-        self.faults = FaultPlan(config.seed)
-        self.faults.set_profile(config.profile)
-        if runner.has_real_sockets:
-            # A browser cannot even import this module.
-            from paxos_engine.runtime.openfiles import allow_open_files, files_needed  # noqa: PLC0415
-
-            allow_open_files(files_needed(config))
         everyone = [*self.acceptors, *self.leaders, CLIENT]  # leaders get the higher ports
+        self.faults = FaultPlan(config.seed, nodes=everyone)
+        self.faults.set_profile(config.profile)
+        _allow_open_files(config, runner)
         with contextlib.ExitStack() as undo:  # cleans up if construction fails
             network = UdpNetwork(everyone, config.base_port, runner)
             undo.callback(network.close)
             self._protocol = replace(protocol, run=run, room=network.capacity)
             self.ports = network.ports
-            self.disks = Disks(config, protocol)
+            self.disks = Disks(config, protocol, machine)
             undo.callback(self.disks.close)
+            self.disks.warn_of_takeover()
             # Last, so that an existing recording is overwritten only if the cluster can start.
             self.observers = Observers(config, self.ports, self.faults.to_dict(), trace_clock)
             undo.callback(self.observers.stop)
@@ -85,7 +86,9 @@ class Assembly:
             self.submissions = Submissions(
                 lambda: self.running[CLIENT].post(self._flush_submissions), publish_client
             )
-            self.histories = LeaderLogs(self.leaders, lambda name: self.running[name].role)
+            self.histories = LeaderLogs(
+                self.leaders, lambda name: self.running[name].role, self.waits.before_wait
+            )
             publish_messages = self.trace.publish if self.observers.traces_messages else None
             self.pumps = network.pumps(config.coalesce_bytes, publish_messages, self.faults)
             self.running: dict[str, RunningNode] = {}
@@ -132,6 +135,8 @@ class Assembly:
         return (*self.failures.messages, *filter(None, threads))
 
     def _start_all(self) -> None:
+        self.waits.on_start_or_stop()
+        self.waits.loops.update(self.loops)
         self.write_offs.begin()
         self.observers.start(self._runner)
         if self._journal_writer is not None:
@@ -139,6 +144,7 @@ class Assembly:
         try:
             for running in self.running.values():
                 running.begin()
+            self.disks.record_machine()
             self.histories.on_restored()
             self.new_disks.begin()
             for loop in self.loops:
@@ -148,7 +154,7 @@ class Assembly:
             raise
 
     def _stop_all(self) -> None:
-        steps: list[Callable[[], None]] = [self.new_disks.begin_stop]
+        steps: list[Callable[[], None]] = [self.waits.on_start_or_stop, self.new_disks.begin_stop]
         steps += [loop.stop for loop in self.loops]
         steps += [self._close_nodes]
         if self._journal_writer is None:
@@ -282,3 +288,11 @@ class Assembly:
         if not keeps_up:
             self.submissions.report_blocked("the recorder or the checker is far behind")
         return keeps_up
+
+
+def _allow_open_files(config: ClusterConfig, runner: Runner) -> None:
+    if runner.has_real_sockets:
+        # A browser cannot even import this module.
+        from paxos_engine.runtime.openfiles import allow_open_files, files_needed  # noqa: PLC0415
+
+        allow_open_files(files_needed(config))

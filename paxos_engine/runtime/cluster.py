@@ -6,7 +6,9 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Literal
 
+from paxos_engine.caller import check_callback, warn_caller
 from paxos_engine.checks.base import Invariant
+from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
 from paxos_engine.node.inputs import FILL_GAPS
 from paxos_engine.node.node import CRASHES, Status
@@ -34,6 +36,9 @@ class Cluster:
     It can be started only once, and only in the process that made it. After `stop`, or in a forked
     process, make a new one. Unless a method says otherwise, an unknown node raises KeyError.
 
+    A mistake that need not stop the program gives a RuntimeWarning at the caller's line. Examples
+    are a wait for a command before `start`, and a machine whose `snapshot` returns text.
+
     Args:
         config: its size and options; by default two leaders and five acceptors.
         clock: a monotonic clock in seconds; by default the system's.
@@ -41,14 +46,14 @@ class Cluster:
 
     Attributes:
         nodes: the names of all `leaders` and `acceptors`.
-        faults: the `FaultPlan` of the network and the disks.
         trace: the events. `trace.reader()` returns a reader, whose `drain()` returns the entries
             since its last call.
 
     Raises:
         PortInUse: a fixed port is taken; the text names it.
         RecorderError: the file to record to cannot be written.
-        StorageError: the data directory cannot be used; the text says why, and what to do.
+        StorageError: the data directory cannot be used, for example because it belongs to a state
+            machine of your own and `machine` is left out. The text says why, and what to do.
         OSError: the system does not allow so many open files.
     """
 
@@ -60,6 +65,8 @@ class Cluster:
         runner: Runner = THREADS,
     ) -> None:
         self.config = config or ClusterConfig()
+        if not isinstance(self.config, ClusterConfig):
+            raise TypeError(f"config is {config!r:.60}: give one such as ClusterConfig(leaders=3)")
         self.runner = runner
         parts = Assembly(self.config, clock or runner.clock, runner)
         self._parts = parts
@@ -68,7 +75,7 @@ class Cluster:
         self.nodes = [*self.leaders, *self.acceptors]
         self.quorums = parts.quorums
         self.ports = parts.ports
-        self.faults = parts.faults
+        self._faults = parts.faults
         self.trace = parts.trace
         self.ui_priority = parts.ui_priority
 
@@ -130,7 +137,9 @@ class Cluster:
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
         self._parts.lifecycle.refuse_fork()
-        return self._parts.submissions.submit(value)
+        future = self._parts.submissions.submit(value, self._parts.waits.before_wait)
+        self._parts.waits.on_submit()
+        return future
 
     def submit_then(
         self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]
@@ -147,7 +156,9 @@ class Cluster:
             RuntimeError: the cluster runs in another process, which this one was forked from.
         """
         self._parts.lifecycle.refuse_fork()
+        check_callback("told", told)
         self._parts.submissions.submit_then(value, told)
+        self._parts.waits.on_submit()
 
     @property
     def unanswered(self) -> int:
@@ -192,9 +203,20 @@ class Cluster:
         """Return whether `node` is up and believes that it leads. A replaced primary may, too."""
         role = self._node(node).role
         leads = isinstance(role, PaxosLeader) and role.state is LeaderState.PRIMARY
-        return leads and self.status(node) == "up"
+        return leads and self._status(node) == "up"
 
     # --- failures ------------------------------------------------------------------------
+
+    @property
+    def faults(self) -> FaultPlan:
+        """The faults of the network and the disks. Change them with its methods."""
+        return self._faults
+
+    @faults.setter
+    def faults(self, plan: FaultPlan) -> None:
+        if plan is not self._parts.faults:
+            warn_caller("the nodes keep their own plan: call the methods of cluster.faults instead")
+        self._faults = plan
 
     def fail(self, node: str) -> None:
         """Stop a node's sending and receiving; it keeps its memory."""
@@ -216,15 +238,15 @@ class Cluster:
             ValueError: there is no such kind.
         """
         if kind not in CRASHES:
-            raise ValueError(f"there is no crash {kind!r}: choose one of {', '.join(CRASHES)}")
+            raise ValueError(_unknown_crash(kind))
         if kind != "wipe":
             self._node(node).crash(kind)
-        elif self.status(node) != "crashed":
+        elif self._status(node) != "crashed":
             self.wipe(node)
 
     def wipe(self, node: str) -> None:
         """Wipe a disk like `crash(node, "wipe")`, but also that of a node that has crashed."""
-        if self.is_wiped(node) or self.status(node) == "broken":
+        if self.is_wiped(node) or self._status(node) == "broken":
             return
         self._node(node).crash("wipe")
         if node in self.leaders and self._parts.write_offs.remaining_without(node):
@@ -290,6 +312,8 @@ class Cluster:
 
     def forgets(self, node: str, kind: str = "crash") -> str:
         """Describe in one line the state that a crash of this kind would lose now."""
+        if kind not in CRASHES:
+            warn_caller(_unknown_crash(kind))
         return self._node(node).forgets(kind)
 
     def recover(self, node: str) -> None:
@@ -320,9 +344,12 @@ class Cluster:
 
         A node is "joining" instead of "up" while its new disk waits to be admitted. It is
         "broken", and stays down, after its disk has failed or its code has raised an exception.
+        Before `start`, "up" comes with a warning, because no node runs yet.
         """
-        status = self._node(node).status
-        return "joining" if status == "up" and self._parts.new_disks.is_joining(node) else status
+        status = self._status(node)
+        if status == "up":
+            self._parts.waits.warn_unless_started()
+        return status
 
     def is_failed(self, node: str) -> bool:
         """Return whether `node` is neither up nor joining."""
@@ -360,7 +387,10 @@ class Cluster:
 
     @property
     def violation(self) -> Violation | None:
-        """The first violation of a safety rule, with its evidence."""
+        """The first violation of a safety rule, with its evidence.
+
+        Its `explanation` is also logged once, as an error of the logger `paxos_engine.safety`.
+        """
         return self._parts.observers.violation
 
     @property
@@ -423,7 +453,15 @@ class Cluster:
             return ClusterView(kept=kept)
         return ClusterView(archive.block_of, "are read from the recording", kept)
 
+    def _status(self, node: str) -> Status | Literal["joining"]:
+        status = self._node(node).status
+        return "joining" if status == "up" and self._parts.new_disks.is_joining(node) else status
+
     def _node(self, name: str) -> RunningNode:
         if name not in self.nodes:
             raise KeyError(f"there is no node {name}: choose from {', '.join(self.nodes)}")
         return self._parts.running[name]
+
+
+def _unknown_crash(kind: str) -> str:
+    return f"there is no crash {kind!r}: choose one of {', '.join(CRASHES)}"

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import os
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final, Generic, TypeAlias, TypeVar
 
-from paxos_engine.caller import user_path
+from paxos_engine.caller import user_path, warn_caller
 from paxos_engine.faults.profiles import PROFILES
 from paxos_engine.roles.assembly.config import ProtocolConfig, Rules
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
@@ -20,9 +21,29 @@ from paxos_engine.wire.codec import MAX_COALESCE_BYTES
 MAX_NODES: Final = 99
 """Each node is a socket, and may be a thread; beyond this, one process is the wrong tool."""
 
+MAX_RECORDED_SEED: Final = 2**63 - 1
+
 MODES: Final = ("multi", "classic")
 ELECTIONS: Final = ("number", "port")
 THREADS: Final = ("auto", "each", "one")
+
+_SWITCHES: Final = ("thrifty", "distinguished", "allow_empty_disk", "accept_damaged_tail")
+
+if TYPE_CHECKING:
+    _Given = TypeVar("_Given")
+    _Stored = TypeVar("_Stored")
+
+    class _Converted(Generic[_Given, _Stored]):
+        """Tells type checkers that a field is given as one type, and read as another."""
+
+        def __set__(self, config: object, value: _Given) -> None: ...
+        def __get__(self, config: object, owner: type | None = None) -> _Stored: ...
+
+    PathOrText: TypeAlias = _Converted[str | os.PathLike[str] | None, Path | None]
+    LevelOrText: TypeAlias = _Converted[TraceLevel | str, TraceLevel]
+else:
+    PathOrText = Path | None
+    LevelOrText = TraceLevel
 
 
 class ConfigError(ValueError):
@@ -68,8 +89,8 @@ class ClusterConfig:
         coalesce_bytes: messages for one peer share a datagram up to this size, in bytes; 0 gives
             each its own.
         record: a file to write the whole trace to, as JSON lines, or None; a name that ends in
-            `.gz` or `.zst` compresses it. May be text, as `data_dir` may.
-        trace_level: how much is recorded, shown and checked; see `TraceLevel`.
+            `.gz` or `.zst` compresses it. Like `data_dir`, it may be text, and begin with `~`.
+        trace_level: how much is recorded, shown and checked: a `TraceLevel`, or its text.
         command: the command line that started the cluster, for the header of the trace.
         data_dir: the directory in which nodes keep their records; None keeps them in memory.
         allow_empty_disk: let a known node vote although its disk is empty. Unsafe.
@@ -78,7 +99,8 @@ class ClusterConfig:
         retain: how many instances a leader keeps at most while a majority of leaders lacks a
             snapshot of them; beyond that, new commands wait.
         written_off: leaders whose disks are gone for good; nothing waits for their snapshots.
-        machine: makes the state machine that the history is applied to.
+        machine: makes the state machine that the history is applied to. A `data_dir` that has had
+            a machine of your own does not open without one.
         past_bytes: how many bytes of temporary disk space the record of the past may take (see
             `Cluster.past`); with 0 there is no such record.
         phase1: how many acceptors must promise before a leader takes over; 0 for a majority.
@@ -86,7 +108,7 @@ class ClusterConfig:
             both sizes must exceed `acceptors`. A `data_dir` keeps the sizes it was created with.
 
     Raises:
-        ConfigError: a value is out of range.
+        ConfigError: a value is out of range, or of the wrong type.
     """
 
     leaders: int = 2
@@ -105,10 +127,10 @@ class ClusterConfig:
     distinguished: bool = False
     threads: str = "auto"
     coalesce_bytes: int = MAX_COALESCE_BYTES
-    record: Path | None = None
-    trace_level: TraceLevel = TraceLevel.EVERYTHING
+    record: PathOrText = None  # type: ignore[assignment]
+    trace_level: LevelOrText = TraceLevel.EVERYTHING  # type: ignore[assignment]
     command: str = ""
-    data_dir: Path | None = None
+    data_dir: PathOrText = None  # type: ignore[assignment]
     allow_empty_disk: bool = False
     accept_damaged_tail: bool = False
     snapshot_every: int = 10_000
@@ -131,11 +153,11 @@ class ClusterConfig:
         _check_range("past_bytes", self.past_bytes, 0, 1 << 40)
         for name in ("record", "data_dir"):
             object.__setattr__(self, name, _path(name, getattr(self, name)))
-        for name in self.written_off:
-            _check_choice("written_off", name, self.shape.leader_names)
-        if len(set(self.written_off)) >= self.leaders:
-            problem = "names every leader: leave out one that has the history"
-            raise _field_error("written_off", problem)
+        self._check_timing()
+        self._check_written_off()
+        self._check_machine()
+        _check_choice("trace_level", self.trace_level, tuple(TraceLevel))
+        object.__setattr__(self, "trace_level", TraceLevel(self.trace_level))
         _check_choice("mode", self.mode, MODES)
         _check_choice("election", self.election, ELECTIONS)
         _check_choice("threads", self.threads, THREADS)
@@ -145,21 +167,65 @@ class ClusterConfig:
                 f"there is nothing to record at trace level counters: leave out {self.record},"
                 f" or choose {TraceLevel.PROTOCOL} or {TraceLevel.EVERYTHING}"
             )
+        self._check_base_port()
+        self._check_loose_types()
+
+    def _check_timing(self) -> None:
         for name in ("gap_fill_after", "heartbeat_every", "election_timeout"):
             value = getattr(self, name)
-            if not 0.001 <= value <= 3600:
-                raise _field_error(name, f"is {value}: give seconds between 0.001 and 3600")
+            if not _is_between(value, 0.001, 3600):
+                raise _field_error(name, f"is {value!r}: give seconds between 0.001 and 3600")
         if self.election_timeout < 2 * self.heartbeat_every:
             raise _field_error(
                 "election_timeout",
                 f"({self.election_timeout} s) must be at least twice"
                 f" heartbeat_every ({self.heartbeat_every} s), or every primary is suspected",
             )
-        if self.base_port is not None:
-            nodes = self.leaders + self.acceptors + 1
-            if not 1 <= self.base_port <= 65_536 - nodes:
-                advice = f"{nodes} ports from there must fit between 1 and 65535"
-                raise _field_error("base_port", f"is {self.base_port}: {advice}")
+
+    def _check_written_off(self) -> None:
+        names: object = self.written_off
+        if not isinstance(names, Iterable) or (names and isinstance(names, str)):
+            raise _field_error("written_off", f"is {names!r}: give a tuple of names, as in ('L1',)")
+        if isinstance(names, Iterator):  # the checks would use it up
+            object.__setattr__(self, "written_off", tuple(names))
+        for name in self.written_off:
+            _check_choice("written_off", name, self.shape.leader_names)
+        if len(set(self.written_off)) >= self.leaders:
+            problem = "names every leader: leave out one that has the history"
+            raise _field_error("written_off", problem)
+
+    def _check_machine(self) -> None:
+        machine: object = self.machine
+        if not callable(machine):
+            problem = f"is {machine!r:.60}: give the class itself, so that each leader can make one"
+            raise _field_error("machine", problem)
+
+    def _check_base_port(self) -> None:
+        if self.base_port is None:
+            return
+        if not hasattr(self.base_port, "__index__"):
+            raise _field_error("base_port", f"is {self.base_port!r}: give a whole number")
+        nodes = self.leaders + self.acceptors + 1
+        if not 1 <= self.base_port <= 65_536 - nodes:
+            advice = f"{nodes} ports from there must fit between 1 and 65535"
+            raise _field_error("base_port", f"is {self.base_port}: {advice}")
+
+    def _check_loose_types(self) -> None:
+        """Warn of values with which a cluster runs, but not as was meant."""
+        for name in _SWITCHES:
+            value = getattr(self, name)
+            if value and isinstance(value, str):
+                warn_caller(f"{name} is the text {value!r}, which counts as True: give a bool")
+            object.__setattr__(self, name, bool(value))  # a recording can hold nothing else
+        if self.record is None:
+            return
+        unreadable = f"so {self.record} will be unreadable"
+        if type(self.seed) is not int or not -MAX_RECORDED_SEED <= self.seed <= MAX_RECORDED_SEED:
+            advice = f"give a whole number up to {MAX_RECORDED_SEED}"
+            warn_caller(f"seed is {self.seed!r:.60}, {unreadable}: {advice}")
+        command: object = self.command
+        if not isinstance(command, str):
+            warn_caller(f"command is {command!r:.60}, {unreadable}: give text")
 
     def _check_quorums(self) -> None:
         for name in ("phase1", "phase2"):
@@ -229,7 +295,16 @@ def _check_range(name: str, value: int, minimum: int, maximum: int) -> None:
         raise _field_error(name, f"is {value!r}: give a whole number from {minimum} to {maximum}")
 
 
+def _is_between(value: float, minimum: float, maximum: float) -> bool:
+    try:
+        return minimum <= value <= maximum
+    except TypeError:
+        return False
+
+
 def _path(name: str, value: Path | str | None) -> Path | None:
+    if value == "":
+        warn_caller(f"{name} is empty, which means the working directory: give None for none")
     try:
         return None if value is None else user_path(value)
     except TypeError:

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import logging
 from functools import partial
 from typing import TYPE_CHECKING
 
+from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
+from paxos_engine.runtime.machine_check import MachineFactory
 from paxos_engine.storage.disk import Disk, StorageError
+from paxos_engine.storage.machine_record import KEY_VALUE_STORE, takeover_warning
 from paxos_engine.storage.memory import MemoryDisk
 
 if TYPE_CHECKING:
     from paxos_engine.storage.datadir import DataDir
+
+_log = logging.getLogger(__name__)
 
 
 class Disks:
@@ -22,18 +28,22 @@ class Disks:
     Args:
         config: supplies the data directory, if any, and the recovery options.
         protocol: supplies the node ids and quorum sizes.
+        machine: makes the state machines.
 
     Raises:
         StorageError: the data directory cannot be used.
     """
 
-    def __init__(self, config: ClusterConfig, protocol: ProtocolConfig) -> None:
+    def __init__(
+        self, config: ClusterConfig, protocol: ProtocolConfig, machine: MachineFactory
+    ) -> None:
         leaders = protocol.leader_names
         acceptors = protocol.acceptor_names
         nodes = (*leaders, *acceptors, *protocol.client_names)
         self._disks: dict[str, Disk] = {name: MemoryDisk() for name in nodes}
         self._numbers: dict[str, int] = {}  # of the disks that were made in this run
         self._data: DataDir | None = None
+        self._machine = machine
         if config.data_dir is not None:
             from paxos_engine.storage.datadir import DataDir  # noqa: PLC0415 - slow to import
 
@@ -48,6 +58,7 @@ class Disks:
                 quorums=(protocol.quorums.phase1, protocol.quorums.phase2),
                 on_node=call.on_node,
                 read_file=read_log_file,
+                machine=machine.name,
             )
             self._data = call.run(open_data, discard=DataDir.close)
             self._disks.update(self._data.disks)
@@ -58,6 +69,22 @@ class Disks:
 
     def __getitem__(self, node: str) -> Disk:
         return self._disks[node]
+
+    def warn_of_takeover(self) -> None:
+        """Warn if a machine that knows nothing of the key-value store has opened its directory."""
+        if self._data is None or self._machine.extends_store:
+            return
+        if self._data.recorded_machine == KEY_VALUE_STORE:
+            warn_caller(takeover_warning(self._data.path, self._machine.name))
+
+    def record_machine(self) -> None:
+        """Record the machine in the data directory. Raises StorageError if its disk hangs."""
+        if self._data is None:
+            return
+        try:
+            DiskCall(self._data.path).run(self._data.record_machine)
+        except OSError as error:  # the nodes may have volumes of their own, and can run
+            _log.warning("%s cannot record its state machine: %s", self._data.path, error)
 
     def note(self, node: str) -> str:
         """Return any anomaly found when the node's disk was opened, or ""."""

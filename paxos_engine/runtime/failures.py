@@ -15,6 +15,9 @@ from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.storage.disk import StorageError
 
+VIOLATION_LOGGER: Final = "paxos_engine.safety"
+"""Logs the first safety violation, and nothing else."""
+
 _log = logging.getLogger(__name__)
 
 _JOINING: Final = "joining"

@@ -8,12 +8,14 @@ import threading
 import weakref
 from collections.abc import Callable, Iterable
 
+from paxos_engine.caller import warn_caller
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.values import commands_of
 from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import (
+    ENDED,
     ChosenCommand,
     FromInstance,
     StateReached,
@@ -27,9 +29,16 @@ class LeaderLogs:
     Args:
         leaders: the names of the leaders.
         role_of: returns a node's current role object, which a crash replaces.
+        before_wait: called by a reader that is about to wait for a command.
     """
 
-    def __init__(self, leaders: Iterable[str], role_of: Callable[[str], Role]) -> None:
+    def __init__(
+        self,
+        leaders: Iterable[str],
+        role_of: Callable[[str], Role],
+        before_wait: Callable[[], None],
+    ) -> None:
+        self._before_wait = before_wait
         self._leaders = tuple(leaders)
         self._role_of = role_of
         # Weak, so that a dropped subscription costs nothing. A callback's thread keeps its own.
@@ -48,7 +57,7 @@ class LeaderLogs:
         """Return the current role of a leader. KeyError if there is none of that name."""
         role = self._role_of(name) if name in self._leaders else None
         if not isinstance(role, PaxosLeader):
-            raise KeyError(f"{name} is not a leader")
+            raise KeyError(f"{name} is not a leader: choose from {', '.join(self._leaders)}")
         return role
 
     def values(self, leader: str) -> list[tuple[int, str | bytes | None]]:
@@ -68,12 +77,14 @@ class LeaderLogs:
     ) -> Subscription:
         """Create a subscription that follows the longest log; see `Subscription`."""
         subscription = Subscription(self._logs, from_instance, callback)
+        subscription._before_wait = self._before_wait
         with self._lock:
             self._references = tuple(map(weakref.ref, [*self._subscriptions, subscription]))
             if self._restored:
                 subscription._set_present(self._present())
         if self._closed:
             subscription.close()
+            warn_caller(ENDED.format("the cluster has stopped"))
         elif self._make_error is not None:
             subscription._finish(self._make_error)
         return subscription

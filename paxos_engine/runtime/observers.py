@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable
 from typing import Any, Final
 
@@ -10,6 +11,7 @@ from paxos_engine.checks.watch import SafetyWatch
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
+from paxos_engine.runtime.failures import VIOLATION_LOGGER
 from paxos_engine.trace.hub import CountingTrace, Trace
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.files import compressor
@@ -18,6 +20,8 @@ from paxos_engine.trace.recording.recorder import Recorder
 
 MAX_BACKLOG: Final = 200_000
 """The backlog of the checker or recorder, in entries, at which new commands have to wait."""
+
+_log = logging.getLogger(VIOLATION_LOGGER)
 
 
 class Observers:
@@ -90,6 +94,7 @@ class Observers:
     def _violated(self, violation: Violation) -> None:
         self.violation = violation
         self.trace.publish("checker", violation)
+        _log.error("%s", "\n".join(self.watch.explanation))
 
 
 def make_header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:

@@ -20,6 +20,7 @@ from paxos_engine.roles.events import Answered, Waiting
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.node import MAX_PER_TURN
+from paxos_engine.runtime.waits import ReplyFuture
 
 CLIENT: Final = "C1"
 """The client of a running cluster."""
@@ -32,12 +33,16 @@ OutcomeCallback: TypeAlias = Callable[[Reply | OutcomeUnknown], None]
 
 
 class FutureCallback:
-    """The callback that completes `future`, which can be cancelled until `start_command`."""
+    """The callback that completes `future`, which can be cancelled until `start_command`.
+
+    Args:
+        before_wait: see `ReplyFuture`.
+    """
 
     __slots__ = ("_started", "future")
 
-    def __init__(self) -> None:
-        self.future: Future[Reply] = Future()
+    def __init__(self, before_wait: Callable[[], None] = lambda: None) -> None:
+        self.future: Future[Reply] = ReplyFuture(before_wait)
         self._started: bool | None = None
 
     def start(self) -> bool:
@@ -91,9 +96,11 @@ class Submissions:
         """How many commands have no outcome yet."""
         return len(self._queued) + len(self._callbacks)
 
-    def submit(self, value: str | bytes) -> Future[Reply]:
-        """Queue a value as `submit_then` does, and return a future of its outcome."""
-        callback = FutureCallback()
+    def submit(
+        self, value: str | bytes, before_wait: Callable[[], None] = lambda: None
+    ) -> Future[Reply]:
+        """Queue a value as `submit_then` does, and return a `ReplyFuture` of its outcome."""
+        callback = FutureCallback(before_wait)
         self.submit_then(value, callback)
         return callback.future
 

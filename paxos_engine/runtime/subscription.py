@@ -7,10 +7,10 @@ import math
 import sys
 import threading
 import time
-from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from typing import Final, Literal, NamedTuple, Self, TypeAlias
 
+from paxos_engine.caller import check_callback, warn_caller
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.values import commands_of
 from paxos_engine.runtime.async_condition import AsyncCondition
@@ -20,6 +20,9 @@ _log = logging.getLogger(__name__)
 
 FromInstance: TypeAlias = int | Literal["now"]
 """Where a subscription begins; "now" is after the last command that has been applied."""
+
+ENDED: Final = "{}, so this subscription is empty: subscribe before that"
+"""The warning for a subscription that begins too late; it is given the reason."""
 
 _NOT_YET_KNOWN: Final = sys.maxsize
 
@@ -38,22 +41,47 @@ class StateReached(NamedTuple):
     state: bytes
 
 
-class BaseSubscription(ABC):
-    """The reader's side of a subscription; subclasses supply the commands in `_advance`."""
+class Subscription:
+    """The chosen commands, in order: it neither blocks the cluster nor skips a command.
 
-    def __init__(self, from_instance: FromInstance) -> None:
-        if from_instance == "now":
-            from_instance = _NOT_YET_KNOWN
-        elif isinstance(from_instance, str):
-            raise ValueError(f'from_instance is {from_instance!r}: give a number or "now"')
-        elif from_instance < 1:
-            raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
-        self._next = (from_instance, 0)  # instance, and index within its batch
+    Read it with `for`, `async for` or `get`. No-ops and duplicates of retried commands are left
+    out. If a slow reader's next commands have been compacted, it gets a `StateReached`, and
+    continues from there. `async for` needs no thread, and a cancelled task loses no command.
+
+    It ends with `close` or its `with` block, which drop the unread commands. It also ends with the
+    cluster, whose remaining commands are still delivered. One without a callback also ends when the
+    program drops it.
+
+    Args:
+        logs: returns the leaders' histories; the longest one is read. A subclass that fetches
+            its commands in `_advance` has none.
+        from_instance: the instance to begin with.
+        callback: called with each command, in order. It runs on a thread of its own, so it may
+            block. What it raises is logged, and the next command follows.
+    """
+
+    def __init__(
+        self,
+        logs: Callable[[], list[ReplicatedLog]],
+        from_instance: FromInstance = 1,
+        callback: Callable[[ChosenCommand | StateReached], None] | None = None,
+    ) -> None:
+        self._next = (_first_instance(from_instance), 0)  # instance, and index within its batch
         self._changed = AsyncCondition()
         self._closed = False
         self._finished = False  # the history will not grow any more
         self._make_error: Callable[[], ClusterFailed] | None = None
         self._thread: threading.Thread | None = None
+        self._before_wait: Callable[[], None] = lambda: None
+        self._logs = logs
+        self._longest = max(logs(), key=_length, default=ReplicatedLog())
+        self._start_callback(callback)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
 
     def get(self, timeout: float | None = None) -> ChosenCommand | StateReached | None:
         """Return the next command; None after `timeout` seconds without one, or at the end.
@@ -61,6 +89,7 @@ class BaseSubscription(ABC):
         Raises:
             ClusterFailed: all commands have been read, and the cluster is too broken to continue.
         """
+        self._check_reader(may_wait=timeout != 0)
         end = None if timeout is None else time.monotonic() + timeout
         with self._changed:
             while not (found := self._poll()):
@@ -81,6 +110,7 @@ class BaseSubscription(ABC):
         """Await the next command. If the task is cancelled, it stays for the next reader."""
         import asyncio  # noqa: PLC0415 - slow, and most programs never await
 
+        self._check_reader(may_wait=True)
         await asyncio.sleep(0)  # a long backlog must not starve the other tasks
         found = await self._changed.wait_for_async(self._poll)
         if isinstance(found, bool):
@@ -98,6 +128,22 @@ class BaseSubscription(ABC):
             self._closed = True
             self._changed.notify_all()
         self._join()
+
+    def notify(self) -> None:
+        """Wake the waiting readers, because a log may have grown."""
+        with self._changed:
+            if not self._closed:
+                self._follow_longest()
+                self._changed.notify_all()
+
+    def _check_reader(self, *, may_wait: bool) -> None:
+        """Warn a reader that takes commands from the callback, or would wait in vain."""
+        if self._closed or self.is_calling:
+            return
+        if self._thread is not None and self._thread.is_alive():
+            warn_caller("this subscription has a callback, which will miss what is read here")
+        elif may_wait:
+            self._before_wait()
 
     def _poll(self) -> ChosenCommand | StateReached | bool:
         """Return the next command, or else whether the end is reached. Hold the lock."""
@@ -120,14 +166,11 @@ class BaseSubscription(ABC):
         if self._thread is not None and not self.is_calling:
             self._thread.join()
 
-    @abstractmethod
-    def _advance(self) -> ChosenCommand | StateReached | None:
-        """Return the next command if there is one; the caller holds the lock."""
-
     def _start_callback(
         self, callback: Callable[[ChosenCommand | StateReached], None] | None
     ) -> None:
         if callback is not None:
+            check_callback("callback", callback)
             self._thread = threading.Thread(
                 target=self._run_callback, args=(callback,), name="paxos-subscription", daemon=True
             )
@@ -143,42 +186,6 @@ class BaseSubscription(ABC):
         except Exception:
             _log.exception("a subscription ended before instance %s", self._next[0])
 
-
-class Subscription(BaseSubscription):
-    """The chosen commands, in order: it neither blocks the cluster nor skips a command.
-
-    Read it with `for`, `async for` or `get`. No-ops and duplicates of retried commands are left
-    out. If a slow reader's next commands have been compacted, it gets a `StateReached`, and
-    continues from there. `async for` needs no thread, and a cancelled task loses no command.
-
-    It ends with `close`, or with the cluster, whose remaining commands are still delivered. One
-    without a callback also ends when the program drops it.
-
-    Args:
-        logs: returns the leaders' histories; the longest one is read.
-        from_instance: the instance to begin with.
-        callback: called with each command, in order. It runs on a thread of its own, so it may
-            block. What it raises is logged, and the next command follows.
-    """
-
-    def __init__(
-        self,
-        logs: Callable[[], list[ReplicatedLog]],
-        from_instance: FromInstance = 1,
-        callback: Callable[[ChosenCommand | StateReached], None] | None = None,
-    ) -> None:
-        super().__init__(from_instance)
-        self._logs = logs
-        self._longest = max(logs(), key=_length)
-        self._start_callback(callback)
-
-    def notify(self) -> None:
-        """Wake the waiting readers, because a log may have grown."""
-        with self._changed:
-            if not self._closed:
-                self._follow_longest()
-                self._changed.notify_all()
-
     def _set_present(self, instance: int) -> None:
         """Begin at `instance`, if this subscription is still waiting to learn where "now" is."""
         with self._changed:
@@ -191,8 +198,25 @@ class Subscription(BaseSubscription):
         return self._longest
 
     def _advance(self) -> ChosenCommand | StateReached | None:
+        """Return the next command if there is one; the caller holds the lock."""
         found, self._next = read_next(self._follow_longest(), self._next)
         return found
+
+
+BaseSubscription = Subscription
+"""The name under which `Connection.subscribe` was once documented to return it."""
+
+
+def _first_instance(from_instance: FromInstance) -> int:
+    if from_instance == "now":
+        return _NOT_YET_KNOWN
+    if isinstance(from_instance, str):
+        raise ValueError(f'from_instance is {from_instance!r}: give a number or "now"')
+    if from_instance < 1:
+        raise ValueError(f"from_instance is {from_instance}: instances begin at 1")
+    if not hasattr(from_instance, "__index__"):
+        warn_caller(f"from_instance is {from_instance!r}: give a whole number")
+    return from_instance
 
 
 def read_next(

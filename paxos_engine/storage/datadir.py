@@ -11,6 +11,7 @@ from pathlib import Path
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import majority
+from paxos_engine.storage import machine_record
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.device import (
     Device,
@@ -94,6 +95,10 @@ class DataDir:
         device: replaces the system calls, for fault injection.
         on_node: told whose directory is used next while opening; "" for no particular node.
         read_file: see `DurableDisk`.
+        machine: the name of the state machine that will run; see `machine_record`.
+
+    Attributes:
+        recorded_machine: the machine that the directory belongs to; empty if that is not known.
 
     Raises:
         StorageError: the directory cannot be used.
@@ -111,8 +116,11 @@ class DataDir:
         device: Device | None = None,
         on_node: Callable[[str], None] = lambda node: None,
         read_file: Callable[[Path], bytes] = Path.read_bytes,
+        machine: str = machine_record.KEY_VALUE_STORE,
     ) -> None:
         self.path = path
+        self.recorded_machine = ""
+        self._machine = machine
         self.disks: dict[str, Disk] = {}
         self.broken: dict[str, str] = {}
         self._numbers: DiskTable = ()
@@ -154,6 +162,15 @@ class DataDir:
     def note(self, node: str) -> str:
         """Return any anomaly found when the node's disk was opened, or ""."""
         return self._notes.get(node, "")
+
+    def record_machine(self) -> None:
+        """Record a user's machine, once it has shown that it reads the history. Raises OSError.
+
+        The key-value store is recorded only in a new directory. One without a record may be a
+        user's, and opened by mistake.
+        """
+        if self._machine not in (self.recorded_machine, machine_record.KEY_VALUE_STORE):
+            self._write_machine()
 
     def reserve_number(self, node: str, at_least: int = FIRST_DISK) -> int:
         """Return a new disk number for `node`, once it is durable. Its present log is then void.
@@ -234,10 +251,12 @@ class DataDir:
             for leftover in [*log_files(directory), *temp_files(directory)]:
                 self._device.unlink(leftover)
             self.disks[node] = self._disk(node, create=True)
+        self._write_machine()
         self._write_manifest("ready")
 
     def _refuse_foreign(self) -> None:
         own = {"lock", NAME, TEMP_NAME, REACHED, *self._nodes}
+        own |= {machine_record.NAME, machine_record.TEMP_NAME}
         foreign = [
             path.name for path in without_system_files(self.path.iterdir()) if path.name not in own
         ]
@@ -257,6 +276,10 @@ class DataDir:
             self.cluster, state, self._leaders, self._acceptors, self._quorums, self._numbers
         )
         write_manifest(self.path, manifest, self._device)
+
+    def _write_machine(self) -> None:
+        machine_record.write_machine(self.path, self._machine, self._device)
+        self.recorded_machine = self._machine
 
     # --- an existing cluster -------------------------------------------------------------
 
@@ -283,6 +306,7 @@ class DataDir:
         if found.state == "creating":
             self._refuse_if_used()
             return None
+        self._check_machine()
         if (found.leaders, found.acceptors) != (self._leaders, self._acceptors):
             leaders = len(found.leaders)
             acceptors = len(found.acceptors)
@@ -299,6 +323,12 @@ class DataDir:
                 f" {phase2}, or give another --data-dir"
             )
         return found
+
+    def _check_machine(self) -> None:
+        self.recorded_machine = machine_record.read_machine(self.path)
+        if self._machine == machine_record.KEY_VALUE_STORE:
+            remedy = "open it from Python with ClusterConfig(machine=...), or use another directory"
+            machine_record.refuse_own_machine(self.path, self.recorded_machine, remedy)
 
     def _refuse_if_used(self) -> None:
         """Refuse to recreate WALs that contain records: a half-created cluster has none."""

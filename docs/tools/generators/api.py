@@ -128,9 +128,7 @@ def _class_signature(name: str, cls: type) -> str:
     methods = _methods(cls)
     if "__init__" in methods and name not in RETURNED_ONLY:
         return signature(name, parameters(methods["__init__"]))
-    bases = ", ".join(
-        base for base in map(code, node.bases) if base not in ("Struct", "BaseSubscription")
-    )
+    bases = ", ".join(base for base in map(code, node.bases) if base != "Struct")
     kind = ast.Assign if issubclass(cls, Enum) else ast.AnnAssign
     fields = [code(statement) for statement in node.body if isinstance(statement, kind)]
     fields = [field for field in fields if not field.startswith("_") and "ClassVar" not in field]
@@ -140,7 +138,11 @@ def _class_signature(name: str, cls: type) -> str:
 
 def _methods(cls: type) -> dict[str, ast.FunctionDef]:
     body = definition(cls.__module__, cls.__name__).body
-    return {node.name: node for node in body if isinstance(node, ast.FunctionDef)}
+    methods: dict[str, ast.FunctionDef] = {}
+    for node in body:
+        if isinstance(node, ast.FunctionDef):
+            methods.setdefault(node.name, node)  # a property, and not its setter
+    return methods
 
 
 def _members(cls: type) -> list[str]:

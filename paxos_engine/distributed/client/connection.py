@@ -12,15 +12,16 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from paxos_engine.caller import user_path
+from paxos_engine.caller import check_callback, user_path, warn_caller
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.submissions import FutureCallback
 from paxos_engine.runtime.subscription import (
-    BaseSubscription,
+    ENDED,
     ChosenCommand,
     FromInstance,
     StateReached,
+    Subscription,
 )
 
 if TYPE_CHECKING:
@@ -120,14 +121,16 @@ class Connection:
             ValueError: the value is too large.
             TypeError: it is neither text nor bytes.
         """
-        callback = FutureCallback()
-        self.submit_then(value, callback)
+        self._reopen_after_fork()
+        callback = FutureCallback(self._submitter.warn_in_callback)
+        self._submitter.submit(value, callback)
         return callback.future
 
     def submit_then(
         self, value: str | bytes, told: Callable[[Reply | OutcomeUnknown], None]
     ) -> None:
         """Submit a value as `submit` does, and call `told` once, with its outcome."""
+        check_callback("told", told)
         self._reopen_after_fork()
         self._submitter.submit(value, told)
 
@@ -141,7 +144,7 @@ class Connection:
         callback: Callable[[ChosenCommand | StateReached], None] | None = None,
         *,
         from_instance: FromInstance = 1,
-    ) -> BaseSubscription:
+    ) -> Subscription:
         """Return the chosen commands of all programs in order, as `Cluster.subscribe` does.
 
         When a leader is lost, the subscription continues at another, without a gap or a repeat.
@@ -168,6 +171,7 @@ class Connection:
             self._subscriptions.add(subscription)
         if self._closed:
             subscription.close()
+            warn_caller(ENDED.format("the connection is closed"))
         subscription.wait_for_start(self._timeout)
         return subscription
 

@@ -37,10 +37,10 @@ from paxos_engine.distributed.spec import ClusterSpec
 from paxos_engine.runtime.async_condition import AsyncCondition
 from paxos_engine.runtime.failures import ClusterFailed
 from paxos_engine.runtime.subscription import (
-    BaseSubscription,
     ChosenCommand,
     FromInstance,
     StateReached,
+    Subscription,
 )
 
 CHECK_SECONDS: Final = 0.1
@@ -63,7 +63,7 @@ class FetchProgress(NamedTuple):
     size: int = 0
 
 
-class RemoteSubscription(BaseSubscription):
+class RemoteSubscription(Subscription):
     """Keeps one page ahead of its reader, so a slow reader costs the cluster nothing.
 
     Its sockets are released when it is closed, or when nothing refers to it any more.
@@ -89,7 +89,7 @@ class RemoteSubscription(BaseSubscription):
         is_exempt: bool = False,
         leaders: Sequence[str] = (),
     ) -> None:
-        super().__init__(from_instance)
+        super().__init__(logs=list, from_instance=from_instance)
         first = PRESENT if from_instance == "now" else from_instance
         self._fetcher = _Fetcher(first, answered, monitor, loop, self._changed, is_exempt)
         self._stop_fetcher = weakref.finalize(self, self._fetcher.stop)

@@ -20,6 +20,7 @@ from typing import Final, TypeAlias
 
 import zmq
 
+from paxos_engine.caller import warn_caller
 from paxos_engine.distributed.address import silence_hint
 from paxos_engine.distributed.client import greenlets
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
@@ -46,6 +47,7 @@ from paxos_engine.runtime.submissions import (
     is_cancelled,
     start_command,
 )
+from paxos_engine.runtime.waits import IN_CALLBACK
 
 CHECK_SECONDS: Final = 0.05
 PING_SECONDS: Final = 0.25
@@ -146,6 +148,11 @@ class Submitter:
     def is_calling(self) -> bool:
         """Whether this is the thread on which callbacks run."""
         return threading.current_thread() is self._thread
+
+    def warn_in_callback(self) -> None:
+        """Warn a callback that is about to wait for an answer."""
+        if self.is_calling:
+            warn_caller(IN_CALLBACK)
 
     def wait_for_contact(self) -> None:
         """Wait for a client node; ConfigError if it refuses us, ConnectionError if none answers."""

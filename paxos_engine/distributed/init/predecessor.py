@@ -33,6 +33,7 @@ from paxos_engine.storage.device import (
     write_atomically,
 )
 from paxos_engine.storage.disk import DamagedLog, InUse, StorageError
+from paxos_engine.storage.machine_record import KEY_VALUE_STORE, read_machine
 from paxos_engine.storage.manifest import RETIRED_NAME, Manifest, read_manifest, write_manifest
 
 PROBE_SECONDS: Final = 2.0
@@ -100,6 +101,11 @@ class Predecessor(ABC):
         line = f"its successor is {successor.id} in {successor.directory.absolute()}\n"
         write_atomically(self.marker, line.encode(errors="replace"), SystemDevice())
 
+    @property
+    @abstractmethod
+    def machine(self) -> str:
+        """The name of its state machine, as in `machine_record`; empty if it is not known."""
+
     @abstractmethod
     def _data_dir(self, node: str) -> Path:
         """Return the directory with a node's log."""
@@ -119,6 +125,15 @@ class _Processes(Predecessor):
     def __init__(self, spec: ClusterSpec) -> None:
         super().__init__(spec.directory, spec.id, spec.leaders, spec.protocol.quorums)
         self.spec = spec
+
+    @property
+    def machine(self) -> str:
+        for node in self.nodes:  # the cluster file may have been edited
+            with suppress(StorageError):
+                state = NodeStore(self.spec, node).read_any_state()
+                if state is not None and "machine" in state.identity:
+                    return state.identity["machine"]
+        return self.spec.machine or KEY_VALUE_STORE
 
     def lock(self, stack: ExitStack) -> None:
         try:
@@ -190,6 +205,11 @@ class _DataDirectory(Predecessor):
         quorums = Quorums(tuple(manifest.acceptors), *manifest.quorum_sizes)
         super().__init__(directory, manifest.cluster, manifest.leaders, quorums)
         self._manifest = manifest
+
+    @property
+    def machine(self) -> str:
+        with storage_errors(self.directory):
+            return read_machine(self.directory)
 
     def retire(self, successor: ClusterSpec) -> None:
         super().retire(successor)

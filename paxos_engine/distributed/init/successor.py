@@ -45,6 +45,11 @@ from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
 from paxos_engine.storage.disk import StorageError
+from paxos_engine.storage.machine_record import (
+    KEY_VALUE_STORE,
+    refuse_own_machine,
+    takeover_warning,
+)
 from paxos_engine.storage.wal import log_files
 from paxos_engine.system_files import without_system_files
 
@@ -122,12 +127,29 @@ def _plan(directory: Path, old: Predecessor, options: dict[str, Any]) -> Cluster
             }
     if before is not None:
         inherited |= {**inherited_options(before), "machine": before.machine}
-    elif "machine" not in given:
-        old.warnings.append("assuming the key-value store: a --data-dir does not name its machine")
+    _check_machine(old, (inherited | given).get("machine", ""))
     spec = plan_after(directory, old.quorums, inherited | given)
     if before and set(spec.nodes) == set(before.nodes) and not {"hosts", "base_port"} & set(given):
         spec = replace(spec, nodes=before.nodes)
     return replace(spec, predecessor=old.id)
+
+
+def _check_machine(old: Predecessor, machine: str) -> None:
+    """Refuse to give a user's history to the key-value store, for which `machine` is empty."""
+    recorded = old.machine
+    if machine:
+        if recorded == KEY_VALUE_STORE:
+            old.warnings.append(takeover_warning(old.directory, machine))
+    elif not recorded:
+        old.warnings.append(f"assuming the key-value store: {old.directory} names no machine")
+    elif old.spec is None:
+        # As with a backup, a file must not decide what we import.
+        refuse_own_machine(old.directory, recorded, "name its class with --machine MODULE:CLASS")
+    elif recorded != KEY_VALUE_STORE:
+        raise ConfigError(
+            f"the disks in {old.directory} belong to the state machine {recorded}, whose state the"
+            f" key-value store would erase: name it again in {old.directory / CLUSTER_FILE}"
+        )
 
 
 def given_options(options: dict[str, Any]) -> dict[str, Any]:

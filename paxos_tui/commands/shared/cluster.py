@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import signal
 import sys
+import warnings
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -38,10 +39,14 @@ def command_line() -> str:
 def make_config(**options: Any) -> ClusterConfig:
     """Build a `ClusterConfig` from the options, or exit with a one-line error."""
     try:
-        return ClusterConfig(command=command_line(), **options)
+        with warnings.catch_warnings(record=True, action="always") as mistakes:
+            config = ClusterConfig(command=command_line(), **options)
     except ConfigError as error:
         flags = {param.name: param.opts[0] for param in click.get_current_context().command.params}
         fail(f"{flags[error.field]} {error.problem}" if error.field in flags else str(error))
+    for mistake in mistakes:
+        click.echo(f"paxos-tui: warning: {mistake.message}", err=True)
+    return config
 
 
 def make_cluster(config: ClusterConfig) -> Cluster:

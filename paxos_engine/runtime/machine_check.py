@@ -1,0 +1,93 @@
+"""Finds the mistakes in a user's state machine that would otherwise show at its first snapshot."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Final
+
+from paxos_engine.caller import warn_caller
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
+from paxos_engine.storage.machine_record import KEY_VALUE_STORE
+
+_ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
+"""The methods of a machine, and the arguments with which they are called."""
+
+
+class MachineFactory:
+    """Makes state machines. The first is made at once, to warn the caller of its mistakes.
+
+    That one is also the first to be handed out, because a program may count or keep its machines.
+    """
+
+    def __init__(self, make: Callable[[], StateMachine]) -> None:
+        self._make = make
+        first = make()
+        self._unused = [first]
+        self.name = machine_name(first)
+        self.extends_store = isinstance(first, KeyValueStore)
+        for mistake in machine_mistakes(first):
+            warn_caller(mistake)
+
+    def install(self, protocol: ProtocolConfig) -> ProtocolConfig:
+        """Return `protocol` with this factory in place of a user's own."""
+        if self._make is KeyValueStore:  # the journal knows the built-in rules by their classes
+            return protocol
+        return replace(protocol, rules=replace(protocol.rules, machine=self))
+
+    def __call__(self) -> StateMachine:
+        """Return a machine that nobody uses yet."""
+        return self._unused.pop() if self._unused else self._make()
+
+
+def machine_name(machine: object) -> str:
+    """Return the name under which a data directory records a machine."""
+    kind = type(machine)
+    return KEY_VALUE_STORE if kind is KeyValueStore else f"{kind.__module__}:{kind.__qualname__}"
+
+
+def machine_mistakes(machine: StateMachine) -> list[str]:
+    """Return a line for each method of a new machine that cannot work. It calls only `snapshot`."""
+    problems = {method: _call_problem(machine, method) for method in _ARGUMENTS}
+    problems["snapshot"] = problems["snapshot"] or _snapshot_problem(machine)
+    consequences = {
+        "apply": "every leader will break at the first command",
+        "snapshot": "every leader will break at its first snapshot",
+        "restore": "no leader can start from a snapshot",
+    }
+    return [
+        f"{type(machine).__name__}.{method}() {problem}, so {consequences[method]}"
+        for method, problem in problems.items()
+        if problem
+    ]
+
+
+def _call_problem(machine: StateMachine, name: str) -> str:
+    method = getattr(machine, name, None)
+    # A class that derives from the protocol inherits its empty methods.
+    is_placeholder = getattr(method, "__func__", None) is getattr(StateMachine, name)
+    if not callable(method) or is_placeholder:
+        return "is missing"
+    if inspect.iscoroutinefunction(method):
+        return "is async"
+    try:
+        inspect.signature(method, follow_wrapped=False).bind(*_ARGUMENTS[name])
+    except TypeError:
+        return f"cannot be called as {name}({', '.join(_ARGUMENTS[name])})"
+    except ValueError:  # a method in C may have no signature
+        pass
+    return ""
+
+
+def _snapshot_problem(machine: StateMachine) -> str:
+    try:
+        state = machine.snapshot()
+    except Exception as error:
+        return f"raises {error_text(error)}"
+    try:
+        memoryview(state).release()
+    except TypeError:
+        return f"returns {type(state).__name__} instead of bytes"
+    return ""

@@ -1,0 +1,107 @@
+"""Warns a program that waits for an answer which cannot come."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import weakref
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Final
+
+from paxos_engine.caller import call_site, warn_caller
+from paxos_engine.roles.messages import Reply
+from paxos_engine.runner import HAS_THREADS
+from paxos_engine.runtime.loop import NodeLoop
+
+NOT_STARTED: Final = "the cluster has not been started: call start(), or use it in a with block"
+
+IN_CALLBACK: Final = "a callback waits for an answer, but holds up the thread that delivers it"
+
+REMINDER_SECONDS: Final = 2.0
+"""How long after its first command a program may take to start the cluster, without a word."""
+
+_log = logging.getLogger(__name__)
+
+
+class ReplyFuture(Future[Reply]):
+    """The future of a command.
+
+    Args:
+        before_wait: called by a thread that is about to wait for the reply.
+    """
+
+    def __init__(self, before_wait: Callable[[], None]) -> None:
+        super().__init__()
+        self._before_wait = before_wait
+
+    def result(self, timeout: float | None = None) -> Reply:
+        """Return the reply, as any future does."""
+        self._announce_wait(timeout)
+        return super().result(timeout)
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        """Return the error, as any future does."""
+        self._announce_wait(timeout)
+        return super().exception(timeout)
+
+    def _announce_wait(self, timeout: float | None) -> None:
+        if timeout != 0 and not self.done():
+            self._before_wait()
+
+
+class WaitGuard:
+    """Notices a wait on a cluster that has not been started, or in a callback.
+
+    A program may submit first and start afterwards, so only waiting is a mistake. Some waits cannot
+    be seen, such as those of asyncio. For these, a command that stays unsent is logged.
+
+    Futures outlive their cluster and refer to this, so it must not refer to the cluster.
+
+    Attributes:
+        loops: the loops of the nodes, whose threads run the callbacks.
+    """
+
+    def __init__(self) -> None:
+        self.loops: weakref.WeakSet[NodeLoop] = weakref.WeakSet()
+        self._awaits_start = True
+        self._reminder: threading.Timer | None = None
+        self._lock = threading.Lock()
+
+    def on_submit(self) -> None:
+        """Log a reminder with the caller's line, unless the cluster is started soon."""
+        if not (self._awaits_start and HAS_THREADS):
+            return
+        with self._lock:
+            if self._awaits_start and self._reminder is None:
+                site = call_site()
+                text = f"{site.file}:{site.line}: this command waits, because {NOT_STARTED}"
+                self._reminder = threading.Timer(REMINDER_SECONDS, _log.warning, ("%s", text))
+                self._reminder.name = "paxos-reminder"
+                self._reminder.daemon = True
+                self._reminder.start()
+
+    def before_wait(self) -> None:
+        """Warn at the caller's line if it is about to wait in vain."""
+        if self._awaits_start:
+            self._cancel_reminder()
+            warn_caller(NOT_STARTED)
+        elif any(loop.is_current for loop in self.loops):
+            warn_caller(IN_CALLBACK)
+
+    def warn_unless_started(self) -> None:
+        """Warn at the caller's line if the cluster has been neither started nor stopped."""
+        if self._awaits_start:
+            warn_caller(NOT_STARTED)
+
+    def on_start_or_stop(self) -> None:
+        """Note that commands no longer wait for the start."""
+        self._awaits_start = False
+        self._cancel_reminder()
+
+    def _cancel_reminder(self) -> None:
+        with self._lock:
+            reminder = self._reminder
+        if reminder is not None and reminder is not threading.current_thread():
+            reminder.cancel()
+            reminder.join()

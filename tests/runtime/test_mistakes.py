@@ -1,0 +1,313 @@
+"""A program's mistake is named at its own line. It is refused only if it could never have run."""
+
+import asyncio
+import contextlib
+import logging
+import re
+import subprocess
+import sys
+import threading
+import warnings
+from dataclasses import replace
+
+import pytest
+
+from paxos_engine import (
+    Cluster,
+    ClusterConfig,
+    ConfigError,
+    FaultPlan,
+    StateMachine,
+    Subscription,
+    TraceLevel,
+    connect,
+    read_past,
+)
+from paxos_engine.distributed.init.create import plan_cluster
+from paxos_engine.faults.profiles import PROFILES
+from paxos_engine.runtime import waits
+from paxos_tui.errorlog import deferred_log
+from tests.distributed.harness import LocalCluster
+from tests.runtime.driving import WAIT_TIMEOUT, new_cluster, submit_all, until
+from tests.runtime.fake_violations import choose_twice
+from tests.runtime.mistakes import Total, warns_once
+
+
+@pytest.fixture
+def unstarted():
+    cluster = Cluster()
+    yield cluster
+    cluster.stop()
+
+
+async def next_item(subscription):
+    await asyncio.wait_for(anext(subscription), 0.001)
+
+
+@pytest.mark.real_time
+@pytest.mark.parametrize(
+    "wait",
+    [
+        lambda cluster: cluster.submit("x").result(0.001),
+        lambda cluster: cluster.submit("x").exception(0.001),
+        lambda cluster: cluster.subscribe().get(0.001),
+        lambda cluster: cluster.status("L1"),
+    ],
+)
+def test_relying_on_a_cluster_that_was_not_started_is_warned_of(unstarted, wait):
+    with warns_once("has not been started"), contextlib.suppress(TimeoutError):
+        wait(unstarted)
+
+
+@pytest.mark.real_time
+async def test_awaiting_a_subscription_before_the_start_is_warned_of(unstarted):
+    with pytest.warns(RuntimeWarning, match="not been started"), pytest.raises(TimeoutError):
+        await next_item(unstarted.subscribe())
+
+
+@pytest.mark.real_time
+def test_a_command_that_waits_unseen_for_the_start_is_logged_once(unstarted, caplog, monkeypatch):
+    monkeypatch.setattr(waits, "REMINDER_SECONDS", 0.0)
+    unstarted.submit_then("x", lambda outcome: None)
+    unstarted.submit("y")
+    until(lambda: caplog.messages)
+    unstarted.stop()
+    (message,) = caplog.messages
+    assert re.match(r".*/tests/.*\.py:\d+: .* has not been started", message)
+
+
+@pytest.mark.real_time
+def test_submitting_and_subscribing_before_the_start_is_no_mistake(unstarted, caplog, monkeypatch):
+    monkeypatch.setattr(waits, "REMINDER_SECONDS", WAIT_TIMEOUT)
+    seen = []
+    unstarted.subscribe(seen.append)
+    future = unstarted.submit("incr n")
+    with unstarted:
+        assert future.result(WAIT_TIMEOUT).result == "1"
+    assert [item.value for item in seen] == ["incr n"]
+    assert caplog.messages == []
+    assert "paxos-reminder" not in [thread.name for thread in threading.enumerate()]
+
+
+@pytest.mark.real_time
+def test_a_callback_that_waits_for_an_answer_is_warned_of(unstarted):
+    returned = threading.Event()
+
+    def wait_for_another(outcome):
+        with contextlib.suppress(TimeoutError):
+            unstarted.submit("y").result(0.001)
+        returned.set()
+
+    unstarted.submit_then("x", wait_for_another)
+    with warns_once("a callback waits for an answer"), unstarted:
+        assert returned.wait(WAIT_TIMEOUT)
+
+
+def refuse(self):
+    raise NotImplementedError
+
+
+async def restore_later(self, snapshot):
+    pass
+
+
+@pytest.mark.parametrize(
+    ("methods", "warning"),
+    [
+        ({"snapshot": lambda self: "0"}, r"snapshot\(\) returns str instead of bytes"),
+        ({"snapshot": lambda self: None}, r"snapshot\(\) returns NoneType"),
+        ({"snapshot": refuse}, r"snapshot\(\) raises NotImplementedError"),
+        ({"snapshot": b""}, r"snapshot\(\) is missing"),
+        ({"restore": None}, r"restore\(\) is missing"),
+        ({"restore": StateMachine.restore}, r"restore\(\) is missing"),
+        ({"restore": lambda self: None}, r"restore\(\) cannot be called as restore\(snapshot\)"),
+        ({"restore": restore_later}, r"restore\(\) is async"),
+    ],
+)
+def test_a_machine_that_cannot_take_snapshots_is_warned_of_and_still_runs(methods, warning):
+    with warnings.catch_warnings(record=True, action="always") as warned:
+        cluster = Cluster(ClusterConfig(machine=type("Mine", (Total,), methods)))
+    cluster.stop()
+    assert [found.filename for found in warned] == [__file__]
+    with pytest.warns(RuntimeWarning, match=f"Mine.{warning}"):
+        cluster = new_cluster(cluster.config)
+    with cluster:
+        assert cluster.submit("2").result().result == "2"
+
+
+def test_the_check_makes_no_machine_of_its_own():
+    machines = [Total(), Total()]
+    with new_cluster(ClusterConfig(machine=iter(machines).__next__)) as cluster:
+        cluster.submit("2").result()
+        until(lambda: [machine.total for machine in machines] == [2, 2])
+
+
+@pytest.mark.parametrize(
+    ("call", "warning"),
+    [
+        (lambda c: c.faults.partition([{"l1", "A1"}]), "no node 'l1', so"),
+        (lambda c: c.faults.partition([{"L1"}, ["A6", "A7"]]), "no node 'A6' or 'A7'"),
+        (lambda c: c.faults.cut("L1", "A9"), "no node 'A9'.*choose from A1"),
+        (lambda c: c.faults.set_link("C2", "L1", PROFILES["lossy"]), "no node 'C2'"),
+        (lambda c: c.faults.set_disk_delay(1, ["a1"]), "no node 'a1'"),
+        (lambda c: c.faults.set_disk_delay(1, "A1"), r"write \['A1'\]"),
+        (lambda c: setattr(c, "faults", FaultPlan()), "keep their own plan"),
+        (lambda c: c.forgets("A1", "powercut"), "no crash 'powercut'"),
+        (lambda c: c.submit_then("x", None), "told is None"),
+        (lambda c: c.subscribe("now"), "callback is 'now'"),
+        (lambda c: c.subscribe(restore_later), "callback is async"),
+        (lambda c: c.subscribe(from_instance=1.5), "give a whole number"),
+        (lambda c: c.subscribe(print).get(0), "has a callback"),
+        (lambda c: (c.stop(), c.subscribe()), "the cluster has stopped"),
+    ],
+)
+def test_a_call_that_misses_its_aim_is_warned_of(call, warning):
+    with new_cluster() as cluster, warns_once(warning):
+        call(cluster)
+
+
+def test_faults_of_nodes_that_exist_get_no_warning():
+    with new_cluster() as cluster:
+        cluster.faults.partition([{"L1", "C1"}])
+        cluster.faults.set_disk_delay(1, iter(["A5"]))
+        assert cluster.faults.describe() == "calm, C1,L1, disk of A5 1 s slow"
+
+
+@pytest.mark.parametrize(
+    ("options", "warning"),
+    [
+        ({"allow_empty_disk": "false"}, "counts as True"),
+        ({"data_dir": ""}, "means the working directory"),
+        ({"record": "x", "seed": None}, "x will be unreadable"),
+        ({"record": "x", "seed": 2**63}, "x will be unreadable"),
+        ({"record": "x", "command": ["run"]}, "x will be unreadable"),
+    ],
+)
+def test_an_option_that_runs_but_not_as_meant_is_warned_of(options, warning):
+    with warns_once(warning):
+        ClusterConfig(**options)
+    with warns_once(warning):
+        replace(ClusterConfig(), **options)
+
+
+@pytest.mark.parametrize(
+    ("field", "value", "advice"),
+    [
+        ("trace_level", "nonsense", "choose one of everything, protocol, counters"),
+        ("trace_level", None, "choose one of"),
+        ("machine", Total(), "give the class itself"),
+        ("written_off", "L1", "give a tuple of names"),
+        ("written_off", None, "give a tuple of names"),
+        ("heartbeat_every", "0.1", "give seconds"),
+        ("base_port", "7000", "give a whole number"),
+    ],
+)
+def test_an_option_that_could_never_run_is_refused_by_name(field, value, advice):
+    with pytest.raises(ConfigError, match=f"^{field} is .*{advice}"):
+        ClusterConfig(**{field: value})
+
+
+def test_other_objects_than_expected_are_refused_by_name():
+    with pytest.raises(TypeError, match="give one such as ClusterConfig"):
+        Cluster({"leaders": 3})
+    with pytest.raises(TypeError, match="give a LinkFaults"):
+        FaultPlan().set_everywhere({"loss": 0.1})
+
+
+@pytest.mark.parametrize("level", TraceLevel)
+def test_the_trace_level_may_be_text(level):
+    assert ClusterConfig(trace_level=level.value).trace_level is level
+
+
+def test_options_in_other_forms_take_effect(tmp_path):
+    assert ClusterConfig(written_off=iter(["L1"])).written_off == ("L1",)
+    with new_cluster(ClusterConfig(thrifty=1, record=tmp_path / "run.jsonl")) as cluster:
+        cluster.submit("x").result()
+    assert read_past(tmp_path / "run.jsonl").newest
+
+
+def test_a_with_block_closes_its_subscription():
+    with new_cluster() as cluster:
+        with cluster.subscribe() as history:
+            submit_all(cluster, ["x", "y"])
+            assert history.get(0).value == "x"
+        assert list(history) == []
+
+
+def test_a_violation_is_logged_once_with_its_explanation(caplog):
+    class Shared(Total):
+        values = []  # noqa: RUF012 - the mistake
+
+        def apply(self, value):
+            self.values.append(value)
+            return str(len(self.values))
+
+    with new_cluster(ClusterConfig(machine=Shared)) as cluster:
+        for value in "abcd":
+            cluster.submit(value).result()
+        until(lambda: cluster.applied("L1")[0] == cluster.applied("L2")[0])
+    assert cluster.explanation
+    logged = ("paxos_engine.safety", logging.ERROR, "\n".join(cluster.explanation))
+    assert caplog.record_tuples == [logged]
+
+
+def test_the_console_and_run_do_not_repeat_a_violation(capsys):
+    with deferred_log(), new_cluster() as cluster:
+        choose_twice(cluster)
+    assert cluster.violation is not None
+    assert capsys.readouterr().err == ""
+
+
+RANDOM_MACHINE = """
+import uuid
+from paxos_engine import Cluster, ClusterConfig
+
+class Orders:
+    def apply(self, value): return uuid.uuid4().hex
+    def snapshot(self): return b""
+    def restore(self, snapshot): pass
+
+with Cluster(ClusterConfig(machine=Orders)) as cluster:
+    while cluster.violation is None:
+        cluster.submit("tea").result(60)
+print(*cluster.explanation, sep="\\n")
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_a_program_without_logging_shows_a_violation():
+    command = [sys.executable, "-c", RANDOM_MACHINE]
+    done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120)
+    assert done.stderr == done.stdout != ""
+
+
+def test_a_cluster_of_processes_logs_the_mistakes_of_its_machine(tmp_path, caplog, monkeypatch):
+    monkeypatch.setattr(Total, "snapshot", lambda self: "0")
+    monkeypatch.setattr(sys, "path", sys.path.copy())
+    plan_cluster(tmp_path, machine="tests.runtime.mistakes:Total").load_machine()
+    assert "Total.snapshot() returns str instead of bytes" in caplog.text
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+def test_a_connection_names_the_same_mistakes(tmp_path):
+    sizes = {"leaders": 1, "acceptors": 1, "clients": 1}
+    returned = threading.Event()
+
+    def wait_for_another(outcome):
+        with contextlib.suppress(TimeoutError):
+            connection.submit("y").result(0.001)
+        returned.set()
+
+    with LocalCluster(tmp_path / "demo", on_thread=True, **sizes):
+        with connect(tmp_path / "demo") as connection, connection.subscribe() as history:
+            assert isinstance(history, Subscription)
+            with warns_once("a callback waits for an answer"):
+                connection.submit_then("x", wait_for_another)
+                assert returned.wait(WAIT_TIMEOUT)
+            assert history.get(WAIT_TIMEOUT).value == "x"
+            with warns_once("told is None"):
+                connection.submit_then("z", None)
+        with warns_once("the connection is closed"):
+            connection.subscribe()

@@ -1,0 +1,165 @@
+"""A data directory knows its state machine, so that the key-value store cannot erase its state."""
+
+import errno
+import random
+
+import pytest
+
+from paxos_engine import Cluster, ClusterConfig, StateMachineError, StorageError
+from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.storage import machine_record
+from tests.runtime.driving import new_cluster
+from tests.runtime.mistakes import Total, warns_once
+from tests.tui.command import call
+
+TOTAL = "tests.runtime.mistakes:Total"
+
+
+class Renamed(Total):
+    """The same machine under another name."""
+
+
+class LargerStore(KeyValueStore):
+    """A machine that may keep more than the store does."""
+
+
+@pytest.fixture
+def data(tmp_path):
+    return tmp_path / "data"
+
+
+def config_of(data, machine=KeyValueStore, **options):
+    return ClusterConfig(leaders=1, acceptors=1, data_dir=data, machine=machine, **options)
+
+
+def answer(data, value, machine=KeyValueStore, **options):
+    with new_cluster(config_of(data, machine, **options)) as cluster:
+        return cluster.submit(value).result().result
+
+
+def files_in(folder):
+    paths = [path for path in folder.rglob("*") if path.is_file()]
+    return {path: (path.read_bytes(), path.stat().st_mtime_ns) for path in paths}
+
+
+def forget_machine(data):
+    """Leave the directory as earlier versions wrote it."""
+    (data / machine_record.NAME).unlink()
+
+
+@pytest.mark.parametrize("store", [KeyValueStore, lambda: KeyValueStore()])  # noqa: PLW0108
+def test_the_store_is_refused_before_anything_is_written(data, store):
+    answer(data, "2", Total)
+    before = files_in(data.parent)
+    with pytest.raises(StorageError, match=f"belongs to the state machine {TOTAL}"):
+        Cluster(config_of(data, store, record=data.parent / "run.jsonl"))
+    assert files_in(data.parent) == before
+    assert answer(data, "3", Total) == "5"
+
+
+def test_run_says_how_to_go_on_and_that_works(data):
+    answer(data, "2", Total)
+    command = ["run", "--data-dir", str(data), "--commands", "1"]
+    refused = call(*command)
+    assert refused.returncode == 2
+    (line,) = refused.stderr.splitlines()
+    assert line.endswith(f"remove {data / machine_record.NAME}")
+    forget_machine(data)
+    assert call(*command, "--leaders", "1", "--acceptors", "1").returncode == 0
+
+
+def test_a_renamed_class_opens_its_data_without_a_word(data, caplog):
+    answer(data, "2", Total, snapshot_every=1)
+    assert answer(data, "3", Renamed) == "5"
+    assert machine_record.read_machine(data) == f"{__name__}:Renamed"
+    assert caplog.messages == []
+
+
+def test_an_earlier_directory_gets_the_record_from_its_own_machine_alone(data):
+    answer(data, "2", Total)
+    forget_machine(data)
+    assert answer(data, "0") == "ok"
+    assert machine_record.read_machine(data) == ""
+    assert answer(data, "3", Total) == "5"
+    assert machine_record.read_machine(data) == TOTAL
+
+
+def test_a_machine_that_cannot_read_the_history_is_not_recorded(data):
+    answer(data, "incr n")
+    forget_machine(data)
+    with pytest.raises(StateMachineError):
+        answer(data, "2", Total)
+    assert answer(data, "incr n") == "2"
+
+
+def test_a_machine_that_takes_over_the_stores_directory_is_warned(data):
+    answer(data, "2")
+    with warns_once("was made for the key-value store"):
+        Cluster(config_of(data, Total)).stop()
+    assert answer(data, "incr n", LargerStore) == "1"
+    with pytest.raises(StorageError, match="LargerStore"):
+        answer(data, "incr n")
+
+
+def test_a_record_that_cannot_be_written_does_not_keep_the_cluster_down(data, monkeypatch, caplog):
+    def fail(*arguments):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    answer(data, "2", Total)
+    forget_machine(data)
+    monkeypatch.setattr(machine_record, "write_atomically", fail)
+    assert answer(data, "3", Total) == "5"
+    assert "cannot record its state machine" in caplog.text
+
+
+def test_a_damaged_record_still_refuses_the_store_in_one_printable_line(data):
+    answer(data, "2", Total)
+    rng = random.Random(0)
+    for size in (0, 1, 2, 3, 10, 100, 10_000):
+        (data / machine_record.NAME).write_bytes(rng.randbytes(size))
+        with pytest.raises(StorageError, match="belongs to the state machine") as refusal:
+            Cluster(config_of(data))
+        assert str(refusal.value).isprintable()
+    assert answer(data, "3", Total) == "5"
+
+
+def test_a_successor_needs_the_machine_too(data, tmp_path):
+    answer(data, "2", Total)
+    before = files_in(tmp_path)
+    command = ["init", str(tmp_path / "new"), "--from", str(data)]
+    refused = call(*command)
+    assert refused.returncode == 2
+    assert f"{TOTAL}, whose state" in refused.stderr
+    assert files_in(tmp_path) == before
+    done = call(*command, "--machine", TOTAL)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_an_edit_of_the_cluster_file_does_not_give_a_successor_the_store(data, tmp_path):
+    answer(data, "2", Total)
+    call("init", str(tmp_path / "old"), "--from", str(data), "--machine", TOTAL)
+    file = tmp_path / "old/cluster.toml"
+    file.write_text(file.read_text(encoding="utf-8").replace(TOTAL, ""), encoding="utf-8")
+    refused = call("init", str(tmp_path / "new"), "--from", str(file), "--accept-loss")
+    assert refused.returncode == 2
+    assert f"belong to the state machine {TOTAL}" in refused.stderr
+    assert not (tmp_path / "new").exists()
+
+
+@pytest.mark.parametrize(
+    ("has_record", "options", "warning"),
+    [
+        (True, [], ""),
+        (True, ["--machine", TOTAL], "was made for the key-value store"),
+        (False, [], "assuming the key-value store"),
+        (False, ["--machine", TOTAL], ""),
+    ],
+)
+def test_a_successor_warns_only_of_what_may_be_wrong(data, has_record, options, warning):
+    answer(data, "2")
+    if not has_record:
+        forget_machine(data)
+    done = call("init", str(data.parent / "new"), "--from", str(data), *options)
+    assert done.returncode == 0
+    assert warning in done.stderr
+    assert bool(done.stderr) == bool(warning)
