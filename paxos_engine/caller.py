@@ -45,6 +45,18 @@ def check_callback(name: str, callback: object) -> None:
         warn_caller(f"{name} is async, so it never runs: give a plain function")
 
 
+def refuse_path(entries: object) -> None:
+    """Raise TypeError for the path of a recording, in the place of its entries."""
+    if entries and isinstance(entries, str | os.PathLike):
+        raise TypeError(f"give entries and not a path: read_trace({os.fspath(entries)!r})")
+
+
+def check_instance(instance: int) -> None:
+    """Warn of an instance that cannot exist."""
+    if instance < 1:
+        warn_caller(f"there is no instance {instance}: instances begin at 1")
+
+
 def user_path(path: str | os.PathLike[str], warn: Callable[[str], None] = warn_caller) -> Path:
     """Return `path` with a leading `~` expanded. A second call leaves the result as it is.
 

@@ -12,6 +12,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from paxos_engine.caller import refuse_path, warn_caller
 from paxos_engine.checks.applied import AppliedCommands, key_of, result_matches
 from paxos_engine.checks.base import Invariant, new_violation
 from paxos_engine.checks.linearization_search import (
@@ -66,12 +67,16 @@ def check_linearizable(entries: Iterable[Entry], steps: int = MAX_STEPS) -> Viol
         NotDecided: the history is incomplete, belongs to another state machine, or takes more
             than `steps` to search.
     """
+    refuse_path(entries)
     history = ClientHistory()
     reader = entries if isinstance(entries, EntryReader) else None
+    entry = None
     for entry in entries:
         if reader is not None:
             history.mark_incomplete(reader.hole)
         history.observe(entry)
+    if entry is None:
+        warn_caller("there are no entries to check: a recording can be read only once")
     if reader is not None:
         history.mark_incomplete(reader.hole or str(reader.damage or ""))
     return history.check(steps)

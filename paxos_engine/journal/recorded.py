@@ -98,6 +98,8 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
         TraceFormatError: it is not a trace.
         OSError: it cannot be read.
     """
+    if not isinstance(rules, Rules):
+        raise TypeError(f"rules is {rules!r:.40}: give Rules, such as WRONG_RULES[name].rules")
     return load_past(path, [rules], lambda seq: None, str(path))
 
 

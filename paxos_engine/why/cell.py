@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from paxos_engine.caller import check_instance
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
 from paxos_engine.trace.view.matrix import Cell, CellState
@@ -33,6 +34,7 @@ def explain_cell(evidence: Evidence, name: str, instance: int) -> Explanation:
     Raises:
         KeyError: there is no node of that name.
     """
+    check_instance(instance)
     if is_client(evidence, name):
         return explain_client(evidence, name)
     node = evidence.view.nodes[name]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
+from paxos_engine.caller import check_instance
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of
 from paxos_engine.trace.nack_causes import common_verb
@@ -23,6 +24,7 @@ def explain_instance(evidence: Evidence, instance: int) -> Explanation:
         evidence: the run up to the moment that is asked about.
         instance: which one.
     """
+    check_instance(instance)
     chosen = evidence.view.chosen_values(instance)
     if not chosen and (
         instance <= evidence.view.before_trace or not evidence.view.is_kept(instance)

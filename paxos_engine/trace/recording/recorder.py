@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.caller import user_path
-from paxos_engine.roles.events import Entry
+from paxos_engine.caller import refuse_path, user_path, warn_caller
+from paxos_engine.roles.events import Entry, Header
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.trace.hub import TraceReader
@@ -74,6 +74,10 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
     Raises:
         RecorderError: the file cannot be opened or written.
     """
+    refuse_path(entries)
+    entries = list(entries)  # before the file is replaced, because this may raise
+    if not entries or not isinstance(entries[0].event, Header):
+        warn_caller(f"the entries do not begin with the header, so {path} will be unreadable")
     writer = TraceWriter(user_path(path))
     try:
         writer.write(entries)

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Protocol, runtime_checkable
 
+from paxos_engine.caller import refuse_path
 from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.attributes import copy_attributes
@@ -146,6 +147,7 @@ class ClusterView(HistoryView):
 
     def apply_all(self, entries: Iterable[ev.Entry]) -> None:
         """Apply entries in order; lines that a recording lacks count as skipped."""
+        refuse_path(entries)
         for entry in entries.with_skips() if isinstance(entries, _KnowsSkips) else entries:
             self.apply(entry)
 

@@ -1,0 +1,85 @@
+"""The functions around a cluster name a mistaken argument, where they would give a wrong answer."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from paxos_engine import (
+    ClusterView,
+    Evidence,
+    Lab,
+    LabError,
+    check_linearizable,
+    explain_cell,
+    explain_command,
+    explain_instance,
+    read_past,
+    read_trace,
+    write_trace,
+)
+from paxos_engine.simulation import play_campaign, play_seeds
+from tests.runtime.mistakes import warns_once
+
+
+@pytest.fixture
+def entries():
+    lab = Lab()
+    return [*lab.history(), *lab.entries]
+
+
+@pytest.mark.parametrize(
+    ("explain", "arguments", "warning"),
+    [
+        (explain_instance, [0], "instances begin at 1"),
+        (explain_cell, ["A1", -1], "instances begin at 1"),
+        (explain_command, ["C1", "1"], "sequence is '1'"),
+    ],
+)
+def test_a_question_about_what_cannot_exist_is_warned_of(entries, explain, arguments, warning):
+    view = ClusterView()
+    view.apply_all(entries)
+    with warns_once(warning):
+        explain(Evidence(view, entries), *arguments)
+
+
+def test_a_recording_that_is_used_up_does_not_pass_in_silence(entries, tmp_path):
+    write_trace(tmp_path / "run.jsonl", entries)
+    recording = read_trace(tmp_path / "run.jsonl")
+    assert check_linearizable(recording) is None
+    with warns_once("no entries to check"):
+        check_linearizable(recording)
+
+
+def test_a_trace_without_its_header_is_warned_of(entries, tmp_path):
+    with warns_once("do not begin with the header"):
+        write_trace(tmp_path / "run.jsonl", entries[1:])
+
+
+def test_a_path_in_place_of_entries_is_refused_before_a_file_is_replaced(tmp_path):
+    file = tmp_path / "copy.jsonl"
+    file.write_bytes(b"kept")
+    for call in (check_linearizable, ClusterView().apply_all, lambda path: write_trace(file, path)):
+        with pytest.raises(TypeError, match=r"read_trace\('run.jsonl'\)"):
+            call("run.jsonl")
+    assert file.read_bytes() == b"kept"
+
+
+def test_one_move_in_place_of_several_is_named():
+    with warns_once(r"write \['crash A1'\]"):
+        Lab().replay("crash A1")
+    with pytest.raises(LabError, match=r"write \['crash A1'\]"):
+        Lab().go_to("crash A1")
+
+
+def test_the_name_of_a_wrong_rule_in_place_of_its_rules_is_named():
+    with warns_once(r"WRONG_RULES\[name\].rules"):
+        play_seeds(range(1), "own-value")
+    with pytest.raises(TypeError, match=r"WRONG_RULES\[name\].rules"):
+        read_past("run.jsonl", "own-value")
+
+
+def test_a_campaign_that_cannot_find_anything_is_warned_of():
+    with warns_once(r"quorums is \(2, 2\)"):
+        play_seeds(range(1), quorums=(2, 2))
+    with ThreadPoolExecutor(1) as executor, warns_once("nothing is played"):
+        play_campaign(range(1), executor, 0)
