@@ -20,6 +20,23 @@ TEXT = PAGE.read_text(encoding="utf-8")
 EXAMPLES = re.findall(r"```python\n([^`]*)```\n\n```text\n([^`]*)```", TEXT)
 VARYING = re.compile(r"from #\d+, after [\d.]+ s")  # a command's instance and latency
 
+TYPED_USES = """
+from dataclasses import replace
+from pathlib import Path
+from typing import assert_type
+
+from paxos_engine import ClusterConfig, Subscription, TraceLevel, connect
+
+config = ClusterConfig(data_dir="data", record=Path("run.jsonl"), trace_level="protocol")
+replace(config, data_dir="other", trace_level=TraceLevel.EVERYTHING)
+assert_type(config.data_dir, Path | None)
+assert_type(config.trace_level, TraceLevel)
+ClusterConfig(data_dir=5)  # type: ignore[arg-type]
+with connect("demo").subscribe() as history:
+    assert_type(history, Subscription)
+"""
+"""What the guide says in words, as a program for the type checker."""
+
 
 @pytest.mark.slow
 @pytest.mark.real_time
@@ -29,7 +46,7 @@ def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatc
     *in_process, connecting = EXAMPLES
 
     def run(program: str, output: str) -> None:
-        exec(program, {"__name__": "example"})  # each has its own imports
+        exec(program, {"__name__": "__main__"})  # each has its own imports
         assert VARYING.sub("", capsys.readouterr().out) == VARYING.sub("", output)
 
     for example in in_process:
@@ -40,10 +57,11 @@ def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatc
 
 @pytest.mark.slow
 def test_the_examples_pass_mypy(tmp_path: Path) -> None:
-    for number, (program, _) in enumerate(EXAMPLES):
+    programs = [program for program, _ in EXAMPLES]
+    for number, program in enumerate([*programs, TYPED_USES]):
         (tmp_path / f"example_{number}.py").write_text(program, encoding="utf-8")
-    # From the project's root, mypy finds the strict settings and the cache of `make lint`.
-    command = [sys.executable, "-m", "mypy", str(tmp_path)]
+    # From the project's root, mypy finds the cache of `make lint`.
+    command = [sys.executable, "-m", "mypy", "--strict", str(tmp_path)]
     done = subprocess.run(command, cwd=PAGE.parents[2], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 
