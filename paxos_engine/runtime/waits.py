@@ -50,6 +50,12 @@ class ReplyFuture(Future[Reply]):
             self._before_wait()
 
 
+def warn_on_thread(callback_thread: weakref.ref[threading.Thread]) -> None:
+    """Warn a caller that is about to wait for an answer on the thread that runs the callbacks."""
+    if threading.current_thread() is callback_thread():
+        warn_caller(IN_CALLBACK)
+
+
 class WaitGuard:
     """Notices a wait on a cluster that has not been started, or in a callback.
 

@@ -122,7 +122,7 @@ class Connection:
             TypeError: it is neither text nor bytes.
         """
         self._reopen_after_fork()
-        callback = FutureCallback(self._submitter.warn_in_callback)
+        callback = FutureCallback(self._submitter.before_wait)
         self._submitter.submit(value, callback)
         return callback.future
 

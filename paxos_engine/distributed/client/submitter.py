@@ -16,11 +16,11 @@ import time
 import weakref
 from collections import deque
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Final, TypeAlias
 
 import zmq
 
-from paxos_engine.caller import warn_caller
 from paxos_engine.distributed.address import silence_hint
 from paxos_engine.distributed.client import greenlets
 from paxos_engine.distributed.client.failure_monitor import FailureMonitor
@@ -47,7 +47,7 @@ from paxos_engine.runtime.submissions import (
     is_cancelled,
     start_command,
 )
-from paxos_engine.runtime.waits import IN_CALLBACK
+from paxos_engine.runtime.waits import warn_on_thread
 
 CHECK_SECONDS: Final = 0.05
 PING_SECONDS: Final = 0.25
@@ -136,6 +136,8 @@ class Submitter:
         self._wake_in, self._wake_out = socket.socketpair()
         self._wake_out.setblocking(False)
         self._thread = threading.Thread(target=self._run, name="paxos-connection", daemon=True)
+        # Futures keep this, so it must not refer to the submitter and its sockets.
+        self.before_wait = partial(warn_on_thread, weakref.ref(self._thread))
         self._thread.start()
         _submitters.add(self)
 
@@ -148,11 +150,6 @@ class Submitter:
     def is_calling(self) -> bool:
         """Whether this is the thread on which callbacks run."""
         return threading.current_thread() is self._thread
-
-    def warn_in_callback(self) -> None:
-        """Warn a callback that is about to wait for an answer."""
-        if self.is_calling:
-            warn_caller(IN_CALLBACK)
 
     def wait_for_contact(self) -> None:
         """Wait for a client node; ConfigError if it refuses us, ConnectionError if none answers."""
