@@ -150,7 +150,9 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if found is None:
             raise ValueError("a console needs a cluster or a timeline")
         self.viewer = Viewer(found, self.frame, self._on_switch, runner)
-        self.main = MainScreen(lambda: self.dialogs.status_message, glyphs)
+        self.main = MainScreen(
+            lambda: self.dialogs.status_message, lambda: self.viewer.way_back, glyphs
+        )
         self._paint_hold = PaintHold(self)
         use_occlusion(self.main, self._paint_hold.is_active)
         self.main.start_with(found)

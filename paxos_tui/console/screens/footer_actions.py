@@ -80,6 +80,9 @@ _LESSON_PAGE: Final = {"enter": "continue", "backspace": "back", "U": "all lesso
 _USUAL_ACTIONS: Final = {action.key_label: action for action in ACTIONS}
 _LAB_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in LAB_ACTIONS}
 _PAGE_ACTIONS: Final = _USUAL_ACTIONS | {action.key_label: action for action in (PROCEED, BACK)}
+_RETURN: Final = Action("look.back", "escape", "back", "Leave the scenario")
+
+_SHORT_KEYS: Final = {"backspace": "bksp", "escape": "esc"}
 
 MAX_ACCEPTOR_KEY: Final = 9
 
@@ -91,8 +94,16 @@ _TABLES: Final = {
 }
 
 
-def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEntry]:
-    """Return the footer's entries from left to right."""
+def footer_actions(
+    timeline: Timeline, selected_node: str = "", way_back: Timeline | None = None
+) -> list[FooterEntry]:
+    """Return the footer's entries from left to right.
+
+    Args:
+        timeline: what is displayed.
+        selected_node: the name of the selected node.
+        way_back: where Escape leads from a scenario.
+    """
     spec = view_spec(timeline)
     lesson = as_lesson(timeline)
     labels, actions = _TABLES[spec.mode] if lesson is None else _lesson_tables(lesson.session)
@@ -102,13 +113,16 @@ def footer_actions(timeline: Timeline, selected_node: str = "") -> list[FooterEn
         labels = {"D": "new disk", **labels}
         actions = {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}
+    if spec.has_narration and way_back is not None and way_back is not timeline:
+        last = {"escape": "lesson" if as_lesson(way_back) else "back", **last}
+        actions = {**actions, "escape": _RETURN}
     if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
     switched_on = _switched_on(timeline)
     return [
         FooterEntry(
             actions[key],
-            "bksp" if key == "backspace" else shown_key(timeline, key),
+            _SHORT_KEYS.get(key) or shown_key(timeline, key),
             label,
             is_on=key in switched_on,
             is_refused=bool(refusal(timeline, actions[key].name)),

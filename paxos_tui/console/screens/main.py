@@ -67,9 +67,15 @@ class MainScreen(UsesLatestSize, Screen[None]):
     ]
     AUTO_FOCUS = "#ladder"  # otherwise the first table would briefly get the focus
 
-    def __init__(self, status_message: Callable[[], Part], glyphs: Glyphs = GLYPHS) -> None:
+    def __init__(
+        self,
+        status_message: Callable[[], Part],
+        way_back: Callable[[], Timeline],
+        glyphs: Glyphs = GLYPHS,
+    ) -> None:
         super().__init__()
         self.status_message = status_message
+        self._way_back = way_back
         self.selected_node = "L1"
         self.ready = False
         self.glyphs = glyphs
@@ -177,7 +183,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         message = self.status_message()
         self._status.show(timeline, spec, notes, message)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
-        self.footer.show(footer_actions(timeline, self.selected_node))
+        self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
 
     def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
         """Select the node that a new lesson names, or the first leader if the node is gone."""

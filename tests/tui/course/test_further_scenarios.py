@@ -25,9 +25,11 @@ async def test_o_lists_the_scenarios_of_a_conclusion_and_escape_returns_to_it() 
         await console.keys("down enter")
         await console.until(lambda: console.app.timeline.narrated is not None)
         assert console.app.timeline.narrated.scenario.id == "S28"
+        await console.until(lambda: "esc lesson" in painted(console))
         await console.keys("J escape")
         await console.until(lambda: console.app.timeline is session.timeline)
         assert session.is_finished
+        await console.until(lambda: "esc lesson" not in painted(console))
 
 
 def test_the_course_names_only_scenarios_that_exist() -> None:
