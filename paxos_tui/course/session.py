@@ -56,8 +56,9 @@ class LessonTimeline(LabTimeline):
 
     def __init__(self, lab: Lab, session: LessonSession) -> None:
         lesson = session.lesson
-        extent = "(optional)" if lesson.is_optional else f"of {session.course.required[-1].number}"
-        super().__init__(lab, f"lesson {lesson.label} {extent}")
+        # No total: with a lesson such as 7b, the last number is not the number of lessons.
+        optional = " (optional)" if lesson.is_optional else ""
+        super().__init__(lab, f"lesson {lesson.label}{optional}")
         self.session = session
         goal = lesson.puzzle.goal
         self.task_instances = {*goal.chosen, goal.in_instance} - {0}

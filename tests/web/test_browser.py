@@ -69,7 +69,7 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
             profiles = [await browser.new_profile(downloads) for _ in range(3)]
             ann = await browser.open(profiles[0], process.link)
             await ann.give_name(NAME)
-            await ann.expect("lesson 1 of")
+            await ann.expect("lesson 1 ")
             await ann.expect_page(NAME)
             await read_the_introduction(ann)
             for move, key in enumerate(SOLUTIONS["two-phases"][0].split(), 1):
@@ -91,7 +91,7 @@ async def test_two_visitors_solve_reload_and_download(tmp_path):
             await namesake.give_name(NAME)
             await namesake.expect_page("already taken")
             await namesake.evaluate("document.querySelector('#name').form.submit()")
-            await namesake.expect("lesson 1 of")
+            await namesake.expect("lesson 1 ")
             await read_the_introduction(namesake)
             await namesake.screenshot(tmp_path / "lesson-small.png")
             overflow = "(e => [e.scrollWidth - innerWidth, e.scrollHeight - innerHeight])"

@@ -30,7 +30,7 @@ async def test_a_lesson_is_solved_and_no_process_outlives_the_server(tmp_path):
         assert process.link.startswith("http://127.0.0.1:")
         async with student(process.link, "Ann") as ann:
             console = await ann.connect("width=120&height=36")
-            await console.expect("lesson 1 of 1")
+            await console.expect("lesson 1 ")
             await console.press("\x1b[1114112u")  # Textual's own driver would stop reading
             await console.press("\r1\r")
             await console.expect("Task:")

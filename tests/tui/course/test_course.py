@@ -102,7 +102,7 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         await console.keys("V space")
         assert "Solved!" in text(console)
         await console.keys("enter enter")
-        assert "lesson 6 of 20" in console.top()
+        assert "lesson 6 " in console.top()
     assert CourseProgress(COURSE).status(COURSE.find("replace")) == "watched"
 
 
@@ -113,7 +113,7 @@ async def test_the_next_lesson_opens_from_an_explanation() -> None:
         await console.keys("enter")
         await console.until(lambda: console.app.main.why.has_focus)
         await console.keys("J enter")
-        assert "lesson 6 of 20" in console.top()
+        assert "lesson 6 " in console.top()
         assert "Answer with" in text(console)
 
 

@@ -36,7 +36,7 @@ def write_course(folder: Path, *chapters: str):
 async def test_the_first_twenty_lessons_finish_the_course() -> None:
     save_as_solved(done.scenario.id for done in FIRST_TWENTY)
     async with open_lab(lesson("20")) as console:
-        assert "lesson 20 of 20" in console.top()
+        assert "lesson 20 " in console.top()
         await console.keys("J")
         await console.until(lambda: "You have finished the course" in painted(console))
         assert "the course: 20 of 20 done" in painted(console)
