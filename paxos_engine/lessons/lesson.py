@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from paxos_engine.lab import Lab, LabError
-from paxos_engine.lessons.dead_ends import is_dead_end
-from paxos_engine.roles.events import Sent
+from paxos_engine.lessons.dead_ends import describe_dead_end, messages_sent
 from paxos_engine.scenarios.expectations import Check
 from paxos_engine.scenarios.model import Aside, Puzzle, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import ScenarioError
@@ -78,12 +77,15 @@ class Lesson:
 
     def is_out_of_reach(self, lab: Lab) -> bool:
         """Return whether it is certain that no further moves meet the goal."""
-        return is_dead_end(self.puzzle.goal, lab)
+        return bool(describe_dead_end(self.puzzle.goal, lab))
 
     def latest_aside(self, lab: Lab) -> Aside | None:
         """Return the aside that the student's moves triggered last, if any."""
-        events = (entry.event for entry in (*lab.history(), *lab.entries))
-        messages = {event.message: event.body for event in events if isinstance(event, Sent)}
+        return self.latest_aside_with_move(lab)[0]
+
+    def latest_aside_with_move(self, lab: Lab) -> tuple[Aside | None, int]:
+        """Return `latest_aside`, and the number of the move that triggered it, or 0."""
+        messages = messages_sent(lab)
 
         def first_seq(pattern: EventPattern) -> int:
             return next((e.seq for e in lab.entries if pattern.matches(e, messages)), 0)
@@ -96,7 +98,7 @@ class Lesson:
             if seq > latest and not any(map(first_seq, aside.unless)):
                 latest = seq
                 found = aside
-        return found
+        return found, lab.moves_before(latest)
 
     def verify(self) -> None:
         """Check that the solution meets the goal, and that doing nothing does not.

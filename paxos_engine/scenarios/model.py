@@ -172,7 +172,7 @@ class Aside:
     """Narration that is shown at the first matching event, without blocking any step.
 
     A lesson withholds it once the student has caused one of the events in `unless`. With a
-    `setback`, which says what has gone wrong, it offers to restart the task.
+    `setback`, which says what has gone wrong, it offers to undo the move that triggered it.
     """
 
     line: int
@@ -234,6 +234,8 @@ class Puzzle:
             keep theirs, and whoever has done all of those stays finished.
         scenarios: the ids of built-in scenarios that go further; the conclusion names them, and
             `o` opens them.
+        hint_moves: for each hint, the moves of the solution that it tells the student to make,
+            such as "1" or "2-4", or "none".
     """
 
     after: int
@@ -250,6 +252,7 @@ class Puzzle:
     optional_chapter: str = ""
     inserted: bool = False
     scenarios: tuple[str, ...] = ()
+    hint_moves: tuple[range, ...] = ()  # as indexes into `solution`
 
 
 @dataclass(frozen=True, slots=True)

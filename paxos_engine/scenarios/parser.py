@@ -325,6 +325,7 @@ class _TableParser:
             table.text("optional_chapter"),
             table.flag("inserted"),
             tuple(table.texts("scenarios")),
+            _hint_moves(table, len(moves)),
         )
 
     def _selected_node(self, table: TomlTable) -> str:
@@ -425,6 +426,30 @@ def _features(table: TomlTable) -> frozenset[Feature]:
             "introduces", "a lesson does not show a step that is under the wrong rule"
         )
     return frozenset(Feature(name.lower()) for name in names)
+
+
+def _hint_moves(table: TomlTable, solution_length: int) -> tuple[range, ...]:
+    """Parse `hint_moves`. Earlier hints must cover all moves that lead up to a hint."""
+    texts = table.texts("hint_moves")
+    hint_count = len(table.texts("hints"))
+    if texts and len(texts) != hint_count:
+        raise table.error("hint_moves", f"write one entry for each of the {hint_count} hints")
+    found = []
+    covered = 0
+    for text in texts:
+        if text.strip().lower() == "none":
+            found.append(range(0))
+            continue
+        numbers = re.fullmatch(r"\s*([0-9]{1,6})(?:\s*-\s*([0-9]{1,6}))?\s*", text)
+        first, last = (int(numbers[1]), int(numbers[2] or numbers[1])) if numbers else (0, 0)
+        if not 1 <= first <= last <= solution_length:
+            expected = f'"none", or moves of the solution from 1 to {solution_length} as in "1-2"'
+            raise table.error("hint_moves", f"write {expected}, not {text!r:.80}")
+        if first > covered + 1:
+            raise table.error("hint_moves", f"no hint before {text!r} has move {covered + 1}")
+        covered = max(covered, last)
+        found.append(range(first - 1, last))
+    return tuple(found)
 
 
 def _rule_lines(table: TomlTable, *, is_wrong: bool) -> tuple[str, ...]:

@@ -6,9 +6,12 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from paxos_engine.lab import Lab
+from paxos_engine.lab.narration import describe_move
+from paxos_engine.lessons.dead_ends import describe_dead_end
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.scenarios.model import Aside
-from paxos_tui.course.pages import Paragraph
+from paxos_tui.course.hints import Hints
+from paxos_tui.course.pages import Paragraph, as_clause
 from paxos_tui.course.wrong_keys import is_needless
 
 MAX_MOVES_WITHOUT_PROGRESS: Final = 20
@@ -24,8 +27,10 @@ class Assessment(NamedTuple):
         unmet: the number of parts of the goal that are not met.
         progress_at: the last move that met one of them, or 0.
         lost_at: the move since which the goal is known to be out of reach, or 0.
+        loss: what that move did.
         needless_at: the first move of a kind that the solution does without, or 0.
         aside: the aside that applies.
+        aside_at: the move that triggered it.
         has_choices: whether the list of moves has anything to do.
         has_violation: whether the checker has seen a rule broken.
     """
@@ -33,8 +38,10 @@ class Assessment(NamedTuple):
     unmet: int
     progress_at: int = 0
     lost_at: int = 0
+    loss: str = ""
     needless_at: int = 0
     aside: Aside | None = None
+    aside_at: int = 0
     has_choices: bool = True
     has_violation: bool = False
 
@@ -49,76 +56,97 @@ class TaskAdvisor:
 
     def __init__(self, lesson: Lesson, start: Lab) -> None:
         self._lesson = lesson
+        self._lab = start.fork()  # for earlier positions; a worker thread may be using the other
         self._assessments = {start.moves: Assessment(len(lesson.unmet(start)))}
-        self._hints_given = 0
+        self._hints = Hints(lesson, self._lab_after)
         self.is_hint_new = False  # no move was made since it was asked for
 
-    def observe(self, lab: Lab, unmet: int) -> None:
-        """Assess the present of `lab`, in which `unmet` parts of the goal are not met."""
+    def observe(self, lab: Lab) -> None:
+        """Assess the present of `lab`, and any positions that were skipped on the way there."""
         self.is_hint_new = False
-        if lab.moves in self._assessments:
-            return
-        before = self._assessment(lab.moves)
-        move = len(lab.moves)
-        needless = (n for n, made in enumerate(lab.moves, 1) if is_needless(self._lesson, made))
-        self._assessments[lab.moves] = Assessment(
-            unmet,
-            progress_at=move if unmet < before.unmet else before.progress_at,
-            lost_at=before.lost_at or (move if self._lesson.is_out_of_reach(lab) else 0),
-            needless_at=before.needless_at or next(needless, 0),
-            aside=self._lesson.latest_aside(lab),
-            has_choices=bool(lab.choices()),
-            has_violation=bool(lab.violations),
-        )
+        moves = lab.moves
+        for count in range(len(self._last_assessed(moves)) + 1, len(moves) + 1):
+            position = lab if count == len(moves) else self._lab_after(moves[:count])
+            self._assessments[position.moves] = self._assess(position)
 
-    def next_hint(self) -> None:
-        """Go to the next hint; after the last, offer the solution and then start over."""
-        self._hints_given += 1
+    def next_hint(self, moves: tuple[str, ...]) -> None:
+        """Go to the next hint that applies after `moves`."""
+        self._hints.advance(moves)
         self.is_hint_new = True
 
     def paragraphs(self, moves: tuple[str, ...]) -> Iterator[Paragraph]:
         """Yield the advice after `moves`: at most one remark, and then the way out, if any."""
-        assessment = self._assessment(moves)
-        way_out = _way_out(assessment, len(moves))
+        assessment = self._assessments[self._last_assessed(moves)]
+        way_out = _way_out(assessment, moves)
         aside = assessment.aside
         if aside and assessment.lost_at and not aside.setback:
             aside = None  # it may tell the student to go on
         if aside and not self.is_hint_new:
             yield Paragraph(aside.say)
-        elif self._hints_given:
-            yield Paragraph(self._hint(is_astray=way_out is not None), "accepted")
+        elif self._hints.is_shown:
+            yield Paragraph(self._hints.text(moves, is_astray=way_out is not None), "accepted")
         elif assessment.has_violation and way_out is None:
             yield Paragraph("The checker has noticed the wrong rule. The task needs more.")
         if way_out is not None:
             yield way_out
 
-    def _assessment(self, moves: tuple[str, ...]) -> Assessment:
-        """Return the assessment of the last position on the way to `moves` that has one."""
+    def _assess(self, lab: Lab) -> Assessment:
+        """Assess a position, given the assessment of the one before it."""
+        lesson = self._lesson
+        move = len(lab.moves)
+        before = self._assessments[lab.moves[:-1]]
+        unmet = len(lesson.unmet(lab))
+        loss = before.loss or describe_dead_end(lesson.puzzle.goal, lab)
+        aside, aside_at = lesson.latest_aside_with_move(lab)
+        return Assessment(
+            unmet,
+            progress_at=move if unmet < before.unmet else before.progress_at,
+            lost_at=before.lost_at or (move if loss else 0),
+            loss=loss,
+            needless_at=before.needless_at or (move if is_needless(lesson, lab.moves[-1]) else 0),
+            aside=aside,
+            aside_at=aside_at,
+            has_choices=bool(lab.choices()),
+            has_violation=bool(lab.violations),
+        )
+
+    def _last_assessed(self, moves: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the last position on the way to `moves` that has an assessment."""
         while moves not in self._assessments:
             moves = moves[:-1]
-        return self._assessments[moves]
+        return moves
 
-    def _hint(self, *, is_astray: bool) -> str:
-        hints = self._lesson.puzzle.hints
-        index = (self._hints_given - 1) % (len(hints) + 1)
-        if index == len(hints):
-            return "There are no more hints. Press V to watch the solution."
-        start = ", after Home" if is_astray else ""
-        return f"Hint {index + 1} of {len(hints)}{start}: {hints[index]}"
+    def _lab_after(self, moves: tuple[str, ...]) -> Lab:
+        self._lab.go_to(moves)
+        return self._lab
 
 
-def _way_out(assessment: Assessment, move: int) -> Paragraph | None:
-    """Warn if the task is lost. If it only may be, offer to restart it."""
-    if assessment.lost_at:
-        warning = f"The goal has been out of reach since move {assessment.lost_at}."
-        return Paragraph(f"{warning} {RESTART}", "fault")
-    if assessment.needless_at == move > 0:
+def _way_out(assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None:
+    """Warn if the task is lost. If it only may be, offer to go back."""
+    if lost_at := assessment.lost_at:
+        warning = f"The goal has been out of reach since {_name_move(lost_at, moves)}"
+        return Paragraph(f"{warning} {assessment.loss} {_undo_advice(lost_at, moves)}", "fault")
+    if assessment.needless_at == len(moves) > 0:
         return Paragraph("The task does not need that move. Backspace takes it back.", "primary")
-    is_setback = assessment.aside is not None and assessment.aside.setback
-    is_slow = move - assessment.progress_at >= MAX_MOVES_WITHOUT_PROGRESS
-    if is_setback or is_slow or not assessment.has_choices:
-        return Paragraph(f"If you are stuck, H gives a hint, and {RESTART}", "primary")
+    if assessment.aside is not None and assessment.aside.setback:
+        setback = f"The setback came with {_name_move(assessment.aside_at, moves)}"
+        return Paragraph(f"{setback} {_undo_advice(assessment.aside_at, moves)}", "primary")
+    is_slow = len(moves) - assessment.progress_at >= MAX_MOVES_WITHOUT_PROGRESS
+    if is_slow or not assessment.has_choices:
+        offers = f"H gives a hint, Backspace takes a move back, and {RESTART}"
+        return Paragraph(f"If you are stuck, {offers}", "primary")
     if assessment.needless_at:
         needless = f"The task does not need move {assessment.needless_at}."
         return Paragraph(f"{needless} {RESTART}", "primary")
     return None
+
+
+def _name_move(number: int, moves: tuple[str, ...]) -> str:
+    return f"move {number}: {as_clause(describe_move(moves[number - 1]))}"
+
+
+def _undo_advice(number: int, moves: tuple[str, ...]) -> str:
+    """Say how to get to the position before a move."""
+    presses = len(moves) - number + 1
+    times = "" if presses == 1 else f" {presses} times"
+    return f"Press Backspace{times} to undo that move. {RESTART}"

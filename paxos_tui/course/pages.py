@@ -93,6 +93,11 @@ def _code_line(label: str, line: str, paint: str) -> Paragraph:
     return Paragraph(f"{label:{LABEL_WIDTH}}{line}", paint, 0, label != "rule", indent)
 
 
+def as_clause(sentence: str) -> str:
+    """Return a sentence that begins with a verb, such as that for a move, as it follows a colon."""
+    return sentence[:1].lower() + sentence[1:]
+
+
 def further_reading(lesson: Lesson) -> Iterator[Paragraph]:
     """Name the scenarios that go further than a lesson, if it has any."""
     scenarios = filter(None, map(shipped_scenario, lesson.puzzle.scenarios))

@@ -20,6 +20,7 @@ from paxos_tui.course.advice import TaskAdvisor
 from paxos_tui.course.guide import TASK_KEYS, log_legend
 from paxos_tui.course.pages import (
     Paragraph,
+    as_clause,
     feedback,
     further_reading,
     pages_of,
@@ -199,6 +200,10 @@ class LessonSession:
         return self._attempt.moves == self._solved_by
 
     @property
+    def _moves_to_cursor(self) -> tuple[str, ...]:
+        return self._attempt.moves[: self._attempt.move_number]
+
+    @property
     def _is_watching(self) -> bool:
         """Whether the moves so far are those of the solution, which the student has asked for."""
         moves = self._attempt.moves
@@ -259,7 +264,7 @@ class LessonSession:
 
     def give_hint(self) -> None:
         """Show the next hint."""
-        self._advisor.next_hint()
+        self._advisor.next_hint(self._moves_to_cursor)
 
     def restart(self) -> None:
         """Take all moves of the task back. They stay as a branch."""
@@ -297,13 +302,12 @@ class LessonSession:
         if self._solved_by is not None and lab.moves[: len(self._solved_by)] == self._solved_by:
             self.stage = Stage.SOLVED  # later moves cannot take the success away
             return
-        unmet = lesson.unmet(lab)
-        self._solved_by = None if unmet else lab.moves
+        self._solved_by = None if lesson.unmet(lab) else lab.moves
         self.stage = Stage.TASK if self._solved_by is None else Stage.SOLVED
         if self.stage is Stage.SOLVED:
             self.progress.record(lesson, "watched" if self._is_watching else "solved")
         else:
-            self._advisor.observe(lab, len(unmet))
+            self._advisor.observe(lab)
 
     # --- text ----------------------------------------------------------------------------
 
@@ -366,7 +370,7 @@ class LessonSession:
             yield from self._rule()
 
     def _advice(self) -> Iterator[Paragraph]:
-        moves = self._attempt.moves[: self._attempt.move_number]
+        moves = self._moves_to_cursor
         if moves and self._is_watching and not self._advisor.is_hint_new:
             yield Paragraph(f"Solution: {describe_move(moves[-1])}")
         else:
@@ -407,7 +411,7 @@ class LessonSession:
             where = f"move {divergence.move} of {len(moves)}"
             yield Paragraph(f"The right rule stops you at {where}.", "strong")
             move = describe_move(moves[divergence.move - 1])
-            yield Paragraph(f"That move was: {move[:1].lower()}{move[1:]}", is_attached=True)
+            yield Paragraph(f"That move was: {as_clause(move)}", is_attached=True)
             yield from pseudocode(self.lesson, "wrong", "right")
             yield Paragraph(f"Wrong rule: {divergence.wrong}.", "lost")
             yield Paragraph(f"Right rule: {divergence.right}.", "chosen", is_attached=True)

@@ -142,7 +142,7 @@ def test_lessons_1_to_11_are_those_about_one_value():
 
 
 def test_the_aside_and_the_goals_of_the_reference_are_valid(tmp_path):
-    aside = PAGE.split("```toml\n")[2].split("```")[0]
+    aside = PAGE.split("```toml\n")[3].split("```")[0]
     goals = re.findall(r"`(\{ .*? \})`", PAGE)
     assert len(goals) == 2
     for goal in goals:

@@ -2,66 +2,24 @@
 
 from __future__ import annotations
 
-import contextlib
 import random
+import re
 
 import pytest
 
-from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab import Lab
+from paxos_engine.lab.narration import describe_move
 from paxos_engine.lessons.possible_outcomes import MODELLED_RULES, PossibleOutcomes, Undecided
 from paxos_engine.roles import events as ev
 from paxos_tui.course.advice import MAX_MOVES_WITHOUT_PROGRESS, RESTART
+from tests.tui.course.student import make_random_move, press, said
 from tests.tui.lessons import COURSE, at_task, attempt
 from tests.work_budget import seeds
 
 WARNING = "out of reach"
+NAMED_MOVE = re.compile(r"move (?P<number>\d+): .* Press Backspace (?:(?P<presses>\d+) times )?to")
 NAMES = [lesson.scenario.id for lesson in COURSE.lessons]
 RANDOM_KEYS = [*"....>>>>lLT*", "down", "down", "right", "backspace"]
-
-
-def said(session):
-    return " ".join(paragraph.text for paragraph in session.paragraphs())
-
-
-def press(session, key):
-    """Do what a key does in a task, without a screen."""
-    timeline = session.timeline
-    choices = timeline.choices
-    if key in ("down", "right"):
-        (choices.move_line if key == "down" else choices.move_message)(1)
-        return
-    with contextlib.suppress(LabError):
-        make_move(timeline.lab, key, choices.choice, choices.message)
-    timeline.sync()
-
-
-def make_move(lab, key, row, message):
-    verb = {"l": "lose", "L": "lose", "*": "double"}.get(key, "deliver")
-    if key == "T":
-        lab.take_over()
-    elif key == "backspace":
-        lab.undo()
-    elif message and key in ".l*":
-        lab.do(message.move(verb))
-    elif row and (message or verb == "deliver"):
-        lab.do(row.move(verb))
-
-
-def make_random_move(lab, rng):
-    """Make any move, also with keys that the lesson has not taught."""
-    key = rng.choice("......>>>>>>lLTT*KK")
-    rows = lab.choices()
-    row = rng.choice(rows[: rng.choice([1, 3, 20])]) if rows else None
-    message = rng.choice(row.messages) if row and row.messages else None
-    nodes = [*lab.config.leader_names, *lab.config.acceptor_names]
-    down = [node for node in nodes if lab.status(node) != "up"]
-    with contextlib.suppress(LabError):
-        if down and rng.random() < 0.5:
-            lab.do(f"recover {rng.choice(down)}")
-        elif key == "K":
-            lab.do(f"{rng.choice(['power-cut', 'power-cut', 'fail'])} {rng.choice(nodes)}")
-        else:
-            make_move(lab, key, row, message)
 
 
 @pytest.mark.quick_one_in(39)
@@ -81,7 +39,7 @@ def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, 
     is_lost = WARNING in said(session)
     session.give_hint()
     assert RESTART in said(session)
-    assert "after Home" in said(session)
+    assert "after Home" in said(session) or not is_lost
     assert (WARNING in said(session)) == is_lost
     session.restart()
     assert RESTART not in said(session)
@@ -118,9 +76,66 @@ def test_the_warning_comes_with_the_losing_move_and_lasts_until_that_is_undone(n
     for key in "T>>":
         press(session, key)
     while len(session.timeline.moves) >= lost_at:
-        assert f"{WARNING} since move {lost_at}." in said(session)
+        assert f"{WARNING} since move {lost_at}: " in said(session)
         press(session, "backspace")
     assert WARNING not in said(session)
+
+
+@pytest.mark.parametrize(
+    ("name", "keys", "move", "harm"),
+    [
+        ("majority", ".", "prepare 1.L1 from L1 to A1", "A1 promises 1.L1, which the task forbids"),
+        ("duel", ">", "to A1, A2 and A3", "X is chosen, which the task forbids"),
+        ("replace", "> > >", "to A1, A2 and A3", "X is chosen, but the task needs Y"),
+        ("gap", ". .", "from L1 to A2", "X is chosen in #2, but the task needs no-op"),
+        ("stale-accept", "down >", "to A1, A2 and A3", "X is chosen. Now only X can be chosen"),
+        ("duplicate", "l", "from L1 to A1", "Now L1 cannot learn X"),
+        ("figure-8", "T > .", "to L2", "L2 delivered promise from A1, which the task forbids"),
+    ],
+)
+def test_the_warning_says_what_the_move_did(name, keys, move, harm):
+    session = at_task(name)
+    for key in keys.split():
+        press(session, key)
+    assert f"{move}. {harm}. Press Backspace to undo that move." in said(session)
+
+
+@pytest.mark.quick_one_in(13)
+@pytest.mark.parametrize("name", NAMES)
+@seeds(1, many=12)
+def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds):
+    for seed in seeds:
+        rng = random.Random(f"{name} {seed}")
+        session = at_task(name)
+        lab = session.timeline.lab
+        for _ in range(6):
+            for _ in range(rng.randint(1, 4)):  # a replay may make several moves at once
+                make_random_move(lab, rng)
+            session.timeline.sync()
+        if session.is_solved:
+            continue
+        text = said(session)
+        assert (WARNING in text) >= session.lesson.is_out_of_reach(lab), seed
+        if found := NAMED_MOVE.search(text):
+            named = lab.moves[int(found["number"]) - 1]
+            assert describe_move(named).lower() in text.lower(), seed
+            for _ in range(int(found["presses"] or 1)):
+                press(session, "backspace")
+            assert len(lab.moves) == int(found["number"]) - 1, seed
+            assert WARNING not in said(session), seed
+            assert not session.lesson.is_out_of_reach(lab), seed
+            lab.do(named)
+            assert session.lesson.is_out_of_reach(lab) == (WARNING in text), seed
+        else:
+            assert WARNING not in text, seed
+
+
+def test_a_setback_names_its_move_too():
+    session = at_task("replace")
+    for key in ">>.":
+        press(session, key)
+    assert "The setback came with move 2: deliver promise" in said(session)
+    assert "Press Backspace 2 times" in said(session)
 
 
 def test_a_failed_attempt_is_no_dead_end_while_another_can_succeed():

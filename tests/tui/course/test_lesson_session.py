@@ -133,6 +133,12 @@ def test_the_course_ends_by_offering_the_grader() -> None:
     assert "paxos-tui grade --new --log" in said(session)
 
 
+def test_the_grader_is_first_offered_when_the_lessons_about_one_value_end() -> None:
+    offer = next(it for it in COURSE.lessons if "paxos-tui grade --new" in it.puzzle.outlook)
+    first_log = next(it for it in COURSE.lessons if not it.lab().is_single)
+    assert COURSE.rest_of_chapter(offer)[0] is first_log
+
+
 def test_a_feature_is_hidden_until_its_step() -> None:
     first = COURSE.find("1")
     fifth = COURSE.find("5")
@@ -231,6 +237,10 @@ def test_applying_before_the_repeated_request_arrives_is_only_a_setback() -> Non
         ("hints = ", 'rule = ["a"]\nhints = ', "brings its own pseudocode"),
         ("hints = ", 'rule = ["a", "b", "c", "d"]\nunder = "right"\nhints = ', "at most 3 lines"),
         ("hints = ", 'hide_rule = true\nunder = "right"\nhints = ', "under a wrong rule"),
+        ("hints = ", 'hint_moves = ["1-3"]\nhints = ', "each of the 2 hints"),
+        ("hints = ", 'hint_moves = ["1", "2-4"]\nhints = ', "from 1 to 3"),
+        ("hints = ", 'hint_moves = ["1", "two"]\nhints = ', "not 'two'"),
+        ("hints = ", 'hint_moves = ["1", "3"]\nhints = ', "has move 2"),
         ("goal = {", "goal = { in_instance = 1,", "needs violates"),
     ],
 )

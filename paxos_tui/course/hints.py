@@ -1,0 +1,93 @@
+"""The hints of a task, each with the condition under which it helps in the present position."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cache
+
+from paxos_engine.lab import Lab
+from paxos_engine.lab.narration import describe_move
+from paxos_engine.lessons.lesson import Lesson
+from paxos_engine.lessons.solution_progress import next_solution_move
+from paxos_tui.course.pages import as_clause
+
+
+class Hints:
+    """Steps through the hints of a lesson.
+
+    A hint that describes moves is right only at one point of the solution. Before that point it
+    says what has to come first, in its middle only the next move is shown, and later it is skipped.
+
+    Args:
+        lesson: the lesson.
+        lab_after: returns the lab after some moves.
+    """
+
+    def __init__(self, lesson: Lesson, lab_after: Callable[[tuple[str, ...]], Lab]) -> None:
+        self._puzzle = lesson.puzzle
+        self._next_move = cache(lambda moves: next_solution_move(lesson, lab_after(moves)))
+        self._index: int | None = None  # of the hint on show; one beyond the last offers V
+
+    @property
+    def is_shown(self) -> bool:
+        """Whether the student has asked for a hint."""
+        return self._index is not None
+
+    def advance(self, moves: tuple[str, ...]) -> None:
+        """Go to the next hint that `moves` leave open; after the last, offer the solution."""
+        count = len(self._puzzle.hints)
+        first = 0 if self._index is None or self._index == count else self._index + 1
+        still_open = (index for index in range(first, count) if not self._is_done(index, moves))
+        self._index = next(still_open, count)
+
+    def text(self, moves: tuple[str, ...], *, is_astray: bool) -> str:
+        """Return the present hint as it applies after `moves`.
+
+        Args:
+            moves: the student's moves.
+            is_astray: whether the student is being told to go back.
+        """
+        hints = self._puzzle.hints
+        index = self._index or 0
+        if index == len(hints):
+            return "There are no more hints. Press V to watch the solution."
+        title = f"Hint {index + 1} of {len(hints)}"
+        if self._is_done(index, moves):
+            return f"{title} is behind you. H gives the next one."
+        if (move := self._move_within(index, moves)) is not None:
+            _, line = self._puzzle.solution[move]
+            return f"{title}, next step: {as_clause(describe_move(line))}"
+        condition = self._condition(index, moves, is_astray=is_astray)
+        return f"{title}{', ' if condition else ''}{condition}: {hints[index]}"
+
+    def _described(self, index: int) -> range:
+        """Return the indexes of the solution's moves that a hint is known to describe."""
+        return self._puzzle.hint_moves[index] if self._puzzle.hint_moves else range(0)
+
+    def _is_done(self, index: int, moves: tuple[str, ...]) -> bool:
+        described = self._described(index)
+        return bool(described) and (self._next_move(moves) or 0) >= described.stop
+
+    def _move_within(self, index: int, moves: tuple[str, ...]) -> int | None:
+        """Return the solution's next move, if the student is in the middle of a hint."""
+        later = self._described(index)[1:]
+        return self._next_move(moves) if later and self._next_move(moves) in later else None
+
+    def _condition(self, index: int, moves: tuple[str, ...], *, is_astray: bool) -> str:
+        """Return what has to come before a hint, such as "after Home", or nothing."""
+        described = self._described(index)
+        if not described:
+            if is_astray:
+                return "after Home"
+            may_give_orders = not self._puzzle.hint_moves
+            return "from the start of the task" if moves and may_give_orders else ""
+        next_move = self._next_move(moves)
+        first = ["Home"] if next_move is None else []
+        if described.start > (next_move or 0):
+            first.append(f"hint {self._leading_to(described.start) + 1}")
+        return f"after {' and '.join(first)}" if first else ""
+
+    def _leading_to(self, move: int) -> int:
+        """Return the index of the first hint that describes the move before `move`."""
+        hint_moves = self._puzzle.hint_moves
+        return next(index for index, described in enumerate(hint_moves) if move - 1 in described)
