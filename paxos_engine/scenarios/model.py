@@ -273,6 +273,8 @@ class Scenario:
         wrong: the expectations under the wrong rule, if there is one.
         puzzle: the task for a student, if this scenario is a lesson.
         code: the user's own Paxos. No file can name it, so the caller adds it.
+        plays_variant: whether `code` is a variant that plays from the first event on, in place of
+            the right rules or the wrong rule.
         about: what the console shows below the names of the nodes.
         edition: counts the versions of a built-in scenario whose run has changed.
     """
@@ -290,6 +292,7 @@ class Scenario:
     wrong: Expectations | None
     puzzle: Puzzle | None = None
     code: RuleSet | None = None
+    plays_variant: bool = field(default=False, kw_only=True)
     about: Subject = "votes"
     edition: int = 1
 
@@ -301,6 +304,15 @@ class Scenario:
     def code_line(self) -> int | None:
         """The line of the first step that switches to the user's code, if one does."""
         return next((step.line for step in self.steps if SwitchRules(USER_CODE) in step.do), None)
+
+    def under_variant(self, variant: RuleSet) -> Scenario:
+        """Return it with a variant that plays all of it, unless its steps choose the rules."""
+        actions = (action for step in self.steps for action in step.do)
+        if any(isinstance(action, SwitchRules) for action in actions):
+            return replace(self, code=variant)
+        # What a wrong rule is expected to break says nothing about a variant.
+        wrong = self.wrong and Expectations(self.wrong.line)
+        return replace(self, code=variant, plays_variant=True, wrong=wrong)
 
     @property
     def variant_lines(self) -> dict[str, int]:

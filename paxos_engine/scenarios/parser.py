@@ -147,6 +147,7 @@ def _parse_top(top: TomlTable) -> Scenario:
         wrong=wrong,
         puzzle=puzzle,
         code=None,
+        plays_variant=False,
         edition=1,
         about=_subject(top, parser.start),
         **texts,

@@ -17,6 +17,7 @@ from paxos_engine.checks.explain import explain
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.roles.assembly.config import RIGHT
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
@@ -195,11 +196,13 @@ def perform_variant(scenario: Scenario, variant: RuleSet, command: str = "") -> 
     on. The scenario's expectations are ignored. `command` goes into the header of the trace.
 
     Raises:
-        LabError: the scenario has a built-in start, in which the variant elects no primary.
+        ScenarioError: the scenario has a built-in start, in which the variant elects no primary.
     """
-    unjudged = replace(scenario, code=variant, right=Expectations(line=0), wrong=None)
+    unjudged = replace(
+        scenario, code=variant, plays_variant=True, right=Expectations(line=0), wrong=None
+    )
     has_wrong_rule = bool(scenario.wrong_rule)
-    runner = _ScenarioRunner(unjudged, has_wrong_rule, (), variant=variant, command=command)
+    runner = _ScenarioRunner(unjudged, has_wrong_rule, (), explains=False, command=command)
     return runner.play_variant()
 
 
@@ -232,13 +235,16 @@ def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
     """Load the origin that `from` names in `[start]`; a path is relative to the scenario."""
     start = scenario.start
     path = Path(scenario.file).resolve().parent / start.source
+    variant = scenario.code if scenario.plays_variant else None
     try:
         if start.source in BUILT_IN_STARTS:
-            return built_in_origin(start)
+            return built_in_origin(start, variant.classes if variant else RIGHT)
         if depth >= MAX_SOURCE_DEPTH:
             raise LabError("the scenarios continue one another without end")
         if (source := _source_scenario(start, path)) is not None:
-            source = replace(source, code=scenario.code)
+            source = (
+                source.under_variant(variant) if variant else replace(source, code=scenario.code)
+            )
             return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
         if start.after is not None or start.wrong:
             raise LabError("after and wrong need a scenario, and this is none")
@@ -293,7 +299,7 @@ class _ScenarioRunner:
         sinks: tuple[Sink, ...],
         depth: int = 0,
         *,
-        variant: RuleSet | None = None,
+        explains: bool = True,
         command: str = "",
     ) -> None:
         if scenario.code is None and scenario.code_line is not None:
@@ -302,8 +308,10 @@ class _ScenarioRunner:
             if file not in rule_sets(scenario.code):
                 raise ScenarioError(f"{scenario.file}:{line}: {missing_rules(file)}")
         self._scenario = scenario
-        self._wrong = wrong and variant is None
-        self._explains = variant is None
+        variant = scenario.code if scenario.plays_variant else None
+        self._wrong = wrong
+        self._has_wrong_rule = wrong and variant is None
+        self._explains = explains
         self._under = "wrong" if wrong else "right"
         self._expected = _expected(scenario, wrong)
         self._checker: SafetyChecker | None = None
@@ -316,20 +324,22 @@ class _ScenarioRunner:
         built_in_rules = rule_sets()[scenario.wrong_rule if wrong else ""]
         self._rules = variant or built_in_rules  # the last not to be right
         name = shlex.quote(scenario.file)
-        command = command or f"paxos-tui play {name} --headless{' --wrong' if wrong else ''}"
+        options = " --wrong" if wrong else ""
+        options += f" --rule {shlex.quote(variant.name)}" if variant else ""
+        command = command or f"paxos-tui play {name} --headless{options}"
         all_sinks = (self._observe, *sinks)
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin: Origin | None = None
-        if variant is not None and scenario.start.source in BUILT_IN_STARTS:
-            self._origin = built_in_origin(scenario.start, variant.classes)
-        elif scenario.start.source:
+        if scenario.start.source:
             self._origin = source_origin(scenario, depth)
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
             plan = plan_of(scenario.start, self._rules.classes)
             write = self._input_log.write
-            self._world = ScriptedWorld(plan, all_sinks, command, write, has_wrong_rule=self._wrong)
+            self._world = ScriptedWorld(
+                plan, all_sinks, command, write, has_wrong_rule=self._has_wrong_rule
+            )
         else:
             self._world = self._continue(self._origin, all_sinks, command)
 
@@ -339,15 +349,18 @@ class _ScenarioRunner:
         world.interrupt = lambda: self._is_over
         self._checker = world.checker
         code = self._scenario.code
+        takes_over_recording = self._scenario.plays_variant and origin.past is not None
+        if code and takes_over_recording and (error := world.execute(SwitchRules(code.name))):
+            raise ScenarioError(error)
         rules = code if code and self._scenario.variant_lines else world.rules
-        header = origin.header(command, has_wrong_rule=self._wrong, rules=rules)
+        header = origin.header(command, has_wrong_rule=self._has_wrong_rule, rules=rules)
         for entry in (header, *origin.history(1)):
             for sink in sinks:
                 sink(entry)
         self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long
         if world.rules.is_variant:
             self._rules = world.rules
-        if self._wrong:
+        if self._has_wrong_rule:
             world.execute(SwitchRules(self._scenario.wrong_rule))
         for pattern in self._scenario.start.hold:
             world.execute(MessageAction("hold", pattern))

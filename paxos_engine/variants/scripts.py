@@ -20,12 +20,12 @@ from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios.model import SINGLE_START, Scenario, ScenarioStep
+from paxos_engine.scenarios.parser import ScenarioError
 from paxos_engine.scenarios.runner import VariantRun, perform_variant
 from paxos_engine.scenarios.scripted_world import plan_of
 from paxos_engine.scenarios.shipped import shipped_scenarios
 from paxos_engine.scenarios.single import SingleInstanceLeader
 from paxos_engine.scenarios.variant_file import overridden, source_files
-from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.variant_errors import describe_error
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 
@@ -74,7 +74,7 @@ def play_script(script: Script, variant: Variant, command: str = "") -> ScriptRe
     """Play a script under a variant; `command` goes into the header of the trace."""
     try:
         run = perform_variant(script.scenario, RuleSet(variant.name, classes=variant), command)
-    except LabError:
+    except ScenarioError:
         return ScriptResult(script, None)
     except Exception as error:  # `start` and `restore` run outside of a node's turn
         return ScriptResult(

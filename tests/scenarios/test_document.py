@@ -47,7 +47,14 @@ def test_every_key_at_the_top_and_of_an_aside_is_defined() -> None:
     defined = {
         re.sub(r"\W", "", word).replace("expect", "") for word in words(section("Top-level keys"))
     }
-    keys = set(Scenario.__slots__) - {"file", "edition", "code", "steps", "asides"} | {
+    keys = set(Scenario.__slots__) - {
+        "file",
+        "edition",
+        "code",
+        "plays_variant",
+        "steps",
+        "asides",
+    } | {
         "step",
         "aside",
     }
