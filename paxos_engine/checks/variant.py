@@ -39,6 +39,7 @@ from paxos_engine.checks.history import (
     LEARNED_IS_CHOSEN,
     ONE_ANSWER,
     SAME_PREFIX,
+    VOTERS_ARE_QUORUM,
 )
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.results import RIGHT_RESULT
@@ -115,7 +116,16 @@ class VariantCheck(InvariantCheck):
                 harm = harm or violation
             elif harm is None and violation.rule != ONE_VALUE:  # that is for the variant's quorum
                 self.warnings.setdefault(violation.rule, violation)
+                if violation.rule == VOTERS_ARE_QUORUM:
+                    self._warn_if_unchosen(entry)
         return harm
+
+    def _warn_if_unchosen(self, entry: ev.Entry) -> None:
+        """Add the warning that too few voters hide, since a check reports one violation."""
+        assert isinstance(entry.event, ev.Learned)
+        if self._decisions[entry.event.instance].number is None:
+            unchosen = violated(entry, LEARNED_IS_CHOSEN, "learned early")
+            self.warnings.setdefault(LEARNED_IS_CHOSEN, unchosen)
 
     def _judge(self, entry: ev.Entry) -> ev.Violation | None:
         event = entry.event

@@ -19,7 +19,7 @@ from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
 from paxos_engine.lab.playthrough import Playthrough, VariantRaised
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
-from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.effects import Role
@@ -577,11 +577,11 @@ class VariantLab(Lab):
     """A lab at a built-in start whose opening the variant has played itself.
 
     Unlike in `Lab(variant)`, state that its classes add has seen the whole run. Don't save its
-    branches: a scenario file cannot name such a start.
+    branches, unless `plays_opening` is false: in a saved branch, the built-in rules play that.
     """
 
-    def __init__(self, variant: RuleSet, start: Setup) -> None:
-        self._begin(built_in_origin(start, variant.classes), variant)
+    def __init__(self, variant: RuleSet, start: Setup, *, plays_opening: bool = True) -> None:
+        self._begin(built_in_origin(start, variant.classes if plays_opening else RIGHT), variant)
 
 
 def _load(file: str) -> RuleSet:

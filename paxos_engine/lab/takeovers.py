@@ -66,7 +66,12 @@ def play_random_branch(
         branch = _NewDiskBranch
     elif contended:
         branch = _ContendedBranch
-    for move in branch(lab, rng, verbs).moves():
+    make_moves(lab, branch(lab, rng, verbs).moves(), stop)
+
+
+def make_moves(lab: Lab, moves: Moves, stop: Callable[[Lab], object]) -> None:
+    """Make those of the moves that are possible, until `stop` returns a true value."""
+    for move in moves:
         try:
             lab.do(move)
         except VariantRaised:

@@ -2,54 +2,193 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from itertools import dropwhile, groupby
-from typing import Final
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from typing import Final, NamedTuple
 
 from paxos_engine.faults.profiles import PERFECT
 from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.acceptor import PAGE_BYTES
 from paxos_engine.roles.values import Command, Value, commands_of
+from paxos_engine.scenarios.model import DEFAULT_START, Setup
 from paxos_engine.simulation.shrink.liveness import Stuck
-from paxos_engine.trace.event_text import tell
+from paxos_engine.trace.event_text import message_name, tell
 from paxos_engine.trace.value_text import format_instance_range, with_session_names
+from paxos_engine.trace.wording import listed
+from paxos_engine.variants.repeats import fold_repeats
 
 LAST_STEPS: Final = 6
 """How many steps are shown from the end of a stuck run: enough for one attempt of a leader."""
 
 _WORDED_AS_IN_THE_LOG: Final = (ev.Crashed, ev.Failed, ev.Dropped, ev.NewDisk, ev.Admitted)
 
+_NAMED_BY: Final[dict[type[msg.Message], tuple[type[ev.Event], ...]]] = {
+    msg.Prepare: (ev.Promised, ev.Rejected),
+    msg.Accept: (ev.AcceptedValue, ev.Rejected),
+    msg.Accepts: (ev.AcceptedValue, ev.Rejected),
+    msg.Reply: (ev.Answered,),
+    msg.Replies: (ev.Answered,),
+}
+"""The events that show by themselves that a message has arrived."""
 
-def describe_run(entries: Iterable[ev.Entry]) -> list[str]:
+
+class _Step(NamedTuple):
+    """What a node does. With a `sender`, it receives the message that `text` names."""
+
+    node: str
+    text: str
+    sender: str = ""
+
+
+def describe_run(
+    entries: Iterable[ev.Entry], harm: ev.Violation | None = None, start: Setup | None = None
+) -> list[str]:
     """Return the events of a trace that matter for agreement or for the clients, as text.
 
-    Consecutive events of one node share a line.
+    Consecutive events of one node share a line, and what repeats is folded.
+
+    Args:
+        entries: the trace.
+        harm: the text ends at its last evidence, and has every message that can have led there.
+        start: the setup of a scenario or chain. Its first election and sessions get one line.
     """
-    steps = [(entry.node, text) for entry in entries if (text := _step(entry.event))]
-    return [
-        f"{node} {', '.join(text for _, text in texts)}"
-        for node, texts in groupby(steps, key=lambda step: step[0])
-    ]
+    entries = list(entries)
+    evidence = harm.evidence if harm else ()
+    opening = _opening(entries, start) if start else []
+    if not opening or any(seq <= opening[-1].seq for seq in evidence):
+        return _lines(_steps(entries, evidence))
+    assert start is not None
+    steps = _steps(entries, evidence, after=opening[-1].seq)
+    return [*_settings(start), _describe_opening(opening), *_lines(steps)]
 
 
-def describe_until(harm: ev.Violation | None, entries: Iterable[ev.Entry]) -> list[str]:
-    """Like `describe_run`, but stop at the last event that proves `harm`, if there is one."""
-    if harm is None or not harm.evidence:
-        return describe_run(entries)
-    last_seq = max(harm.evidence)
-    return describe_run(entry for entry in entries if entry.seq <= last_seq)
+def _opening(entries: Sequence[ev.Entry], start: Setup) -> Sequence[ev.Entry]:
+    """Return the entries in which the setup elects a primary and opens the sessions, if it does."""
+    if not (start.primary or start.source == DEFAULT_START):
+        return []
+    sessions = [n for n, entry in enumerate(entries) if isinstance(entry.event, ev.SessionOpened)]
+    return entries[: sessions[start.clients - 1] + 1] if len(sessions) >= start.clients else []
 
 
-def describe_branch(entries: Iterable[ev.Entry]) -> list[str]:
-    """Like `describe_run` for a branch of the lab, with one line for its built-in opening."""
-    opening = "L1 leads under 1.L1, and all leaders know that #1 holds the session of C1"
-    return [opening, *describe_run(dropwhile(_is_before_first_command, entries))]
+def _settings(start: Setup) -> Iterator[str]:
+    settings = {
+        "the leaders run both phases for each command": start.mode == "classic",
+        f"an instance holds up to {start.batch} commands": start.batch > 1,
+        "a page of a promise holds one vote": start.page_bytes < PAGE_BYTES,
+    }
+    if unusual := [text for text, is_set in settings.items() if is_set]:
+        yield f"In this cluster {listed(unusual)}"
 
 
-def _is_before_first_command(entry: ev.Entry) -> bool:
-    return not (isinstance(entry.event, ev.Submitted) and entry.event.sequence)
+def _describe_opening(entries: Sequence[ev.Entry]) -> str:
+    facts = []
+    for entry in entries:
+        match entry.event:
+            case ev.BecamePrimary(number=number):
+                facts.append(f"{entry.node} leads under {number}")
+            case ev.SessionOpened(session=instance):
+                facts.append(f"#{instance} holds the session of {entry.node}")
+    return listed(facts)
 
 
-def _step(event: ev.Event) -> str:
+def _steps(entries: Sequence[ev.Entry], evidence: Sequence[int], after: int = 0) -> list[_Step]:
+    """Return the steps that follow the event `after`, up to the last of the `evidence`."""
+    if evidence:
+        entries = [entry for entry in entries if entry.seq <= max(evidence)]
+    causes = _deliveries_before(evidence, entries)
+    bodies: dict[str, msg.Message] = {}
+    received: dict[str, msg.Message] = {}  # by node, the last message
+    steps: list[_Step] = []
+    for entry in entries:
+        event = entry.event
+        node = entry.node
+        if isinstance(event, ev.Sent):
+            bodies[event.message] = event.body
+        elif isinstance(event, ev.Delivered) and event.message in bodies:
+            received[node] = bodies[event.message]
+            if entry.seq in causes and entry.seq > after:
+                steps.append(_Step(node, _message(received[node]), event.from_))
+        elif entry.seq > after and (text := _step(event, received.get(node))):
+            has_just_received = bool(steps) and steps[-1].node == node and bool(steps[-1].sender)
+            if has_just_received and isinstance(event, _NAMED_BY.get(type(received[node]), ())):
+                steps.pop()
+            steps.append(_Step(node, text))
+    return steps
+
+
+def _deliveries_before(evidence: Sequence[int], entries: Sequence[ev.Entry]) -> set[int]:
+    """Return the `seq` of each delivery from which a chain of messages leads to the evidence."""
+    nodes = set()  # those whose earlier events may matter
+    messages = set()
+    deliveries = set()
+    for entry in reversed(entries):
+        event = entry.event
+        if entry.seq in evidence or (isinstance(event, ev.Sent) and event.message in messages):
+            nodes.add(entry.node)
+        if isinstance(event, ev.Delivered) and entry.node in nodes:
+            messages.add(event.message)
+            deliveries.add(entry.seq)
+    return deliveries
+
+
+def _lines(steps: Iterable[_Step]) -> list[str]:
+    lines = []
+    for node, own_steps in groupby(steps, key=lambda step: step.node):
+        clauses = fold_repeats(_clauses(own_steps), ", ")
+        lines.append(_Step(node, ", ".join(clauses)))
+    return fold_repeats(list(_join_nodes(lines)), "; ")
+
+
+def _clauses(steps: Iterable[_Step]) -> list[str]:
+    """Return the texts of one node's steps. Like messages from different senders share one."""
+    clauses = []
+    for (text, is_message), alike in groupby(
+        steps, key=lambda step: (step.text, bool(step.sender))
+    ):
+        senders = [step.sender for step in alike]
+        if not is_message:
+            clauses += [text] * len(senders)
+        elif len(set(senders)) == len(senders):
+            clauses.append(f"receives {text} from {listed(senders)}")
+        else:
+            clauses += [f"receives {text} from {sender}" for sender in senders]
+    return clauses
+
+
+def _join_nodes(lines: Iterable[_Step]) -> Iterator[str]:
+    """Yield the lines as text. Nodes that do exactly the same, one after another, share one."""
+    for text, alike in groupby(lines, key=lambda line: line.text):
+        first, *others = [line.node for line in alike]
+        also = f", and so {'does' if len(others) == 1 else 'do'} {listed(others)}" if others else ""
+        yield f"{first} {text}{also}"
+
+
+def _message(body: msg.Message) -> str:
+    match body:
+        case msg.Prepare():
+            return f"the prepare {body.number} for {format_instance_range(body.cursor, body.last)}"
+        case msg.Promise() if body.cursor != body.first or not body.final:
+            instances = format_instance_range(body.cursor, body.covers_to)
+            return f"the page for {instances} of the promise {body.number}"
+        case msg.Promise() | msg.Nack():
+            return f"{message_name(body)} for {body.number}"
+        case msg.Accept() | msg.Accepts():
+            values = (f"{_value(accept.value)} for #{accept.instance}" for accept in body.each())
+            return f"the accept of {listed(values)} under {body.number}"
+        case msg.Accepted() | msg.Decision():
+            instances = listed(format_instance_range(*interval) for interval in body.intervals)
+            return f"{message_name(body)} for {instances} under {body.number}"
+        case msg.Heartbeat():
+            chosen = f"chosen up to #{body.chosen_up_to}" if body.chosen_up_to else "nothing chosen"
+            return f"a heartbeat under {body.number} ({chosen})"
+        case msg.Request() | msg.Requests():
+            return f"a request for {listed(map(_value, body.commands))}"
+    return message_name(body)
+
+
+def _step(event: ev.Event, received: msg.Message | None) -> str:
+    """Describe an event, or return "". `received` is the last message that its node got."""
     match event:
         case ev.Submitted(command=command) if not command.opens_session:
             return f"submits {_value(command)}"
@@ -68,7 +207,9 @@ def _step(event: ev.Event) -> str:
         case ev.AcceptedValue():
             return f"accepts {_value(event.value)} for #{event.instance} under {event.number}"
         case ev.Rejected():
-            return f"refuses {event.number}"
+            request = "prepare" if isinstance(received, msg.Prepare) else "accept"
+            refused = f"the {request} {event.number} for #{event.instance}"
+            return f"refuses {refused} with a nack that names {event.promised}"
         case ev.Learned():
             return f"learns {_value(event.value)} for #{event.instance}"
         case ev.Applied(command=Command(opens_session=False) as command, duplicate_of=None):
@@ -106,7 +247,9 @@ def describe_stuck_run(
         events.append((fault.t, f"{fault.kind}{nodes}{trigger}"))
     healed = "a core of nodes and links" if plan.heals_only_core else "everything that can recover"
     right_rules = "do not finish this run either" if is_right_stuck else "finish this run"
-    last_steps = describe_run(entry for entry in entries if entry.t >= plan.storm)[-LAST_STEPS:]
+    entries = list(entries)
+    last_of_storm = max((entry.seq for entry in entries if entry.t < plan.storm), default=0)
+    last_steps = _lines(_steps(entries, evidence=(), after=last_of_storm))[-LAST_STEPS:]
     return [
         *_setting(run),
         *(f"At {t:.2f} s: {text}" for t, text in sorted(events)),

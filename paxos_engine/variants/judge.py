@@ -1,27 +1,28 @@
 """`VariantJudge`: judges a user's variant by its outcomes.
 
 The built-in scenarios and lessons come first, because they take only seconds. Exhaustive searches
-follow, the smallest first, then chains of takeovers, and then random runs in growing stages. The
-first harm ends the work, at a point that does not depend on the number of workers.
+follow, the smallest first, then chains of takeovers, random runs in growing stages, and the short
+chains. The first harm ends the work, at a point that does not depend on the number of workers.
+Without harm, a last stage finds out whether any of these runs has reached the change at all.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.checks.history import LEARNED_IS_CHOSEN
 from paxos_engine.explore.failures import StopSignal, file_name, save_failure, shrink_on
 from paxos_engine.explore.request import CampaignRequest
-from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab import shrink as branches
 from paxos_engine.lab.playthrough import VariantRaised
 from paxos_engine.roles.assembly.config import RIGHT
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.events import Entry, Violation
-from paxos_engine.scenarios.variant_file import source_files
+from paxos_engine.scenarios.variant_file import own_classes, source_files
 from paxos_engine.simulation import (
     BREAKS_OFF,
     LIVENESS,
@@ -49,20 +50,27 @@ from paxos_engine.trace.recording.recorder import RecorderError, write_trace
 from paxos_engine.trace.wording import counted
 from paxos_engine.variants.chains import (
     CHAINS_PER_TASK,
+    ChainKind,
     ChainSearch,
     chain_searches,
+    open_lab,
     savable_branch,
+    shrink_chain,
 )
-from paxos_engine.variants.counterexample import (
-    describe_branch,
-    describe_run,
-    describe_stuck_run,
-    describe_until,
-)
+from paxos_engine.variants.counterexample import describe_run, describe_stuck_run
+from paxos_engine.variants.effect import compare_runs, effect_in
+from paxos_engine.variants.exhaustive import SearchSteps, unexercised_code
 from paxos_engine.variants.host import Host
 from paxos_engine.variants.loop_guard import stopping_loops
 from paxos_engine.variants.mistakes import find_mistakes
-from paxos_engine.variants.report import Finding, Takeovers, VariantReport
+from paxos_engine.variants.report import (
+    INCONCLUSIVE,
+    Finding,
+    RuleWarning,
+    Takeovers,
+    VariantReport,
+)
+from paxos_engine.variants.runs import ChainRun, Run, ScriptRun, SeedRun
 from paxos_engine.variants.scripts import ScriptResult, built_in_scripts, play_script
 
 FIRST_STAGE: Final = 50
@@ -102,7 +110,14 @@ class VariantJudge:
         self._record = record
         self._save = save
         self._command = command
+        self._variant = RuleSet(self.report.name, classes=request.rules)
+        self._chain_searches = chain_searches(
+            request.rules, request.runs, request.seed, request.quorums
+        )
+        self._scripts: list[Run] = []
         self._stuck_scripts: list[ScriptResult] = []
+        self._search_steps: list[SearchSteps] = []
+        self._warned_in: dict[str, Run] = {}  # invariant -> the first script or chain that broke it
 
     def search(self, searches: Sequence[Bounds], max_states: int) -> None:
         """Go through the stages until one finds harm, with `searches` as the exhaustive ones."""
@@ -116,11 +131,53 @@ class VariantJudge:
             if report.finding is None:
                 self._search_exhaustively(searches, max_states)
             if report.finding is None:
-                self._try_takeovers()
+                self._try_long_chains()
             if runs and report.finding is None:
-                self._play_runs()
-        if report.finding is None and self._stuck_scripts:
-            self._report_shortest(self._stuck_scripts)
+                self._play_runs_and_conclude()
+            elif report.finding is None:
+                self._compare_searches()
+
+    def record_one_run(self) -> None:
+        """Play the only run and record it, whether or not it fails."""
+        report = self.report
+        request = self._request
+        assert self._record is not None
+        with stopping_loops(source_files(report.variant)):
+            self._check_premises()
+            command = request.command(request.seed)
+            report.tally = record_run(
+                request.seed, self._record, request.rules, command, *request.plan_options[1:]
+            )
+            report.recorded = str(self._record)
+            if failure := report.tally.failures.get(BREAKS_OFF):
+                report.error = failure.text
+                return
+            report.effect = effect_in(SeedRun(request, request.seed), report.variant)
+            report.is_compared = True
+        for rule, failure in report.tally.failures.items():
+            verdict = "stuck" if rule == LIVENESS else "unsafe"
+            report.finding = Finding(verdict, rule, failure.text, file=report.recorded)
+        if report.finding is None and (warned := report.tally.leads.get(LEARNED_IS_CHOSEN)):
+            report.finding = Finding(
+                INCONCLUSIVE, LEARNED_IS_CHOSEN, warned.text, file=report.recorded
+            )
+
+    def _play_runs_and_conclude(self) -> None:
+        """Go through the stages that share the workers of the random runs."""
+        report = self.report
+        with self._host.run_workers() as (workers, stop):
+            report.workers = workers.words
+            self._play_runs(workers, stop)
+            for search in self._chain_searches:
+                is_due = search.kind is ChainKind.SHORT and not (report.error or stop())
+                if is_due and report.finding is None:
+                    self._try_chains(search, workers, stop)
+            if report.finding is None and self._stuck_scripts:
+                self._report_shortest(self._stuck_scripts)
+            if report.finding is None and not (report.error or stop()):
+                self._report_unchosen_value()
+                self._compare_runs(workers, stop)
+            report.signal = stop.number
 
     # --- what can be judged --------------------------------------------------------------
 
@@ -167,7 +224,10 @@ class VariantJudge:
                 result = play_script(script, report.variant, self._command)
                 if result.run is not None:
                     report.scripts += 1
-                    if result.run.harm is not None:
+                    self._scripts.append(ScriptRun(script))
+                    if result.run.harm is None:
+                        self._note_warnings(ScriptRun(script), result.run.warnings)
+                    else:
                         harmful.append(result)
                 if result.error and not report.error:
                     report.error = f"{result.error} ({script.name})"
@@ -187,6 +247,7 @@ class VariantJudge:
             finding = Finding("unsafe", run.harm.rule, run.harm.text)
         acceptors = counted(run.cluster.shape.acceptors, "acceptor")
         self._keep_warnings(run.warnings)
+        self.report.effect = effect_in(ScriptRun(result.script), self.report.variant)
         self.report.finding = replace(
             finding,
             heading=f"A counterexample from {result.script.name}, with {acceptors}",
@@ -201,10 +262,15 @@ class VariantJudge:
         report = self.report
         for done, bounds in enumerate(searches):
             try:
+                search = Search(bounds, max_states=max_states)
                 with self._host.stage("exhaustive searches", len(searches), done) as bar:
-                    result = Search(bounds, max_states=max_states).run(bar.show_states)
+                    result = search.run(bar.show_states)
+                self._search_steps.append(SearchSteps.of(search.moves))
                 if result.path is not None:
                     self._confirm(result.path)
+                    report.effect = self._search_steps[-1].effect()
+                elif not (self._request.runs or result.unfinished):
+                    report.unexercised = unexercised_code(report.variant, search.moves)
             except SearchRefused as error:
                 report.search_refusal = str(error)
                 return
@@ -257,92 +323,89 @@ class VariantJudge:
 
     # --- chains of takeovers -------------------------------------------------------------
 
-    def _try_takeovers(self) -> None:
+    def _try_long_chains(self) -> None:
         """Play contended and then ordinary chains, until one ends in harm."""
-        request = self._request
-        searches = chain_searches(request.rules, request.runs, request.quorums)
+        searches = [search for search in self._chain_searches if search.kind is not ChainKind.SHORT]
         is_small = all(search.chains <= CHAINS_PER_TASK for search in searches)
-        pool = player_here() if is_small else self._host.chain_workers()
-        with pool as workers:
+        with player_here() if is_small else self._host.chain_workers() as workers:
             for search in searches:
                 if self.report.finding is None:
-                    self._try_chains(search, workers)
+                    self._try_chains(search, workers, StopSignal())
 
-    def _try_chains(self, search: ChainSearch, workers: Players) -> None:
-        report = self.report
-        variant = RuleSet(report.name, classes=self._request.rules)
+    def _try_chains(self, search: ChainSearch, workers: Players, stop: StopSignal) -> None:
         try:
-            lab = search.open_lab(variant)
-        except LabError:
-            return  # nobody came to lead; the random runs judge progress
-        try:
-            found = self._first_harmful_chain(search, lab, variant, workers)
+            found = self._first_harmful_chain(search, workers, stop)
         except VariantRaised as error:
-            report.error = report.error or str(error)
+            self.report.error = self.report.error or str(error)
             return
         if found is not None:
             with self._host.spinner("shrinking the counterexample"):
-                self._report_chain(lab, _shrink_chain(lab, found))
+                self._report_chain(*found)
 
     def _first_harmful_chain(
-        self, search: ChainSearch, lab: Lab, variant: RuleSet, workers: Players
-    ) -> branches.Finding | None:
-        stage = "contended chains of takeovers" if search.is_contended else "chains of takeovers"
-        results = search.play(variant, self._request.seed, workers.executor)
-        with self._host.stage(stage, search.chains) as bar:
-            for index, found in enumerate(results):
-                tried = Takeovers(lab.config.acceptors, lab.config.leaders, index + 1)
-                if search.is_contended:
-                    self.report.contended = tried
-                else:
-                    self.report.takeovers = tried
-                if found is not None:
-                    return found
+        self, search: ChainSearch, workers: Players, stop: StopSignal
+    ) -> tuple[ChainRun, branches.Finding] | None:
+        tried = Takeovers(0, 0, 0)
+        with self._host.stage(f"{search.kind.value}s of takeovers", search.chains) as bar:
+            for index, result in enumerate(search.play(self._variant, workers.executor)):
                 bar.advance()
+                if stop():
+                    break
+                if result is None:
+                    continue
+                start = search.start_of(index)
+                tried = Takeovers(
+                    max(tried.acceptors, start.acceptors), start.leaders, tried.branches + 1
+                )
+                self.report.chains[search.kind] = tried
+                if result.finding is not None:
+                    return ChainRun(search, index), result.finding
+                self._note_warnings(ChainRun(search, index), result.warnings)
         return None
 
-    def _report_chain(self, lab: Lab, found: branches.Finding) -> None:
+    def _report_chain(self, chain: ChainRun, found: branches.Finding) -> None:
         """Make a chain the finding. Save it as a branch if possible, or else as a recording."""
+        start = chain.search.start_of(chain.position)
+        lab = open_lab(self._variant, start).fork()
+        found = shrink_chain(lab, found)
         lab.replay(found.moves)
         entries = [*lab.history(), *lab.entries]
-        branch = savable_branch(lab, found)
+        branch = savable_branch(self._variant, start, found)
         if branch is None or self._record is not None:
             file = self._save_trace(entries)
         else:
             file = str(self._file(f"failure-{Path(self.report.name).stem}.toml"))
             branch.save(file, overwrite=True)
         self._keep_warnings(lab.checker.leads)
-        heading = f"The shortest counterexample found, with {lab.config.acceptors} acceptors"
-        steps = describe_run(entries) if branch is None else describe_branch(entries)
+        heading = f"The shortest counterexample found, with {start.acceptors} acceptors"
         harm = found.violation
+        steps = describe_run(entries, harm, start)
         self.report.finding = Finding("unsafe", harm.rule, harm.text, heading, steps, file)
+        self.report.effect = effect_in(chain, self.report.variant)
 
     # --- the random runs -----------------------------------------------------------------
 
-    def _play_runs(self) -> None:
+    def _play_runs(self, workers: Players, stop: StopSignal) -> None:
         """Play stages of random runs until one has a failure, and then shrink that."""
         report = self.report
         request = self._request
-        with self._host.run_workers() as (workers, stop):
-            report.workers = workers.words
-            with self._host.run_progress(request.runs) as show:
-                for seeds in _stages(request.seeds):
-                    report.tally.add(
-                        play_campaign(
-                            seeds,
-                            workers.executor,
-                            workers.workers,
-                            request.rules,
-                            lambda tally: show(_sum(report.tally, tally)),
-                            stop,
-                            *request.plan_options[1:],
-                        )
+        with self._host.run_progress(request.runs) as show:
+            for seeds in _stages(request.seeds):
+                report.tally.add(
+                    play_campaign(
+                        seeds,
+                        workers.executor,
+                        workers.workers,
+                        request.rules,
+                        lambda tally: show(_sum(report.tally, tally)),
+                        stop,
+                        *request.plan_options[1:],
                     )
-                    if report.tally.failed or report.error or stop():
-                        break
-            with self._host.spinner("shrinking the failing runs"):
-                self._take_failures(workers, stop)
-            report.signal = stop.number
+                )
+                if report.tally.failed or report.error or stop():
+                    break
+        with self._host.spinner("shrinking the failing runs"):
+            self._take_failures(workers, stop)
 
     def _take_failures(self, workers: Players, stop: StopSignal) -> None:
         report = self.report
@@ -378,43 +441,73 @@ class VariantJudge:
         elif run is not None:
             text = run.violation.text
             heading = f"The shortest counterexample found, from seed {seed}"
-            steps = describe_run(read_trace(file))
+            steps = describe_run(read_trace(file), run.violation)
         self.report.finding = Finding(verdict, rule, text, heading, steps, str(file))
+        self.report.effect = effect_in(SeedRun(self._request, seed), self.report.variant)
 
-    def record_one_run(self) -> None:
-        """Play the only run and record it, whether or not it fails."""
+    # --- without harm --------------------------------------------------------------------
+
+    def _note_warnings(self, run: Run, warnings: Sequence[Violation]) -> None:
+        for warning in warnings:
+            if self._warned_in.setdefault(warning.rule, run) is run:
+                noted = RuleWarning(warning.rule, warning.text, run.name)
+                self.report.harmless_warnings[warning.rule] = noted
+
+    def _report_unchosen_value(self) -> None:
+        """Report the first run in which a leader has learned a value that was not chosen."""
+        run = self._warned_in.get(LEARNED_IS_CHOSEN)
+        if run is None and (runs := self.report.tally.leads.get(LEARNED_IS_CHOSEN)):
+            run = SeedRun(self._request, runs.seeds[0])
+        for entries in run.traces(self.report.variant) if run else ():
+            for warning in check_entries(entries).leads:
+                if warning.rule == LEARNED_IS_CHOSEN:
+                    file = self._save_trace(entries)
+                    self.report.finding = Finding(
+                        INCONCLUSIVE, warning.rule, warning.text, file=file
+                    )
+                    return
+
+    def _compare_runs(self, workers: Players, stop: StopSignal) -> None:
+        """Play the runs again beside the built-in rules, until the variant acts differently."""
+        report = self.report
         request = self._request
-        assert self._record is not None
-        with stopping_loops(source_files(self.report.variant)):
-            self._check_premises()
-            self.report.tally = record_run(
-                request.seed,
-                self._record,
-                request.rules,
-                request.command(request.seed),
-                *request.plan_options[1:],
-            )
-        self.report.recorded = str(self._record)
-        for rule, failure in self.report.tally.failures.items():
-            if rule == BREAKS_OFF:
-                self.report.error = failure.text
-            else:
-                verdict = "stuck" if rule == LIVENESS else "unsafe"
-                self.report.finding = Finding(verdict, rule, failure.text, file=str(self._record))
+        if not own_classes(report.variant):
+            report.is_compared = True
+            return
+        warned_seeds = [runs.seeds[0] for runs in report.tally.leads.values()]
+        stages: list[Iterable[Run]] = [
+            # A run with a warning surely differs, which saves the time for all others.
+            [*self._warned_in.values(), *(SeedRun(request, seed) for seed in sorted(warned_seeds))],
+            self._scripts,
+            *(
+                map(partial(ChainRun, search), range(search.chains))
+                for search in self._chain_searches
+            ),
+            map(partial(SeedRun, request), request.seeds),
+        ]
+        total = (
+            report.scripts + request.runs + sum(search.chains for search in self._chain_searches)
+        )
+        with self._host.stage("comparing with the built-in rules", total) as bar:
+            for effect in compare_runs(stages, report.variant, workers):
+                report.effect = effect
+                bar.advance()
+                if stop():
+                    return
+        self._compare_searches()
+
+    def _compare_searches(self) -> None:
+        report = self.report
+        if report.error or (report.search_refusal and not self._request.runs):
+            return
+        for steps in self._search_steps:
+            report.effect = report.effect or steps.effect()
+        report.is_compared = True
 
 
 def _script_steps(result: ScriptResult) -> list[str]:
     assert result.run is not None
-    return describe_until(result.run.harm, result.run.recording)
-
-
-def _shrink_chain(start: Lab, found: branches.Finding) -> branches.Finding:
-    """Return the fewest moves found that do the same harm; an exception ends the shrinking."""
-    shortest = found
-    with suppress(VariantRaised):
-        for shorter in branches.shrink(start, found):
-            shortest = shorter
-    return shortest
+    return describe_run(result.run.recording, result.run.harm, result.script.scenario.start)
 
 
 def _stages(seeds: range) -> Iterator[range]:

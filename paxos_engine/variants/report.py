@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from paxos_engine.explore.request import CampaignRequest
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.simulation.campaign import Tally
 from paxos_engine.simulation.exhaustive.search import Searched
+from paxos_engine.trace.wording import counted
+from paxos_engine.variants.chains import ChainKind
+from paxos_engine.variants.effect import Effect
+from paxos_engine.variants.exhaustive import changes_one_instance_only
+
+NO_HARM: Final = "no harm found"
+NOT_CHECKED: Final = "not checked"
+INCONCLUSIVE: Final = "inconclusive"
+
+EXIT_CODES: Final = {NO_HARM: 0, "unsafe": 1, "stuck": 1, NOT_CHECKED: 3, INCONCLUSIVE: 3}
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A counterexample: a run that ends in harm, or does not finish.
+    """A run that ends in harm, does not finish, or has a leader learn what is not chosen.
 
     Args:
-        verdict: "unsafe" or "stuck".
+        verdict: "unsafe", "stuck" or "inconclusive".
         broken: the name of the violated property.
         text: a sentence on how this run violates it.
         heading: the title above the steps, which says what search found them.
@@ -44,18 +55,20 @@ class RuleWarning(NamedTuple):
     Args:
         rule: the name of the invariant.
         text: a sentence on its first violation.
-        runs: how many random runs broke it; 0 if it was broken in the counterexample.
+        where: the runs that broke it, such as "3 runs" or "scenario S11".
+        runs: how many random runs broke it.
         seeds: the first seeds of those runs.
     """
 
     rule: str
     text: str
-    runs: int
-    seeds: list[int]
+    where: str
+    runs: int = 0
+    seeds: Sequence[int] = ()
 
 
 class Takeovers(NamedTuple):
-    """How many chains of takeovers were played (`branches`), and in what size of cluster."""
+    """How many chains of takeovers were played (`branches`), and the largest cluster."""
 
     acceptors: int
     leaders: int
@@ -72,12 +85,15 @@ class VariantReport:
         scripts: how many scenarios and lessons were replayed.
         searches: the exhaustive searches that were made.
         search_refusal: why the exhaustive search does not apply, or "".
-        contended: the contended chains of takeovers that were tried, if any.
-        takeovers: the ordinary chains of takeovers that were tried, if any.
+        unexercised: what code of the variant the only search, an exhaustive one, has not run.
+        chains: the chains of takeovers that were tried, by kind.
         tally: the results of the random runs.
         finding: the harm or the stall that decides the verdict.
         counterexample_warnings: the text of each warning by invariant, if the counterexample
             comes from another search than the random runs. Theirs are in `tally`.
+        harmless_warnings: the first warning for each invariant in scripts and chains without harm.
+        effect: where the variant was seen to act unlike the built-in rules.
+        is_compared: whether all runs were compared with the built-in rules, or up to `effect`.
         error: an exception of the variant with its place, or "".
         seconds: the wall-clock duration.
         workers: a description of the workers.
@@ -90,11 +106,14 @@ class VariantReport:
     scripts: int = 0
     searches: list[Searched] = field(default_factory=list)
     search_refusal: str = ""
-    contended: Takeovers | None = None
-    takeovers: Takeovers | None = None
+    unexercised: str = ""
+    chains: dict[ChainKind, Takeovers] = field(default_factory=dict)
     tally: Tally = field(default_factory=Tally)
     finding: Finding | None = None
     counterexample_warnings: dict[str, str] = field(default_factory=dict)
+    harmless_warnings: dict[str, RuleWarning] = field(default_factory=dict)
+    effect: Effect | None = None
+    is_compared: bool = False
     error: str = ""
     seconds: float = 0.0
     workers: str = "this process"
@@ -127,8 +146,16 @@ class VariantReport:
 
     @property
     def verdict(self) -> str:
-        """One of "unsafe", "stuck" and "no harm found"."""
-        return self.finding.verdict if self.finding else "no harm found"
+        """One of the keys of `EXIT_CODES`."""
+        if self.finding is not None:
+            return self.finding.verdict
+        if self.unexercised:
+            return NOT_CHECKED
+        if self.effect is not None or not self.is_compared:
+            return NO_HARM
+        # Every order in one instance settles the rules of one instance, for that cluster.
+        is_settled = not self.request.runs and changes_one_instance_only(self.variant)
+        return NO_HARM if is_settled else NOT_CHECKED
 
     @property
     def is_complete(self) -> bool:
@@ -139,20 +166,17 @@ class VariantReport:
     @property
     def warnings(self) -> list[RuleWarning]:
         """The departures from the built-in rules, the most frequent first."""
-        warnings = [
-            RuleWarning(rule, text, 0, []) for rule, text in self.counterexample_warnings.items()
-        ]
-        warnings += [
-            RuleWarning(rule, runs.text, runs.count, runs.seeds)
-            for rule, runs in self.tally.leads.items()
-        ]
-        return sorted(warnings, key=lambda warning: (-warning.runs, warning.rule))
+        warnings = {} if self.verdict == "unsafe" else dict(self.harmless_warnings)
+        for rule, text in self.counterexample_warnings.items():
+            warnings[rule] = RuleWarning(rule, text, "the counterexample")
+        for rule, runs in self.tally.leads.items():
+            where = counted(runs.count, "run")
+            warnings[rule] = RuleWarning(rule, runs.text, where, runs.count, runs.seeds)
+        return sorted(warnings.values(), key=lambda warning: (-warning.runs, warning.rule))
 
     @property
     def exit_code(self) -> int:
         """The process exit code."""
         if self.signal and self.request.runs:
             return 128 + self.signal
-        if self.finding is not None:
-            return 1
-        return 0 if self.is_complete else 3
+        return EXIT_CODES[self.verdict] or (0 if self.is_complete else 3)

@@ -42,7 +42,8 @@ def explore(
 
     The exit code is 0 if every run was safe and completed, 1 if one failed, 2 if the runs could
     not be played, and 130 after Ctrl-C. It is 3 if an exhaustive search is incomplete, also after
-    Ctrl-C.
+    Ctrl-C, if no search has reached the change of a variant, or if the variant learns a value that
+    is not chosen.
     """
     search_options = {name: options.pop(name) for name in EXHAUSTIVE_OPTIONS}
     is_variant = is_variant_name(options["rule"])

@@ -42,7 +42,7 @@ def test_no_shipped_scenario_or_lesson_falls_behind():
 
 def test_no_search_falls_behind():
     starts = [script.scenario.start for script in built_in_scripts(RIGHT)]
-    chain_starts = [search.start for search in chain_searches(RIGHT, runs=1_000)]
+    chain_starts = [search.start_of(0) for search in chain_searches(RIGHT, runs=1_000)]
     assert chain_starts
     assert {start.revision for start in (*starts, *chain_starts)} == {CURRENT_REVISION}
 

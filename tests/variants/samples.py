@@ -4,12 +4,22 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from paxos_engine import RIGHT
 from paxos_engine.roles.effects import AcceptRecord, PromiseRecord
-from paxos_engine.roles.messages import Prepare
-from paxos_engine.roles.values import NOOP, ZERO
+from paxos_engine.roles.messages import Accept, Accepted, Decision, Envelope, Prepare
+from paxos_engine.roles.values import NOOP, ZERO, commands_of
 
-FIELDS = ("acceptor", "acceptor_protocol", "election", "leader", "leader_protocol", "log")
+FIELDS = (
+    "acceptor",
+    "acceptor_protocol",
+    "election",
+    "leader",
+    "leader_protocol",
+    "log",
+    "phase_one",
+)
 
 
 def write_sample(folder: Path, sample: type) -> str:
@@ -58,7 +68,7 @@ class RestoresFirstVote(RIGHT.acceptor):
         super().restore(kept, mark)
 
 
-# --- unsafe, and written after the search ----------------------------------------------------
+# --- unsafe, and written after the contended chains ------------------------------------------
 
 
 class OrdersReportsByRound(RIGHT.leader_protocol):
@@ -126,13 +136,6 @@ class RestoresOnlyTheLastInstances(RIGHT.acceptor):
         super().restore([record for record in records if record not in old], mark)
 
 
-class CheckpointsNoPromises(RIGHT.acceptor):
-    """After a compaction and a restart, it votes below its promise."""
-
-    def checkpoint(self):
-        return [record for record in super().checkpoint() if not isinstance(record, PromiseRecord)]
-
-
 class PromisesBeforeTheSync(RIGHT.acceptor):
     """A power cut takes back a promise on which a leader relies."""
 
@@ -152,7 +155,154 @@ class ForgetsAcknowledgedCommands(RIGHT.log):
         return command.sequence in session.replies
 
 
-HELD_OUT = (
+# --- unsafe, and used to build the short chains ----------------------------------------------
+
+
+class CheckpointsNoPromises(RIGHT.acceptor):
+    """After a compaction and a restart, it votes below its promise."""
+
+    def checkpoint(self):
+        return [record for record in super().checkpoint() if not isinstance(record, PromiseRecord)]
+
+
+class RestoresOnlyTheLastRange(RIGHT.acceptor):
+    """The last promise may begin at a later instance than the one before, which a restart loses."""
+
+    def restore(self, records, mark):
+        records = list(records)
+        promises = [record for record in records if isinstance(record, PromiseRecord)]
+        earlier_ranges = [promise for promise in promises if promise.last is None][:-1]
+        super().restore([record for record in records if record not in earlier_ranges], mark)
+
+
+class ComparesNumbersAsText(RIGHT.leader_protocol):
+    """A vote under 9.L1 wins against the value chosen under 10.L2."""
+
+    def value_to_propose(self, own):
+        votes = reported_votes(self)
+        return max(votes, key=lambda vote: str(vote.number)).value if votes else own
+
+
+class SendsOnlyTheFirstPage(RIGHT.acceptor):
+    """A later page may have the vote for a chosen value."""
+
+    def _page(self, prepare):
+        return replace(super()._page(prepare), final=True, covers_to=prepare.last)
+
+
+class CountsVotesAcrossNumbers(RIGHT.leader):
+    """X has a vote under 1 and one under 3, and a vote for Y under 2 can still prevail."""
+
+    def receive(self, envelope, now):
+        votes = envelope.message
+        for first, last in votes.intervals if isinstance(votes, Accepted) else ():
+            for instance in self.learner.records.keys() & range(first, last + 1):
+                record = self.learner.records[instance]
+                ours = record.proposal(votes.number)
+                for other in record.proposals.values():
+                    if ours.value is not None and other.value == ours.value:
+                        ours.voters += [name for name in other.voters if name not in ours.voters]
+        return super().receive(envelope, now)
+
+
+class ReportsAtMost32Votes(RIGHT.acceptor):
+    """The 33rd may be for a chosen value."""
+
+    def _page(self, prepare):
+        page = super()._page(prepare)
+        if len(page.reported) <= 32:
+            return page
+        return replace(page, reported=page.reported[:32], final=True, covers_to=prepare.last)
+
+
+# --- unsafe, and written after the short chains ----------------------------------------------
+
+
+class StoresRoundsInOneByte(RIGHT.acceptor):
+    """A promise of round 256 comes back from the disk as one of round 0."""
+
+    def restore(self, records, mark):
+        kept = [
+            record
+            for record in records
+            if not isinstance(record, PromiseRecord) or record.number.round < 256
+        ]
+        super().restore(kept, mark)
+
+
+class KeepsOnlyTheLastPage(RIGHT.phase_one):
+    """An earlier page may have the vote for a chosen value."""
+
+    def on_promise(self, acceptor, promise, message):
+        is_next_page = super().on_promise(acceptor, promise, message)
+        if is_next_page:
+            self._reports[acceptor] = {report.instance: report for report in promise.reported}
+        return is_next_page
+
+
+class ReportsTheFirstCommandOfABatch(RIGHT.acceptor_protocol):
+    """The next leader proposes a part of the chosen value."""
+
+    def report(self):
+        vote = super().report()
+        commands = commands_of(vote.value) if vote else ()
+        return vote._replace(value=commands[0]) if len(commands) > 1 else vote
+
+
+class KeepsTheNumberOfAnEqualValue(RIGHT.acceptor_protocol):
+    """A vote for X under 1 and 3 is reported under 1, and loses against one for Y under 2."""
+
+    def transition(self, message):
+        earlier = self.report()
+        succeeded = super().transition(message)
+        if succeeded and earlier and isinstance(message, Accept) and earlier.value == message.value:
+            self.accepted_number = earlier.number
+        return succeeded
+
+
+class CountsReportsAsVotes(RIGHT.leader_protocol):
+    """An old vote for X does not outrank one for Y, until it is cast again under the new number."""
+
+    def propose(self, own):
+        value = super().propose(own)
+        reporters = [
+            name
+            for name, promise in self.promises.items()
+            if promise.report and promise.report.value == value
+        ]
+        self.voters += reporters
+        return value
+
+
+class DropsOneVoteTooMany(RIGHT.acceptor):
+    """The instance after a snapshot may be chosen, and nobody is told that its vote is gone."""
+
+    def _truncate(self, up_to):
+        super()._truncate(up_to)
+        self._votes.drop(up_to + 1)
+
+
+class CommitsByHeartbeat(RIGHT.leader):
+    """As in Raft. But a primary may have learned that a rival's value has replaced its own."""
+
+    def _on_heartbeat(self, sender, heartbeat, now, effects):
+        decision = Decision(heartbeat.number, ((1, heartbeat.chosen_up_to),))
+        self.learner.on_votes(Envelope("", sender, self.name, decision), decision, effects)
+        super()._on_heartbeat(sender, heartbeat, now, effects)
+
+
+class RestoresAtMostEightVotes(RIGHT.acceptor):
+    """An earlier instance may be chosen, although no leader has learned it."""
+
+    def restore(self, records, mark):
+        records = list(records)
+        old = [record for record in records if isinstance(record, AcceptRecord)][:-8]
+        super().restore([record for record in records if record not in old], mark)
+
+
+UNSAFE = (
+    PrefersCommands,
+    RestoresFirstVote,
     OrdersReportsByRound,
     PrefersItsOwnProposal,
     IgnoresOldVotes,
@@ -160,9 +310,22 @@ HELD_OUT = (
     HidesNoOps,
     RestoresFirstNumberOfAValue,
     RestoresOnlyTheLastInstances,
-    CheckpointsNoPromises,
     PromisesBeforeTheSync,
     ForgetsAcknowledgedCommands,
+    CheckpointsNoPromises,
+    RestoresOnlyTheLastRange,
+    ComparesNumbersAsText,
+    SendsOnlyTheFirstPage,
+    CountsVotesAcrossNumbers,
+    ReportsAtMost32Votes,
+    StoresRoundsInOneByte,
+    KeepsOnlyTheLastPage,
+    ReportsTheFirstCommandOfABatch,
+    KeepsTheNumberOfAnEqualValue,
+    CountsReportsAsVotes,
+    DropsOneVoteTooMany,
+    CommitsByHeartbeat,
+    RestoresAtMostEightVotes,
 )
 
 
@@ -225,6 +388,24 @@ class ReportsOnlyIfPromised(RIGHT.acceptor_protocol):
         return super().report() if self.promised > ZERO else None
 
 
+class PromisesEveryInstance(RIGHT.acceptor):
+    """It also refuses lower numbers before the prepared range, and refusing is always safe."""
+
+    def _promise_range(self, first, number):
+        super()._promise_range(1, number)
+
+
+class SendsTwoVotesInAPage(RIGHT.acceptor):
+    """The leader asks for all the other pages."""
+
+    def _page(self, prepare):
+        page = super()._page(prepare)
+        if len(page.reported) <= 2:
+            return page
+        reported = page.reported[:2]
+        return replace(page, reported=reported, final=False, covers_to=reported[-1].instance)
+
+
 SAFE = (
     IgnoresHopelessVotes,
     SkipsRounds,
@@ -232,4 +413,6 @@ SAFE = (
     ComparesWithEveryPromise,
     SyncsEverything,
     ReportsOnlyIfPromised,
+    PromisesEveryInstance,
+    SendsTwoVotesInAPage,
 )

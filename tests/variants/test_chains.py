@@ -4,36 +4,103 @@ from __future__ import annotations
 
 import random
 from functools import partial
+from itertools import combinations
 
 import pytest
 
 from paxos_engine import RIGHT, Lab
 from paxos_engine.lab.takeovers import play_random_branch
+from paxos_engine.roles import events as ev
+from paxos_engine.roles.assembly.rule_set import RuleSet
+from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.simulation import local_players
-from paxos_engine.variants.chains import chain_searches, savable_branch
+from paxos_engine.variants.chains import (
+    ChainKind,
+    ChainSearch,
+    chain_searches,
+    open_lab,
+    savable_branch,
+)
+from tests.tui.command import call
 from tests.variant_files import OWN_VALUE, write_variant
-from tests.variants.samples import PrefersCommands, RestoresFirstVote, write_sample
+from tests.variants.samples import (
+    CheckpointsNoPromises,
+    ComparesNumbersAsText,
+    PrefersCommands,
+    RestoresFirstVote,
+    RestoresOnlyTheLastRange,
+    SendsOnlyTheFirstPage,
+    write_sample,
+)
+
+BUILT_IN = RuleSet("right.py", classes=Variant(name="right.py"))
 
 
-def first_finding(file, quorums=None):
+def first_finding(file, kind=ChainKind.CONTENDED, quorums=None):
+    """Return the variant, and the start and the finding of its first harmful chain."""
     variant = load_variant(file)
-    search = chain_searches(variant.classes, 1000, quorums)[0]
-    lab = search.open_lab(variant)
-    findings = (search.try_chain(lab, 0, index) for index in range(search.chains))
-    return lab, next(filter(None, findings))
+    search = next(s for s in chain_searches(variant.classes, 1000, 0, quorums) if s.kind is kind)
+    for index in range(search.chains):
+        if finding := search.try_chain(variant, index).finding:
+            return variant, search.start_of(index), finding
+    pytest.fail("no chain ends in harm")
 
 
 @pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize("sample", [RestoresFirstVote, PrefersCommands])
 def test_contended_chains_choose_two_values(sample, tmp_path):
-    lab, finding = first_finding(write_sample(tmp_path, sample))
+    variant, start, finding = first_finding(write_sample(tmp_path, sample))
     assert finding.violation.kind == "two values"
-    branch = savable_branch(lab, finding)
+    branch = savable_branch(variant, start, finding)
     assert branch.violations
     branch.switch_rules("")
     assert not branch.violations
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize(
+    "sample",
+    [SendsOnlyTheFirstPage, RestoresOnlyTheLastRange, ComparesNumbersAsText, CheckpointsNoPromises],
+)
+def test_a_short_chain_finds_harm_that_its_saved_branch_repeats(sample, tmp_path):
+    file = write_sample(tmp_path, sample)
+    branch = savable_branch(*first_finding(file, ChainKind.SHORT))
+    branch.save(tmp_path / "harm.toml")
+    code, out, _ = call("play", str(tmp_path / "harm.toml"), "--headless", "--rule", file)
+    assert code == 0
+    assert "as expected, broken: " in out
+
+
+def test_a_short_chain_ends_by_asking_each_quorum():
+    search = ChainSearch(ChainKind.SHORT, 1, quorums=Quorums(("A1", "A2", "A3", "A4"), 3, 2))
+    endings = [(lab.moves, lab.entries.copy()) for lab in search.endings(BUILT_IN, 0)]
+    (restart_moves, _), *challenges = endings
+    assert "power-cut A4\nrestart A4" in restart_moves
+    asked = set()
+    for _, entries in challenges:
+        promises = [entry for entry in entries if isinstance(entry.event, ev.Promised)]
+        number = promises[-1].event.number
+        asked.add(frozenset(entry.node for entry in promises if entry.event.number == number))
+    assert asked == set(map(frozenset, combinations(("A1", "A2", "A3", "A4"), 3)))
+
+
+def test_short_chains_start_at_the_boundaries():
+    starts = [ChainSearch(ChainKind.SHORT, 100).start_of(index) for index in range(100)]
+    assert {start.first_round for start in starts} >= {9, 99, 255}
+    assert {start.page_bytes for start in starts} == {1, 32_000}
+    assert {start.batch for start in starts} == {1, 2}
+
+
+@pytest.mark.parametrize(
+    "chains",
+    [4, pytest.param(40, marks=pytest.mark.slow), pytest.param(2000, marks=pytest.mark.soak)],
+)
+def test_the_right_rules_keep_every_invariant_in_short_chains(chains):
+    search = ChainSearch(ChainKind.SHORT, chains, seed=1)
+    for index in range(chains):
+        assert search.try_chain(BUILT_IN, index) == (None, [])
 
 
 @pytest.mark.parametrize(
@@ -57,30 +124,27 @@ def test_the_state_of_a_variant_has_seen_the_opening(tmp_path):
             return super().receive(envelope, now)
     """
     variant = load_variant(write_variant(tmp_path, "acceptor", body))
-    contended, ordinary = chain_searches(variant.classes, 1000)
-    for search in (contended, ordinary):
-        assert "Prepare" in search.open_lab(variant).role("A1").kinds
+    for search in chain_searches(variant.classes, 1000):
+        assert "Prepare" in open_lab(variant, search.start_of(0)).role("A1").kinds
 
 
-def test_chains_use_the_given_quorums_which_no_saved_branch_has(tmp_path):
+def test_chains_and_their_branches_use_the_given_quorums(tmp_path):
     quorums = Quorums(("A1", "A2", "A3", "A4"), 3, 2)
-    lab, finding = first_finding(write_variant(tmp_path, "leader_protocol", OWN_VALUE), quorums)
-    assert lab.config.quorums == quorums
-    assert savable_branch(lab, finding) is None
+    file = write_variant(tmp_path, "leader_protocol", OWN_VALUE)
+    assert savable_branch(*first_finding(file, quorums=quorums)).config.quorums == quorums
 
 
 @pytest.mark.slow
 @pytest.mark.real_time
 def test_workers_find_the_chain_that_one_process_finds_first(tmp_path):
     file = write_sample(tmp_path, PrefersCommands)
-    _, expected = first_finding(file)
-    variant = load_variant(file)
+    variant, _, expected = first_finding(file)
     search = chain_searches(variant.classes, 1000)[0]
     with local_players(2, partial(load_variant, file)) as workers:
-        *harmless, found = search.play(variant, 0, workers.executor)
-    assert not any(harmless)
-    assert found == expected
-    assert search.try_chain(search.open_lab(variant), 0, len(harmless)) == found
+        *harmless, found = search.play(variant, workers.executor)
+    assert not any(result.finding for result in harmless)
+    assert found.finding == expected
+    assert search.try_chain(variant, len(harmless)) == found
 
 
 def test_a_single_run_has_no_chains():

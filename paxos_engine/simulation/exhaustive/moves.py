@@ -174,7 +174,7 @@ class Moves:
         if self.bounds.rules.acceptor is RIGHT.acceptor:
             return
         for name in self.shape.acceptor_names[1:]:
-            if not self.acceptor_steps.acts_like(self._steps(name)):
+            if self.acceptor_steps.first_difference(self._steps(name)):
                 raise SearchRefused(f"{name} behaves unlike {self.acceptor_steps.name}")
 
     def has_dropped_too_much(self) -> bool:

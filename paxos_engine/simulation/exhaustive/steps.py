@@ -6,13 +6,14 @@ therefore computed once, and the search works on integers: state ids, and messag
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterator
+from dataclasses import replace
 from enum import Enum
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.assembly.clone import clone
-from paxos_engine.roles.assembly.config import ProtocolConfig, paired_session
+from paxos_engine.roles.assembly.config import ProtocolConfig, Rules, paired_session
 from paxos_engine.roles.effects import Effects, Record, Role
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope, Message
@@ -161,7 +162,7 @@ class RoleSteps:
         self.name = name
         self.crashes = crashes
         self._config = config
-        self._packets = packets
+        self.packets = packets
         self._normalizes = not counts_votes
         self._states = Interner[_RoleState]()
         self._symmetric_cache: dict[int, bool] = {}
@@ -198,15 +199,36 @@ class RoleSteps:
             self._symmetric_cache[state] = cached
         return cached
 
-    def acts_like(self, other: RoleSteps) -> bool:
-        """Return whether `other` sends the same messages in every step computed so far."""
+    def first_difference(self, other: RoleSteps) -> tuple[int, int] | None:
+        """Return what both send in the first step so far in which `other` sends something else."""
         counterparts = {self.start: other.start}
         for (state, item), (successor, sent) in self._steps.items():
             other_successor, other_sent = other.step(counterparts[state], item)
             if other_sent != sent:
-                return False
+                return sent, other_sent
             counterparts.setdefault(successor, other_successor)
-        return True
+        return None
+
+    def under(self, rules: Rules) -> RoleSteps:
+        """Return the same node under other rules, with no steps yet."""
+        return RoleSteps(
+            replace(self._config, rules=rules),
+            self.name,
+            self.packets,
+            crashes=self.crashes,
+            counts_votes=not self._normalizes,
+        )
+
+    def repeat_steps(self) -> Iterator[None]:
+        """Run the role's code for its start and for each step so far again, pausing after each."""
+        self._config.make(self.name, 1).start(FROZEN_TIME)
+        for state, item in self._steps:
+            role, disk = self._states[state]
+            if item is LocalEvent.CRASH:
+                self._restored(disk)
+            else:
+                self._apply_input(_copied(role), item)
+            yield
 
     def _check_symmetric(self, state: int) -> bool:
         names = self._config.acceptor_names
@@ -228,7 +250,7 @@ class RoleSteps:
         for outgoing in effects.messages:
             packet = self._to_packet(outgoing.to, outgoing.message)
             if packet is not None:
-                sent |= self._packets.bit(packet)
+                sent |= self.packets.bit(packet)
         return self._intern(role, (*before.disk, *effects.records)), sent
 
     def _apply_input(self, role: Role, item: SearchInput) -> Effects:

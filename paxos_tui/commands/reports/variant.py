@@ -24,6 +24,7 @@ from paxos_engine.simulation import (
     SchedulerError,
 )
 from paxos_engine.simulation.variant_errors import VariantError, describe_error
+from paxos_engine.variants.chains import ChainKind
 from paxos_engine.variants.judge import VariantJudge
 from paxos_engine.variants.loop_guard import EndlessLoop
 from paxos_engine.variants.report import VariantReport
@@ -113,6 +114,7 @@ def variant_command(
 
 def _as_data(report: VariantReport) -> dict[str, Any]:
     """Return the report as JSON-serialisable data."""
+    chains = {kind: tried._asdict() for kind, tried in report.chains.items()}
     return {
         "good": report.exit_code == 0,
         "rule": report.request.rule,
@@ -124,8 +126,11 @@ def _as_data(report: VariantReport) -> dict[str, Any]:
         "scripts": report.scripts,
         "searches": [search_data(report.request.rule, search) for search in report.searches],
         "search_refused": report.search_refusal or None,
-        "takeovers": report.takeovers and report.takeovers._asdict(),
-        "contended_takeovers": report.contended and report.contended._asdict(),
+        "unexercised": report.unexercised or None,
+        "effect": report.effect and report.effect._asdict(),
+        "takeovers": chains.get(ChainKind.ORDINARY),
+        "contended_takeovers": chains.get(ChainKind.CONTENDED),
+        "short_takeovers": chains.get(ChainKind.SHORT),
         "error": report.error or None,
         "asked": report.request.runs,
         "first_seed": report.request.seed,

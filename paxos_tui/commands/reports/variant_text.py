@@ -11,7 +11,8 @@ from paxos_engine.scenarios.variant_file import changes_of
 from paxos_engine.simulation import Searched
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.value_text import with_session_names
-from paxos_engine.variants.report import Finding, Takeovers, VariantReport
+from paxos_engine.variants.chains import ChainKind
+from paxos_engine.variants.report import INCONCLUSIVE, NOT_CHECKED, Finding, VariantReport
 from paxos_tui.commands.reports.explore_text import WIDTH
 from paxos_tui.text import counted, visible
 from paxos_tui.wrapping import wrap
@@ -21,6 +22,13 @@ INDENT: Final = 11
 MAX_UNSEEN: Final = 4
 """The report names at most this many situations that no random run reached."""
 
+_CHAINS: Final = {
+    ChainKind.CONTENDED: f"of {CONTENDED_TAKEOVERS}: ",
+    ChainKind.ORDINARY: f"of up to {MAX_TAKEOVERS}: ",
+    ChainKind.SHORT: "ending with each quorum: up to ",
+}
+"""The words between the number of chains of a kind and their cluster."""
+
 
 def lines(report: VariantReport) -> Iterator[str]:
     """Yield the report's lines, with the verdict and its counterexample last."""
@@ -29,10 +37,13 @@ def lines(report: VariantReport) -> Iterator[str]:
     if report.scripts:
         yield from _labelled("replayed", f"{report.scripts} of the built-in scenarios and lessons")
     yield from _searches(report)
-    yield from _takeovers(report.contended, "contended chain", f"{CONTENDED_TAKEOVERS}")
-    yield from _takeovers(report.takeovers, "random chain", f"up to {MAX_TAKEOVERS}")
+    yield from _takeovers(report)
     yield from _runs(report)
     yield f"took       {report.seconds:.1f} s"
+    if report.effect is not None:
+        yield from _labelled("effect", with_session_names(str(report.effect)))
+    elif report.is_compared:
+        yield from _labelled("effect", "none: it acted like the built-in rules in all of this")
     yield from _warnings(report)
     for mistake in report.mistakes:
         yield from _labelled("warning", mistake)
@@ -43,10 +54,42 @@ def lines(report: VariantReport) -> Iterator[str]:
         return
     if report.recorded:
         yield f"recording  {report.recorded}"
-    if report.is_complete:
-        yield "verdict    no harm found in what was searched, which is no proof"
-    else:
+    if report.verdict == NOT_CHECKED:
+        yield from _not_checked(report)
+    elif not report.is_complete:
         yield "verdict    no harm found, but the search is NOT COMPLETE"
+    elif report.effect is None:
+        yield from _labelled(
+            "verdict", "no harm found in this cluster, where the change has no effect"
+        )
+    else:
+        yield "verdict    no harm found in what was searched, which is no proof"
+
+
+def _not_checked(report: VariantReport) -> Iterator[str]:
+    request = report.request
+    if report.unexercised:
+        reason = f"the exhaustive search cannot judge {report.name}: {report.unexercised}"
+    else:
+        reason = "the searches did not reach the change"
+    yield from _labelled("verdict", f"NOT CHECKED: {reason}. It may be safe or unsafe")
+    if not request.runs:
+        yield from _labelled(
+            "try", "leaving out --exhaustive, which adds scenarios and random runs"
+        )
+        return
+    options = [
+        (request.new_disks, "--new-disks, if it concerns replaced disks"),
+        (request.small_pages, "--small-pages, if it concerns promises of several pages"),
+        (request.liveness, "--liveness, if it concerns timing, large values or lasting faults"),
+        (False, "--acceptors, --phase1 and --phase2, if it needs other quorums"),
+        (False, "more --runs, if it needs a rare order of events"),
+    ]
+    for position, advice in enumerate(advice for is_used, advice in options if not is_used):
+        yield from _labelled("" if position else "try", advice)
+    play = shlex.join(["paxos-tui", "play", "FILE.toml", "--headless", "--rule", request.rule])
+    yield from _labelled("", 'or write a scenario that reaches it ("paxos-tui help scenarios"):')
+    yield f"{'':{INDENT}}{play}"
 
 
 def _labelled(label: str, text: str) -> list[str]:
@@ -85,10 +128,11 @@ def _search(search: Searched) -> str:
     return f"{', '.join(parts)}: {result}"
 
 
-def _takeovers(tried: Takeovers | None, noun: str, length: str) -> Iterator[str]:
-    if tried is not None:
+def _takeovers(report: VariantReport) -> Iterator[str]:
+    for kind, tried in report.chains.items():
+        chains = counted(tried.branches, kind.value)
         cluster = f"{counted(tried.acceptors, 'acceptor')}, {tried.leaders} leaders"
-        yield from _labelled("takeovers", f"{counted(tried.branches, noun)} of {length}: {cluster}")
+        yield from _labelled("takeovers", f"{chains} {_CHAINS[kind]}{cluster}")
 
 
 def _runs(report: VariantReport) -> Iterator[str]:
@@ -132,19 +176,23 @@ def _runs(report: VariantReport) -> Iterator[str]:
 
 
 def _warnings(report: VariantReport) -> Iterator[str]:
-    if report.tally.runs and not (report.warnings or report.mistakes or report.finding):
-        yield from _labelled("warnings", "none: no random run departed from a built-in rule")
+    if (
+        report.effect
+        and report.tally.runs
+        and not (report.warnings or report.mistakes or report.finding)
+    ):
+        yield from _labelled("warnings", "none: no run departed from a built-in rule")
     for warning in report.warnings:
-        where = f"in {counted(warning.runs, 'run')}" if warning.runs else "in the counterexample"
-        yield from _labelled("warning", f'it departs from "{warning.rule}" {where}')
+        yield from _labelled("warning", f'it departs from "{warning.rule}" in {warning.where}')
         seed = f"seed {warning.seeds[0]}: " if warning.seeds else ""
         yield from _labelled("", f"{seed}{with_session_names(warning.text)}")
 
 
 def _finding(report: VariantReport, finding: Finding) -> Iterator[str]:
-    yield from _labelled(
-        "verdict", f"{finding.verdict.upper()}: {with_session_names(finding.text)}"
-    )
+    verdict = f"{finding.verdict.upper()}: {with_session_names(finding.text)}"
+    if finding.verdict == INCONCLUSIVE:
+        verdict += ". No run made harm of it, but nothing may be learned before it is chosen"
+    yield from _labelled("verdict", verdict)
     if finding.steps:
         yield ""
         yield f"{finding.heading}:"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from contextlib import chdir
 from pathlib import Path
 
@@ -145,8 +146,19 @@ def test_the_example_that_stalls_is_stuck() -> None:
 def test_a_stall_is_shrunk_and_compared_with_the_built_in_rules() -> None:
     _, report = judge(str(EXAMPLES / "votes_once.py"), "--runs", "1", "--seed", "28")
     *_, last_steps, end = report["finding"]["story"]
-    assert "A1 refuses" in last_steps
+    assert "refuses the accept" in last_steps
     assert end.endswith("has no answer. The built-in rules finish this run")
+
+
+@pytest.mark.slow
+def test_a_step_that_repeats_is_told_once_and_commands_are_counted(tmp_path: Path) -> None:
+    body = "def may_promise(self, number): return number > self.promised"
+    _, report = judge(write_variant(tmp_path, "acceptor_protocol", body), "--runs=1", "--seed=49")
+    setting, *_, last_steps, end = report["finding"]["story"]
+    assert re.search(r"refuses the prepare 1\.L1 .* names 1\.L1 \(\d\d+ times\)$", last_steps)
+    assert last_steps.count("refuses") == 1
+    assert " 1 command, " in setting
+    assert "1 command of C1 has no answer" in end
 
 
 @pytest.mark.slow
@@ -265,7 +277,7 @@ def judge_search(file: str, options: tuple[str, ...]) -> tuple[str, int]:
 
 def test_a_search_that_is_left_out_or_cut_short_is_not_complete(tmp_path: Path) -> None:
     code, report = judge(write_variant(tmp_path, "acceptor", COUNTS), *TINY, "--runs", "1")
-    assert (code, report["verdict"], report["complete"]) == (3, "no harm found", False)
+    assert (code, report["verdict"], report["complete"]) == (3, "not checked", False)
     code, text = search(SAFE, "--max-states", "10")
     assert code == 3
     assert "NOT COMPLETE" in text
