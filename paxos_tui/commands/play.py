@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from paxos_engine import RecorderError
-from paxos_engine.roles.assembly.rule_set import is_variant_name
+from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options, rule_option
-from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule
+from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule, variant_failures
 
 if TYPE_CHECKING:
     from paxos_engine.scenarios import Scenario
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 @click.option("--mermaid", is_flag=True, help="Print them as a Mermaid sequence diagram.")
 @record_option("Record it to this file.")
 @code_option
-@rule_option("The file of the variant that a saved branch names.")
+@rule_option("Play it under your variant in this Python file.")
 @console_options
 def play(
     name: str,
@@ -49,6 +49,9 @@ def play(
 
     It opens in the console: > goes to the next line of the story, space plays, R switches to the
     wrong rule, i describes the scenario. "paxos-tui help scenarios" defines the format of a file.
+
+    With --rule FILE.py, your variant plays it in place of the right rules, or with --wrong in place
+    of the wrong rule.
 
     With --headless, --ladder or --mermaid, the exit code is 0 if everything went as expected, and 1
     if not. It is 2 if there is no such scenario or its file has a mistake.
@@ -72,15 +75,16 @@ def play(
         scenario = _find(name, code, rule)
         if wrong and not scenario.wrong_rule:
             fail(f"{scenario.id} has no wrong rule: leave out --wrong")
-        if headless:
-            sys.exit(0 if play_one(scenario, wrong, record) else 1)
+        if not (headless or ladder or mermaid):
+            require_terminal(f"paxos-tui play {shlex.quote(name)} --headless")
+        with variant_failures(scenario.code):
+            if headless:
+                sys.exit(0 if play_one(scenario, wrong, record) else 1)
+            performance = run_and_record(scenario, wrong, record)
         if ladder or mermaid:
             from paxos_tui.commands.reports.ladder import show_scenario
 
-            plain = bool(console["plain"])
-            sys.exit(show_scenario(run_and_record(scenario, wrong, record), mermaid, plain))
-        require_terminal(f"paxos-tui play {shlex.quote(name)} --headless")
-        performance = run_and_record(scenario, wrong, record)
+            sys.exit(show_scenario(performance, mermaid, bool(console["plain"])))
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
     from paxos_tui.timeline.narrated_scenario import NarratedScenario
@@ -95,12 +99,26 @@ def _find(name: str, code: Path | None, rule: str) -> Scenario:
     from paxos_tui.commands.reports.scenarios import find_scenario
 
     if rule:
-        scenario = find_scenario(name)
-        if code or not is_variant_name(rule) or not scenario.start.source:
-            fail("--rule is only for a branch that was saved under a variant: give that file")
-        return replace(scenario, code=load_rule(rule))
+        if code:
+            fail("choose one of --code and --rule")
+        if not is_variant_name(rule):
+            fail(
+                "--rule takes the file of a variant here. For a scenario's wrong rule, add --wrong"
+            )
+        return _under_variant(find_scenario(name), load_rule(rule))
     rules = load_code(code) if code else None
     scenario = replace(find_scenario(name), code=rules)
     if code and scenario.code_line is None:
         fail(f"{name} was not saved from a lab with your code: leave out --code")
     return scenario
+
+
+def _under_variant(scenario: Scenario, variant: RuleSet) -> Scenario:
+    """Return a scenario for `--rule`, which does not present our story as the variant's."""
+    from paxos_engine.scenarios import shipped_scenario
+
+    if shipped_scenario(scenario.file) is not None:
+        note = "The story was written for the built-in rules, and may not fit"
+        variant = variant._replace(description=f"{variant.description}. {note}")
+        scenario = replace(scenario, answer=f"Under the built-in rules: {scenario.answer}")
+    return scenario.under_variant(variant)

@@ -22,6 +22,7 @@ from paxos_engine.scenarios import (
     shipped_scenarios,
 )
 from paxos_engine.scenarios.shipped import scenarios_by_topic
+from paxos_engine.trace.value_text import with_session_names
 from paxos_tui.commands.shared.files import expand_tilde, source
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
@@ -98,6 +99,10 @@ def run_and_record(scenario: Scenario, wrong: bool, record: Path | None) -> Perf
         RecorderError: the trace cannot be written.
     """
     performance = perform(scenario, wrong)
+    header = performance.entries[0].event
+    assert isinstance(header, Header), "a trace begins with its header"
+    if scenario.code and scenario.code.is_variant and not header.variant_file:
+        raise ScenarioError(f"{scenario.file} chooses other rules in a step: leave out --rule")
     if record is not None:
         write_trace(record, performance.recording)
     return performance
@@ -141,6 +146,8 @@ def report_lines(performance: Performance) -> Iterator[str]:
     yield ""
     for check in performance.checks:
         yield from _labelled("expected" if check.met else "UNMET", str(check))
+    if scenario.plays_variant:
+        yield from _variant_lines(performance)
     yield from _labelled("verdict", performance.verdict)
     if performance.explanation:
         yield ""
@@ -148,6 +155,19 @@ def report_lines(performance: Performance) -> Iterator[str]:
         yield ""
     if performance.good:
         yield from _labelled("answer", scenario.answer)
+
+
+def _variant_lines(performance: Performance) -> Iterator[str]:
+    """Say where the variant has acted unlike the built-in rules, and which of them it breaks."""
+    from paxos_engine.simulation.exhaustive.counterexample import check_entries
+    from paxos_engine.variants.effect import effect_in_performance
+
+    effect = effect_in_performance(performance)
+    no_effect = "none: the variant acts like the built-in rules in this run"
+    yield from _labelled("effect", with_session_names(str(effect or no_effect)))
+    for warning in check_entries(performance.entries).leads:
+        text = with_session_names(warning.text)
+        yield from _labelled("warning", f'it departs from "{warning.rule}": {text}')
 
 
 def _rules(performance: Performance) -> str:

@@ -73,6 +73,31 @@ def load_rule(name: str) -> RuleSet:
         fail(visible(str(error), full=True))
 
 
+@contextlib.contextmanager
+def variant_failures(rules: RuleSet | None) -> Iterator[None]:
+    """End the command with one line if `rules` are a variant that loops or raises an exception."""
+    from paxos_engine import RecorderError
+    from paxos_engine.roles.assembly.variant import Variant
+    from paxos_engine.scenarios import ScenarioError
+    from paxos_engine.scenarios.variant_file import source_files
+    from paxos_engine.simulation.variant_errors import VariantError, describe_error
+    from paxos_engine.variants.loop_guard import EndlessLoop, stopping_loops
+    from paxos_tui.text import visible
+
+    if rules is None or not isinstance(variant := rules.classes, Variant):
+        yield
+        return
+    try:
+        with stopping_loops(source_files(variant)):
+            yield
+    except (ScenarioError, RecorderError, OSError):
+        raise
+    except (VariantError, EndlessLoop) as error:
+        fail(visible(str(error), full=True))
+    except Exception as error:  # `start` and `restore` run outside of a node's turn
+        fail(visible(describe_error(variant, error), full=True))
+
+
 def load_code(path: Path) -> RuleSet:
     """Return the file as rules, which work until the command ends; exit if it cannot start."""
     from paxos_engine.grader.lab import rules_of
