@@ -14,7 +14,7 @@ import types
 import typing
 from collections.abc import Callable
 from functools import cache
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple, NoReturn, TypeAlias
 
 from msgspec import NODEFAULT
 from msgspec.structs import fields
@@ -151,70 +151,93 @@ def from_json(raw: dict[str, Any]) -> Entry:
     """
     if not isinstance(raw, dict):
         raise TraceFormatError(f"an entry is an object: {forms.LINE_FORM}")
-    for key in ("seq", "t", "node", "event"):
-        if key not in raw:
-            raise _lacking("an entry", key, forms.FORMS_BY_KEY[key], raw)
-    name = _read_common("an entry", raw, "event", _text)
-    kind = EVENTS_BY_NAME.get(name)
-    if kind is None:
-        meant = forms.event_with_fields(raw) or forms.intended_name(name, tuple(EVENTS_BY_NAME))
-        meant = meant or forms.synonym(name)
-        correction = meant and f'the event {name!r:.60} is unknown: write "event": "{meant}"'
-        seq = _read_common("an entry", raw, "seq", _integer)
-        raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction, name)
+    name = raw.get("event")
+    if type(name) is not str or name not in EVENTS_BY_NAME:
+        _refuse_event(raw)
+    kind = EVENTS_BY_NAME[name]
+    faults = _lacking_common(raw)
     has_kind = kind in (Sent, SentOwn) and "kind" in raw
     subject = f"sent of kind {raw['kind']!r:.60}" if has_kind else name
-    values = _read_fields(kind, subject, raw)
-    seq = _read_common(name, raw, "seq", _integer)
+    values = _read_fields(kind, subject, raw, faults)
+    seq = _read_common(name, raw, "seq", _integer, faults)
     if kind is Sent:
-        values["body"] = _message(raw, seq)
-    t = _read_common(name, raw, "t", _seconds)
-    node = _read_common(name, raw, "node", _text)
+        values["body"] = _message(raw, seq, faults)
+    t = _read_common(name, raw, "t", _seconds, faults)
+    node = _read_common(name, raw, "node", _text, faults)
+    _raise_any(faults)
     return Entry(seq, t, node, translate(kind(**values)))
 
 
-def _read_common(name: str, raw: dict[str, Any], key: str, read: Coder) -> Any:
-    """Read one of the four fields that every line has."""
+def _refuse_event(raw: dict[str, Any]) -> NoReturn:
+    """Raise the error for an entry whose `event` is missing, malformed or unknown."""
+    faults = _lacking_common(raw)
+    name = _read_common("an entry", raw, "event", _text, faults)
+    seq = _read_common("an entry", raw, "seq", _integer, faults)
+    _raise_any(faults)
+    meant = forms.event_with_fields(raw) or forms.intended_name(name, tuple(EVENTS_BY_NAME))
+    meant = meant or forms.synonym(name)
+    correction = meant and f'the event {name!r:.60} is unknown: write "event": "{meant}"'
+    raise UnknownEvent(f"unknown event {name!r:.60}", seq, correction, name)
+
+
+def _raise_any(faults: list[str]) -> None:
+    """Raise one error for all faults of a line, so that its author can correct them at once."""
+    if faults:
+        raise TraceFormatError("; ".join(faults))
+
+
+def _lacking_common(raw: dict[str, Any]) -> list[str]:
+    """Return a fault for each of the four fields of every line that is missing."""
+    missing = (key for key in ("seq", "t", "node", "event") if key not in raw)
+    return [_lacking("an entry", key, forms.FORMS_BY_KEY[key], raw) for key in missing]
+
+
+def _read_common(name: str, raw: dict[str, Any], key: str, read: Coder, faults: list[str]) -> Any:
+    """Read one of those four fields. Return None if it is missing, or after adding to `faults`."""
     try:
-        return read(raw[key])
+        return read(raw[key]) if key in raw else None
     except TraceFormatError as error:
-        form = forms.FORMS_BY_KEY[key].of(key)
-        raise TraceFormatError(f"{name}: {error}; {key!r} should be {form}") from error
+        faults.append(f"{name}: {error}; {key!r} should be {forms.FORMS_BY_KEY[key].of(key)}")
+        return None
 
 
-def _lacking(name: str, key: str, form: forms.Form, raw: dict[str, Any]) -> TraceFormatError:
+def _lacking(name: str, key: str, form: forms.Form, raw: dict[str, Any]) -> str:
     written = forms.other_spelling(key, raw)
     instead = written and f" (it has {written!r:.60})"
-    return TraceFormatError(f"{name} lacks {key!r}{instead}, which should be {form.of(key)}")
+    return f"{name} lacks {key!r}{instead}, which should be {form.of(key)}"
 
 
-def _message(raw: dict[str, Any], seq: int) -> Message:
+def _message(raw: dict[str, Any], seq: int, faults: list[str]) -> Message | None:
+    """Read the message of a `sent`. Return None if there are `faults`, old or new."""
     if "kind" not in raw:
-        raise _lacking("sent", "kind", forms.KIND_FORM, raw)
+        faults.append(_lacking("sent", "kind", forms.KIND_FORM, raw))
+        return None
     name = raw["kind"]
     if type(name) is not str:
-        form = forms.KIND_FORM.of("kind")
-        raise TraceFormatError(f"sent: 'kind' is {name!r:.60}, but should be {form}")
+        faults.append(f"sent: 'kind' is {name!r:.60}, but should be {forms.KIND_FORM.of('kind')}")
+        return None
     kind = MESSAGES_BY_KIND.get(name)
     if kind is None:
+        _raise_any(faults)
         meant = forms.intended_name(name, tuple(MESSAGES_BY_KIND))
         correction = meant and f'the message {name!r:.60} is unknown: write "kind": "{meant}"'
         raise UnknownMessage(f"unknown kind of message {name!r:.60}", seq, correction, name)
-    message: Message = kind(**_read_fields(kind, name, raw))
-    return message
+    values = _read_fields(kind, name, raw, faults)
+    return None if faults else kind(**values)
 
 
-def _read_fields(kind: type, name: str, raw: dict[str, Any]) -> dict[str, Any]:
+def _read_fields(kind: type, name: str, raw: dict[str, Any], faults: list[str]) -> dict[str, Any]:
+    """Return the fields that are well formed, and add a sentence to `faults` for each other one."""
     values: dict[str, Any] = {}
     for field, key, _, read, default, form in _fields(kind):
         if key in raw:
             try:
                 values[field] = read(raw[key])
-            except (TypeError, ValueError, KeyError, IndexError, AttributeError) as error:
+            except (TypeError, ValueError, KeyError, IndexError, AttributeError):
                 problem = f"{name}: {key!r} is {forms.quoted(raw[key])}"
-                raise TraceFormatError(f"{problem}, but should be {form.of(key)}") from error
+                faults.append(f"{problem}, but should be {form.of(key)}")
         elif default is NODEFAULT or (key in _DECISIVE_OPTIONS and forms.other_spelling(key, raw)):
-            raise _lacking(name, key, form, raw)
+            faults.append(_lacking(name, key, form, raw))
         else:
             values[field] = default
     return values
@@ -416,7 +439,10 @@ def _write_reply(reply: Reply) -> Any:
 
 
 def _read_reply(raw: Any) -> Reply:
-    return Reply(**_read_fields(Reply, "reply", _object(raw)))
+    faults: list[str] = []
+    values = _read_fields(Reply, "reply", _object(raw), faults)
+    _raise_any(faults)
+    return Reply(**values)
 
 
 _QUORUM: Final[tuple[Coder, Coder]] = (
