@@ -15,6 +15,7 @@ import click
 from paxos_engine import Header, Recording
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.ladder.rows import Row
+from paxos_engine.trace.level import TraceLevel
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.files import INCOMPLETE
 from paxos_tui.picture.mermaid import diagram, length_warning
@@ -28,6 +29,11 @@ if TYPE_CHECKING:
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
+
+NO_MESSAGES: Final = (
+    "has no messages (level protocol), and the rows of promises and votes are drawn from those;"
+    " `paxos-tui explain` needs none"
+)
 
 
 def show(
@@ -86,6 +92,8 @@ def show(
                 if not to_file:
                     progress.close()  # the rows or a pager need the terminal now
                 click.echo(line)
+    if recording.header.level == TraceLevel.PROTOCOL:
+        click.echo(f"paxos-tui: {name} {NO_MESSAGES}", err=True)
     for omission in traces.omissions(recording, checker):
         click.echo(f"paxos-tui: {name} {omission}", err=True)
     if recording.damage or has_hole or checker.format_error:
@@ -104,8 +112,11 @@ def _select_rows(
     if not selected:
         spans = {"--instance": instances, "--events": events}
         wanted = " ".join(f"{flag} {span}" for flag, span in spans.items() if span)
-        damage = "".join(f"; it {omission}" for omission in recording.omissions)
-        raise click.UsageError(f"{name}: no rows found for {wanted}{damage}")
+        causes = recording.omissions
+        if recording.header.level == TraceLevel.PROTOCOL:
+            causes = [NO_MESSAGES, *causes]
+        because = "".join(f"; it {cause}" for cause in causes)
+        raise click.UsageError(f"{name}: no rows found for {wanted}{because}")
     return selected
 
 
