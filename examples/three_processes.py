@@ -4,8 +4,8 @@ python examples/three_processes.py logs && paxos-tui check logs/*.jsonl         
 python examples/three_processes.py logs --bug && paxos-tui check logs/*.jsonl    # VIOLATED
 
 Each process has an acceptor, a leader and a client, and talks over UDP. A leader runs both phases
-in one instance after another, until its client's commands are chosen. The log is all that `check`
-needs: "paxos-tui help trace-format" defines its lines.
+in one instance after another, until its client's commands are chosen. It writes the full form of
+the log, which "paxos-tui help check" describes.
 """
 
 import argparse
@@ -44,8 +44,6 @@ class Log:
             leaders=[f"L{rank}" for rank in RANKS],
             quorum={"phase1": QUORUM, "phase2": QUORUM},
             mode="classic",
-            seed=0,
-            faults={},
         )
 
     def write(self, node: str, event: str, **fields: Any) -> None:

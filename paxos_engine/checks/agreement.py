@@ -133,6 +133,11 @@ class AgreementChecker(InvariantCheck):
         """The number of instances with votes that could still grow into a quorum."""
         return len(self._open)
 
+    @property
+    def settled_up_to(self) -> int:
+        """The last instance that so many acceptors have compacted that it cannot change."""
+        return self._settled_up_to
+
     def report_decisions(self) -> list[ValueChosen]:
         """Return a list to which each later decision is appended."""
         self._reported = []

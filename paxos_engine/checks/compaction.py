@@ -37,8 +37,9 @@ class CompactionCheck(InvariantCheck):
         Invariant(
             COVERED,
             'Chandra, Griesemer, Redstone, "Paxos Made Live", 5.5',
-            "A node drops only instances that the snapshots of a majority of leaders cover, of all"
-            " but those written off as gone for good: all chosen, and never needed again.",
+            "A node drops an instance only once a majority of the leaders have it in a snapshot,"
+            " so that it is chosen and nobody needs its votes again. Leaders that were written off"
+            " as gone for good do not count.",
         ),
     )
 

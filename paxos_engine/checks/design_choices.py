@@ -1,7 +1,8 @@
-"""Tells what Paxos requires from what only our implementation does, for other programs' logs.
+"""The common habits of other designs, which get only a warning in another program's log.
 
-The checks enforce both. `DesignChoices` takes each violation that they find, and turns it into a
-warning if a correct Paxos of another design could have written the same lines.
+This list is closed. `voting/` decides what is a violation, and whatever else the checks find is a
+departure (`departures.py`). The habits here were warnings before there were departures, and stay
+so because users' scripts rely on their exit code 0.
 
 Memory: an `IntSet` of learned instances per node, the unanswered reads, the unapplied answers, and
 the last `MAX_PENDING_RESULTS` results.
@@ -27,7 +28,7 @@ from paxos_engine.checks.history import (
     VOTERS_ARE_QUORUM,
 )
 from paxos_engine.checks.numbers import ONE_OWNER, ONE_USE
-from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
+from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW
 from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED, ProposalValueCheck
 from paxos_engine.checks.proposed_values import ONE_PROPOSAL, UniqueProposalCheck
 from paxos_engine.checks.reports import TRUE_REPORT, PromiseReportCheck
@@ -44,12 +45,12 @@ _Execution: TypeAlias = tuple[int, str, int]
 """The instance, client and sequence of an applied command."""
 
 OUR_RULES: Final = {
-    ONE_OWNER: "Leaders may share numbers if acceptors promise each only once.",
+    ONE_OWNER: "Leaders may share numbers, if an acceptor promises each number only once.",
     ONE_USE: "A leader may repeat its phase 1.",
     NEVER_LESS: "An acceptor may answer a lower prepare, as long as it keeps the higher promise.",
     NOT_INVENTED: "A node may raise its promise, or apply more of its log, as it restarts.",
     VOTERS_ARE_QUORUM: "A leader need not name all voters, as long as the value is chosen.",
-    APPLIED_ONCE: "Paxos itself does not filter retries.",
+    APPLIED_ONCE: "Paxos itself does not notice that a command was chosen twice.",
     ONE_ANSWER: "Every replica may answer.",
     COVERED: "A node may drop any decided instance.",
     new_disks.SILENT: "",
@@ -61,20 +62,28 @@ OUR_RULES: Final = {
 
 EXCEPTIONS: Final = {
     ONE_PROPOSAL: "a leader proposes the same value again",
-    NOT_BELOW: "the higher number was only accepted, and never promised",
+    NOT_BELOW: "the acceptor has voted under the higher number, but never promised it",
     TRUE_REPORT: (
-        "the promise reports a value that a node has learned in place of a vote, or calls"
-        " a decided instance compacted without a `compacted` line"
+        "the promise reports the decided value where the acceptor's own vote belongs, or if it"
+        " says that a decided instance is compacted although no `compacted` line came before"
     ),
     QUORUM_PROMISED: (
-        "the lowest number of an instance, in round 0 or 1, skips phase 1, or the leader has"
-        " learned the value"
+        "the leader has already learned the value, or it skips phase 1 with the lowest number of"
+        " the instance, which is in round 0 or 1 and was never prepared in any instance"
     ),
-    DEMANDED: "other promises that the leader has received allow the value, or it has learned it",
+    DEMANDED: (
+        "the leader has already learned the value, or has also received other promises that allow"
+        " it"
+    ),
     DURABLE_FIRST: "the message is neither a promise nor a vote",
-    SURVIVES: "only decided instances, a leader's records, or the promise in a vote are lost",
-    LEARNED_IS_CHOSEN: "a decided instance is announced under a number without a proposal there",
-    ANSWER_IS_TRUE: "a `get` is answered without an instance of its own",
+    SURVIVES: (
+        "the node is a leader, or an acceptor that loses only what it had in decided instances, or"
+        " only a number that it has voted under without promising it"
+    ),
+    LEARNED_IS_CHOSEN: (
+        "a leader announces a decided instance under a number that had no proposal in it"
+    ),
+    ANSWER_IS_TRUE: "a `get` is answered without going through the log",
     RIGHT_RESULT: "a chosen command is answered before it is applied",
 }
 """For invariants that Paxos requires: when our check asks for more, and so only warns."""
@@ -87,7 +96,7 @@ MAX_FIRST_ROUND: Final = 1
 
 
 class DesignChoices:
-    """Judges the violations in another program's log. It must `observe` each entry first.
+    """Picks the warnings from what the checks find. It must `observe` each entry first.
 
     Args:
         header: the first line of the log.
@@ -110,8 +119,6 @@ class DesignChoices:
         for check in checks:
             if isinstance(check, ProposalValueCheck):  # absent from a log without messages
                 check.tries_all_quorums = True
-        self._explicit_promises = PromiseCheck(votes_bind=False)
-        self._broken_promise: ev.Violation | None = None  # what that check says of this entry
         self._learned: dict[str, IntSet] = defaultdict(IntSet)
         self._has_applied = False
         self._decided_up_to = 0
@@ -128,11 +135,14 @@ class DesignChoices:
         """The first answer, if the log has no `applied` line to compare any result with."""
         return None if self._has_applied else next(iter(self._early_answers.values()), None)
 
+    @property
+    def has_inherited(self) -> bool:
+        """Whether a node began with records from before the log."""
+        return self._acceptors.has_inherited
+
     def observe(self, entry: ev.Entry) -> None:
         """Record what later judgements need, before the checks see `entry`."""
         event = entry.event
-        if type(event) in PromiseCheck.watches:
-            self._broken_promise = self._explicit_promises.observe(entry)
         if type(event) is ev.Learned or type(event) is ev.Applied:
             self._learned[entry.node].add(event.instance)
             self._has_applied |= type(event) is ev.Applied
@@ -182,24 +192,9 @@ class DesignChoices:
         fields = {"answer": repr(answer.result), "value": repr(result)}
         return violated(entry, RIGHT_RESULT, "wrong result", seq, **fields)
 
-    def underlying(self, violation: ev.Violation, entry: ev.Entry) -> ev.Violation:
-        """Return the violation of Paxos that a lesser `violation` hides, or else that one."""
-        event = entry.event
-        if violation.kind == "accepted below vote":
-            return self._broken_promise or violation
-        if violation.rule == VOTERS_ARE_QUORUM and type(event) is ev.Learned:
-            is_chosen = self._agreement.is_chosen(event.instance, event.value)
-            if not is_chosen:
-                kind = "learned early" if is_chosen is None else "learned another"
-                evidence = self._agreement.evidence(event.instance)
-                return violated(entry, LEARNED_IS_CHOSEN, kind, *evidence)
-        return violation
-
     def why_unchecked(self, violation: ev.Violation, entry: ev.Entry) -> str:
         """Return why the checks cannot judge the design that `violation` shows; "" if they can."""
         match violation.kind, entry.event:
-            case "foreign number", _:
-                return "only leaders with numbers of their own can be checked"
             case "records gained", _:
                 return "lines may be missing, so flush each line before you act on it"
             case "dropped too much", ev.Dropped(up_to=up_to) if up_to > self._decided_up_to:
@@ -210,7 +205,7 @@ class DesignChoices:
         return ""
 
     def excuse(self, violation: ev.Violation, entry: ev.Entry) -> bool:
-        """Warn and return True if a correct Paxos may cause `violation`."""
+        """Warn and return True if `violation` is a listed habit."""
         if entry is self._excused_answer and violation.kind in _MISPLACED_ANSWERS:
             return True
         if self.why_unchecked(violation, entry):

@@ -37,8 +37,8 @@ class WriteAheadCheck(InvariantCheck):
         Invariant(
             RECORDED,
             '"Paxos Made Simple", 2.5',
-            "An acceptor says that it promised or accepted only what it has recorded, and the"
-            " message depends on that record.",
+            "An acceptor sends a promise or a vote only if it has written a record of it, and the"
+            " message waits for that record to reach the disk.",
         ),
     )
 

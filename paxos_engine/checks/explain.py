@@ -11,11 +11,12 @@ from typing import Final
 from paxos_engine.checks.invariants import INVARIANTS
 from paxos_engine.checks.linearizability import LINEARIZABLE
 from paxos_engine.checks.validity import SUBMITTED_FIRST
+from paxos_engine.checks.voting.records import NOT_OVERRULED
 from paxos_engine.roles.events import Entry, Violation
 from paxos_engine.trace.event_text import event_clauses
 from paxos_engine.trace.milestones import instance_of
 
-_RULES: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE)}
+RULES_BY_NAME: Final = {rule.name: rule for rule in (*INVARIANTS, LINEARIZABLE, NOT_OVERRULED)}
 
 _WITHOUT_CLIENTS: Final = {
     SUBMITTED_FIRST: "Only the node.value of a proposer that has started may be chosen."
@@ -66,7 +67,7 @@ def warn_of(hole: str) -> str:
 
 
 def _rule(violation: Violation, has_clients: bool) -> list[str]:
-    rule = _RULES.get(violation.rule)
+    rule = RULES_BY_NAME.get(violation.rule)
     if rule is None:
         return [f"Violated: {violation.rule}."]
     sentence = rule.sentence if has_clients else _WITHOUT_CLIENTS.get(rule.name, rule.sentence)

@@ -87,8 +87,9 @@ class AdmissionCheck(InvariantCheck):
         Invariant(
             FRESH,
             _SOURCE,
-            "A new disk is admitted under a number that enough acceptors for a quorum of either"
-            " phase have promised after the disk was made, with no vote above the floor.",
+            "Before a new disk is admitted, a quorum of the larger size must promise the number"
+            " of the admission. These promises are made after the disk was, and report no vote"
+            " above the floor.",
         ),
     )
 
@@ -157,8 +158,8 @@ class AdmittedHistoryCheck(InvariantCheck):
         Invariant(
             WITH_HISTORY,
             _SOURCE,
-            "A leader's new disk is admitted only once it holds every instance up to the floor,"
-            " so that another leader's disk may be replaced next.",
+            "A leader with a new disk is admitted only once it has fetched every instance up to"
+            " the floor. Otherwise the history could be lost with the next leader's disk.",
         ),
     )
 
@@ -187,8 +188,9 @@ class ReplacedDiskCheck(InvariantCheck):
         Invariant(
             NOT_REPLACED,
             _SOURCE,
-            "A proposal cites no promise of a disk that was replaced under a lower number: the"
-            " new disk cannot keep a promise that it does not know.",
+            "A leader does not count the promise of an old disk if the new disk was admitted"
+            " under a lower number. The new disk knows nothing of that promise, and would not keep"
+            " it.",
         ),
     )
 

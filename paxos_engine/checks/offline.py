@@ -5,134 +5,62 @@ Unlike the live checker, this includes linearizability, which needs the complete
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
-from typing import Any, Final, Literal, TypeAlias
+from typing import Final
 
 from paxos_engine.caller import user_path
-from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.design_choices import WEAKER_SERVICES
+from paxos_engine.checks.judgement import Departure, Judgement, Proof
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.recording_checker import ORDER_FREE_RULES, RecordingChecker
-from paxos_engine.roles.events import Answered, Header, Sent, Violation
+from paxos_engine.checks.voting.plain_form import judge_plain_log
+from paxos_engine.checks.voting.records import VOTING_RULES
+from paxos_engine.roles.events import Answered, Sent, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
-from paxos_engine.trace.recording.line_decoder import place_text
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.reader import SEQ_RULE, Damage, Recording
+from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.recording.reader import SEQ_RULE, Recording
+
+__all__ = ["Judgement", "Proof", "judge_recording", "judge_trace"]
 
 MAX_EVIDENCE_SHOWN: Final = 20
 """Maximum evidence entries shown; beyond that, the middle ones are omitted."""
 
-Verdict: TypeAlias = Literal["safe", "violated", "not checked"]
-
-
-@dataclass(frozen=True, slots=True)
-class Proof:
-    """One evidence entry of a violation, with its line number (from 1) and description.
-
-    `file` is empty unless the trace has several.
-    """
-
-    line: int
-    seq: int
-    t: float
-    text: str
-    file: str = ""
-
-    def __str__(self) -> str:
-        if self.file:  # `t` is that of the merged trace, and not the one in that line
-            return f"{place_text(self.file, self.line)}: {self.text}"
-        return f"{place_text(self.file, self.line)}, {self.t:.3f} s: {self.text}"
-
-
-@dataclass(slots=True)
-class Judgement:
-    """The result of checking a trace.
-
-    Attributes:
-        rules: the invariants checked; not all of them at trace level protocol.
-        left_out: the number of unknown events.
-        why_unchecked: why the trace cannot be declared safe; empty if it can.
-        hole: describes entries missing before the first violation; empty if none are.
-        other_machine: a command that shows that the state machine is not the key-value store,
-            so that linearizability was not checked; otherwise empty.
-        violations: in the order in which they were found.
-        reported: the trace contains a `violation` event, but this check found none.
-        proof: the evidence for the first violation.
-        omitted_violations: how many further violations were found; `violations` has the first.
-        slip: the first line that departs from the format, and what it should be; or empty.
-        unordered: why the order between the files of several processes is unknown; or empty.
-        answers: how many commands were answered.
-        chosen_before_violation: the instances with a chosen value at the first violation.
-        leads: the warnings. For a variant or another program, they are its first departure from
-            each rule that it need not keep.
-        own_events: the number of events that the header lists as the program's own.
-        other_lines: the number of lines that are other output of the program.
-    """
-
-    header: Header
-    rules: tuple[Invariant, ...] = ()
-    entries: int = 0
-    agreed: int = 0
-    left_out: int = 0
-    damage: Damage | None = None
-    why_unchecked: str = ""
-    hole: str = ""
-    other_machine: str = ""
-    violations: list[Violation] = field(default_factory=list)
-    reported: bool = False
-    proof: list[Proof] = field(default_factory=list)
-    omitted_violations: int = 0
-    slip: str = ""
-    unordered: str = ""
-    answers: int = 0
-    chosen_before_violation: int = 0
-    leads: list[Violation] = field(default_factory=list)
-    own_events: int = 0
-    other_lines: int = 0
-
-    def __post_init__(self) -> None:
-        # The first release had no `other_machine`, so its positional calls arrive one field early.
-        shifted: tuple[Any, ...] = (self.other_machine, self.violations, self.reported)
-        violations, reported, proof = shifted
-        if not isinstance(violations, str):
-            self.other_machine = ""
-            self.violations = violations
-            if not isinstance(reported, list):
-                self.reported = reported
-            if not isinstance(proof, bool):
-                self.proof = proof
-
-    @property
-    def verdict(self) -> Verdict:
-        """The verdict; a violation counts even if the trace is incomplete."""
-        if self.violations:
-            return "violated"
-        return "not checked" if self.why_unchecked else "safe"
-
 
 def judge_trace(
-    path: Path | str, progress: Callable[[int], None] = lambda entries: None
+    path: Path | str,
+    progress: Callable[[int], None] = lambda entries: None,
+    *,
+    votes_only: bool = False,
 ) -> Judgement:
     """Check a recorded trace against every rule.
 
     Args:
-        path: the trace, in the format that `docs/reference/trace-format.md` defines.
+        path: the trace or plain log, in a format that `docs/reference/trace-format.md` defines.
         progress: called now and then with the number of entries that have been checked.
+        votes_only: whether another program's departures from the paper are only warnings.
 
     Raises:
         TraceFormatError: it is not a trace, or of a later version.
         OSError: the file cannot be read.
     """
     file = PinnedFile(user_path(path))
-    return judge_recording(lambda: Recording(file_lines(file), str(path)), progress)
+    if is_plain_log(file_lines(file)):
+        return judge_plain_log({str(path): file}, progress, votes_only=votes_only)
+    name = str(path)
+    return judge_recording(
+        lambda: Recording(file_lines(file), name), progress, votes_only=votes_only
+    )
 
 
 def judge_recording(
-    read: Callable[[], Recording], progress: Callable[[int], None] = lambda entries: None
+    read: Callable[[], Recording],
+    progress: Callable[[int], None] = lambda entries: None,
+    *,
+    votes_only: bool = False,
 ) -> Judgement:
     """Check a trace against every rule; `read` opens it at its start, as often as is needed."""
     recording = read()
@@ -168,26 +96,54 @@ def judge_recording(
     judgement.violations = checker.violations
     judgement.leads = checker.leads
     judgement.omitted_violations = checker.omitted_violations
-    if checker.unordered:
-        judgement.rules = tuple(rule for rule in checker.rules if rule in ORDER_FREE_RULES)
-        judgement.unordered = checker.unordered
-    if not (judgement.violations or judgement.why_unchecked):
+    _add_coverage(judgement, checker, recording)
+    if not (judgement.violations or judgement.why_unchecked or checker.unordered):
         _check_linearizability(clients, judgement)
     judgement.reported = bool(claims) and not judgement.violations
     judgement.violations = judgement.violations or claims
     judgement.hole = checker.hole
     judgement.chosen_before_violation = checker.chosen_before_violation
-    if judgement.violations:
-        first = judgement.violations[0]
-        cited = dict(first.fields).get("cited", "") if first.kind == "cites no promise" else ""
-        judgement.proof = find_evidence(read(), first.evidence, cited)
+    _add_evidence(judgement, checker, read, votes_only=votes_only)
     return judgement
+
+
+def _add_coverage(judgement: Judgement, checker: RecordingChecker, recording: Recording) -> None:
+    """Say in `judgement` which rules were checked, and what was not there to check."""
+    header = recording.header
+    if checker.unordered:
+        judgement.rules = tuple(rule for rule in checker.rules if rule in ORDER_FREE_RULES)
+        judgement.unordered = checker.unordered
+        writers = recording.decoder.caveats.process_of
+        judgement.silent_acceptors = tuple(name for name in header.acceptors if name not in writers)
+    if header.is_foreign and not header.variant_file:
+        judgement.rules = tuple(dict.fromkeys((*judgement.rules, *VOTING_RULES)))
+
+
+def _add_evidence(
+    judgement: Judgement,
+    checker: RecordingChecker,
+    read: Callable[[], Recording],
+    *,
+    votes_only: bool,
+) -> None:
+    """Add the departures to `judgement`, and the lines that show them and its first violation."""
+    departures = list(checker.departures.by_rule.values())
+    first = judgement.violations[0] if judgement.violations else checker.doubt
+    cause = checker.departures.cause_of(first) if first else None
+    cited = [found for found in (first, cause, *departures) if found]
+    proofs = find_evidence(read(), cited) if cited else {}
+    if first and (judgement.violations or first.text in judgement.why_unchecked):
+        judgement.proof = proofs[first]
+    if cause and judgement.violations:
+        judgement.cause = Departure(cause, proofs[cause])
+    shown = [Departure(departure, proofs[departure]) for departure in departures]
+    judgement.add_departures(shown, votes_only=votes_only)
 
 
 def _why_unchecked(checker: RecordingChecker, recording: Recording) -> str:
     if checker.format_error:
-        return checker.unchecked
-    reason = checker.unchecked
+        return checker.why_incomplete
+    reason = checker.why_incomplete
     if damage := recording.damage:
         reason = f"{damage.file} is {damage}" if damage.file else str(damage)
     return (
@@ -219,20 +175,34 @@ def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None
 
 
 def find_evidence(
-    recording: Recording, evidence: Collection[int], message: str = ""
-) -> list[Proof]:
-    """Return a `Proof` for each entry whose `seq` is in `evidence`, or that sends `message`."""
-    wanted = sorted(evidence)
-    if len(wanted) > MAX_EVIDENCE_SHOWN:
-        wanted = [*wanted[: MAX_EVIDENCE_SHOWN // 2], *wanted[-MAX_EVIDENCE_SHOWN // 2 :]]
-    wanted_set = set(wanted)
-    last = max(wanted, default=-1)
-    found = []
+    recording: Recording, violations: Sequence[Violation]
+) -> dict[Violation, list[Proof]]:
+    """Return the lines that show each violation, from one pass over the recording."""
+    wanted = {violation: _shown(violation.evidence) for violation in violations}
+    messages = {violation: _cited_in_vain(violation) for violation in violations}
+    all_wanted = set().union(*wanted.values())
+    all_messages = set(filter(None, messages.values()))
+    last = max(all_wanted, default=-1)
+    found: dict[Violation, list[Proof]] = {violation: [] for violation in violations}
     for entry in recording:
         if entry.seq > last:
             break
-        is_cited = bool(message) and type(entry.event) is Sent and entry.event.message == message
-        if entry.seq in wanted_set or is_cited:
-            text = f"{entry.node} {tell(entry.event)}"
-            found.append(Proof(recording.line, entry.seq, entry.t, text, recording.file))
+        message = entry.event.message if type(entry.event) is Sent else None
+        if entry.seq not in all_wanted and message not in all_messages:
+            continue
+        text = f"{entry.node} {tell(entry.event)}"
+        for violation, proofs in found.items():
+            if entry.seq in wanted[violation] or message == messages[violation]:
+                proofs.append(Proof(recording.line, entry.seq, entry.t, text, recording.file))
     return found
+
+
+def _shown(evidence: Collection[int]) -> set[int]:
+    """Return the first and the last of the evidence, at most `MAX_EVIDENCE_SHOWN` in all."""
+    ordered = sorted(evidence)
+    return {*ordered[: MAX_EVIDENCE_SHOWN // 2], *ordered[-MAX_EVIDENCE_SHOWN // 2 :]}
+
+
+def _cited_in_vain(violation: Violation) -> str:
+    """Return the id of the message that a proposal cites although it is no promise, or ""."""
+    return dict(violation.fields).get("cited", "") if violation.kind == "cites no promise" else ""

@@ -172,9 +172,6 @@ class PromiseCheck(InvariantCheck):
     wipe clears all promises; `new_disks.py` checks how the node rejoins.
 
     Memory: an `IntSet` of instances per acceptor and proposal number.
-
-    Args:
-        votes_bind: whether a vote also promises its number, as it does in our acceptor.
     """
 
     watches = (Promised, AcceptedValue, Dropped, *DURABILITY_EVENTS)
@@ -193,8 +190,7 @@ class PromiseCheck(InvariantCheck):
         ),
     )
 
-    def __init__(self, *, votes_bind: bool = True) -> None:
-        self._votes_bind = votes_bind
+    def __init__(self) -> None:
         self._current: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
         self._durable: dict[str, _PromiseTable] = defaultdict(_PromiseTable)
         self._compacted: dict[str, int] = {}
@@ -233,10 +229,9 @@ class PromiseCheck(InvariantCheck):
         node = entry.node
         current = self._current[entry.node]
         before = current.highest(promise.first, promise.last, self._compacted.get(node, 0))
-        if self._votes_bind or not promise.is_vote:
-            current.add(promise)
-            if self._written.add(node, mark, (node, promise)):
-                self._durable[node].add(promise)
+        current.add(promise)
+        if self._written.add(node, mark, (node, promise)):
+            self._durable[node].add(promise)
         if promise.number >= before.number:
             return None
         instances = format_instance_range(promise.first, promise.last)

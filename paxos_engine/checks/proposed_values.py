@@ -52,8 +52,8 @@ class UniqueProposalCheck(InvariantCheck):
         Invariant(
             ONE_PROPOSAL,
             '"Paxos Made Simple", 2.2',
-            "A leader proposes once under a number in an instance; afterwards it only repeats"
-            " itself.",
+            "A leader makes one proposal under a number in an instance. Afterwards it may only"
+            " send that proposal again.",
         ),
         Invariant(
             PROPOSED_FIRST,

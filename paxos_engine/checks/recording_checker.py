@@ -7,13 +7,14 @@ from dataclasses import replace
 from typing import Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker
-from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
-from paxos_engine.checks.claims import LearnedValues
+from paxos_engine.checks.agreement import ONE_PER_NUMBER, ONE_VALUE, AgreementChecker
+from paxos_engine.checks.departures import OUTCOME_RULES, Departures, departure_text, doubt_text
 from paxos_engine.checks.design_choices import DesignChoices
 from paxos_engine.checks.explain import explain
 from paxos_engine.checks.format_errors.causes import (
     APPLY_ADVICE,
     MISSING_LINE_KINDS,
+    UNCHOSEN_KINDS,
     format_error_behind,
 )
 from paxos_engine.checks.format_errors.lines import LineValidator
@@ -25,10 +26,26 @@ from paxos_engine.checks.quorums import ConfiguredQuorums, QuorumIntersectionChe
 from paxos_engine.checks.reports import PromiseReportCheck
 from paxos_engine.checks.restarts import RestartCheck
 from paxos_engine.checks.safety import MAX_VIOLATIONS, SafetyChecker
-from paxos_engine.roles.events import Crashed, Entry, Header, Learned, Restarted, Skipped, Violation
+from paxos_engine.checks.voting.full_form import TraceVoting
+from paxos_engine.checks.voting.records import ABSENCE_KINDS, DEPARTURE_KINDS, DISAGREEMENT_KINDS
+from paxos_engine.roles.events import (
+    Answered,
+    Applied,
+    Crashed,
+    Dropped,
+    Entry,
+    Header,
+    Restarted,
+    Skipped,
+    SnapshotMade,
+    ValueChosen,
+    Violation,
+)
+from paxos_engine.roles.values import NOOP
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.caveats import Caveats
 from paxos_engine.trace.recording.reader import MERGE_NODE, EntryReader, FormatError
+from paxos_engine.trace.value_text import brief
 
 ORDER_FREE_CHECKS: Final = (
     RestartCheck,
@@ -48,10 +65,11 @@ ORDER_FREE_RULES: Final = frozenset(
 class RecordingChecker(SafetyChecker):
     """A `SafetyChecker` that reports no violation which a format error may have caused.
 
-    After a format error, only two chosen or learned values count as a violation, and only if the
-    error leaves the votes intact. Without such a violation, the trace is `unchecked`.
+    After a format error, only a value that contradicts a chosen or learned one is a violation, and
+    only if the error leaves the votes intact. Without such a violation, the trace is `unchecked`.
 
-    In another program's log, a departure from a rule that Paxos does not require is a warning.
+    In another program's log, only the voting rules and the outcomes prove a violation. Whatever
+    else the checks find is one of the `departures`, or a warning if `DesignChoices` lists it.
 
     Args:
         header: the first line of the trace.
@@ -64,6 +82,8 @@ class RecordingChecker(SafetyChecker):
         super().__init__(quorums, TraceLevel(header.level))
         self.format_error: FormatError | None = None  # the first
         self.unordered = ""  # why the order between merged files is unknown
+        self.departures = Departures()
+        self.doubt: Violation | None = None  # a finding that a missing file could have caused
         self._header = header
         self._reread = reread
         self._is_merged = False
@@ -72,13 +92,17 @@ class RecordingChecker(SafetyChecker):
         self._are_votes_sound = True
         self._lines = LineValidator(header)
         self._votes = UncountedVotes(header, self.agreement)
-        self._learned = LearnedValues()
         self._caveats = Caveats()
         self._design: DesignChoices | None = None
+        self._voting: TraceVoting | None = None
+        self._needs_order = True  # whether an unknown order keeps the trace from being safe
+        self._has_results = False  # whether it has lines that only a known order can confirm
+        self._events_at_end = 0  # at the last `judge_open_votes`
         if header.variant_file:
             self.judge_variant(quorums.phase2)
         elif header.is_foreign and self.checks:
             self._design = DesignChoices(header, self.checks)
+            self._voting = TraceVoting(header)
 
     @property
     def leads(self) -> list[Violation]:
@@ -93,9 +117,18 @@ class RecordingChecker(SafetyChecker):
     @property
     def unchecked(self) -> str:
         """Why the trace cannot be declared safe; empty if it can."""
+        if self.why_incomplete or not self.departures.by_rule:
+            return self.why_incomplete
+        return departure_text(next(iter(self.departures.by_rule.values())))
+
+    @property
+    def why_incomplete(self) -> str:
+        """Why a violation may have gone unnoticed; empty if none can have."""
         if self._is_format_error_first:
             return str(self.format_error)
-        return self.agreement.unchecked or self.unordered or self._caveats.unknown_names
+        unordered = self.unordered if self._needs_order else ""
+        doubt = doubt_text(self.doubt.text) if self.doubt else ""
+        return self.agreement.unchecked or unordered or self._caveats.unknown_names or doubt
 
     @property
     def chosen_before_violation(self) -> int:
@@ -121,10 +154,8 @@ class RecordingChecker(SafetyChecker):
             found = self._observe_foreign(self._design, entry)
         else:
             found = super().observe(entry)
-        if self._design and type(event) is Learned:
-            conflict = self._learned.add(entry, event)
-            if conflict and not self.violations:
-                found = self._record(conflict, entry)
+        if self._voting:
+            found = self._observe_votes(self._voting, entry, count) or found
         if found is None or count == MAX_VIOLATIONS:
             return found
         return self.violations[count] if len(self.violations) > count else None
@@ -136,6 +167,12 @@ class RecordingChecker(SafetyChecker):
             self.note(reader.slip)
         if reader.skip:
             self.miss(reader.gap)
+
+    def miss(self, hole: str) -> None:
+        """Report missing entries that no `Skipped` event announces."""
+        super().miss(hole)
+        if self._voting:
+            self._voting.miss()
 
     def entries_of(self, reader: EntryReader) -> Iterator[Entry]:
         """Yield what the caller is to `observe`, with a `Skipped` for each hole; then `finish`."""
@@ -153,10 +190,8 @@ class RecordingChecker(SafetyChecker):
             return
         self.format_error = error
         self._is_format_error_first = self.agreement.checked
-        if error.taints_earlier and self.violation and self.violation.rule != ONE_VALUE:
-            self.violations.clear()
-            self.found_at.clear()
-            self.omitted_violations = 0
+        if error.taints_earlier:
+            self._withdraw_findings()
         self._check_only(self.agreement)
 
     def format_error_at_end(self, reader: EntryReader) -> FormatError | None:
@@ -173,7 +208,22 @@ class RecordingChecker(SafetyChecker):
         self.follow(reader)
         if error := self.format_error_at_end(reader):
             self.note(error)
+        self.judge_open_votes()
         self.locate_format_error()
+
+    def judge_open_votes(self) -> None:
+        """Apply the voting rules that have waited for the end of the trace, once."""
+        if self._events_at_end == self.events:
+            return
+        self._events_at_end = self.events
+        if not self._voting or self.violations or self.format_error or not self.agreement.checked:
+            return
+        self._needs_order = self._has_results or self._header.level != TraceLevel.PROTOCOL
+        for finding in filter(self._is_decidable, self._voting.open_findings()):
+            if finding.kind not in DEPARTURE_KINDS:
+                self.doubt = finding
+                return
+            self.departures.add(finding)
 
     def locate_format_error(self) -> None:
         """Find the file and line of `format_error`, if the trace is read from files."""
@@ -183,6 +233,18 @@ class RecordingChecker(SafetyChecker):
         entries = self._reread()
         if isinstance(entries, EntryReader) and any(entry.seq == seq for entry in entries):
             self.format_error = replace(self.format_error, place=entries.place)
+
+    def _withdraw_findings(self) -> None:
+        """Forget what was found so far, apart from two chosen values."""
+        self.departures = Departures()
+        if self.violation is None or self.violation.rule == ONE_VALUE:
+            return
+        found = zip(self.violations, self.found_at, strict=True)
+        kept = [(violation, seq) for violation, seq in found if violation.rule == ONE_VALUE]
+        self.violations[:] = [violation for violation, _ in kept]
+        self.found_at[:] = [seq for _, seq in kept]
+        self.omitted_violations = 0
+        self.explanation = explain(self.violation, self.recent) if self.violation else []
 
     def _observe_foreign(self, design: DesignChoices, entry: Entry) -> Violation | None:
         if design.excuse_repetition(entry):
@@ -194,10 +256,49 @@ class RecordingChecker(SafetyChecker):
             return self._record(false_claim, entry)
         return found
 
+    def _observe_votes(self, voting: TraceVoting, entry: Entry, count: int) -> Violation | None:
+        """Check an entry against the voting rules; there were `count` violations before it."""
+        kind = type(entry.event)
+        if kind not in voting.watches:
+            if self._is_result(entry):
+                self._has_results = True
+            elif kind is Skipped:
+                voting.miss()
+            elif kind is Dropped and not self.unordered:
+                voting.rules.instances.forget_up_to(self.agreement.settled_up_to)
+            return None
+        voting.rules.process_of = self._caveats.process_of
+        first = None
+        for finding in filter(self._is_decidable, voting.observe(entry)):
+            if finding.kind in DEPARTURE_KINDS:
+                self._depart(finding, entry)
+            elif all(finding.rule != known.rule for known in self.violations[count:]):
+                recorded = self._prove(finding, entry)
+                first = first or recorded
+        return first
+
+    def _is_result(self, entry: Entry) -> bool:
+        """Return whether an entry states a result that only a known order lets us check."""
+        event = entry.event
+        if type(event) is ValueChosen:  # a merge writes these too, but only after their votes
+            return not self.agreement.is_decided(event.instance)
+        return type(event) in (Applied, Answered, SnapshotMade)
+
+    def _is_decidable(self, finding: Violation) -> bool:
+        """Return whether the trace has all lines on which a finding of the voting rules rests."""
+        if not self.agreement.checked:  # `AgreementChecker` reports two chosen values itself
+            return finding.rule == ONE_PER_NUMBER or finding.kind == "learned two"
+        has_inherited = self._design is not None and self._design.has_inherited
+        return finding.kind != "two values" and not (
+            has_inherited and finding.kind in ABSENCE_KINDS
+        )
+
     def _assume_crash(self, design: DesignChoices, restart: Entry) -> None:
         """Let the mark of a restart decide what survived: a killed process logs no `crashed`."""
         crash = Entry(restart.seq, restart.t, restart.node, Crashed("power cut", ""))
         design.observe(crash)
+        if self._voting:
+            self._voting.observe(crash)
         for check in self._active:
             if isinstance(check, AgreementChecker | PromiseCheck):
                 check.observe(crash)
@@ -205,18 +306,57 @@ class RecordingChecker(SafetyChecker):
     def _lose_order(self, reason: str) -> None:
         if self._design:
             self._design.is_ordered = False
+        if self._voting:
+            self._voting.rules.is_ordered = False
         self.unordered = reason
         self.agreement.on_decided = lambda decided: None
         self._active = tuple(check for check in self._active if type(check) in ORDER_FREE_CHECKS)
         self._observers = self._dispatch_table()
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
-        if self._design and not self.format_error:
-            violation = self._design.underlying(violation, entry)
+        """Take what one of the checks has found, and decide what it is worth."""
+        if self._design is None:
+            return self._prove(violation, entry)
+        if not self.format_error:
             if self._design.excuse(violation, entry):
                 return violation
             if reason := self._design.why_unchecked(violation, entry):
                 self.note(FormatError(entry.seq, f"{violation.text}: {reason}", spares_votes=True))
+        if self._is_harm(violation):
+            return self._prove(violation, entry)
+        self._depart(violation, entry)
+        return violation
+
+    def _is_harm(self, violation: Violation) -> bool:
+        """Return whether a check's finding in another program's log needs no further proof."""
+        if violation.rule not in OUTCOME_RULES or violation.kind == "learned early":
+            return False  # the voting rules judge it
+        if violation.kind not in (*UNCHOSEN_KINDS, "snapshot unchosen"):
+            return True
+        fields = dict(violation.fields)
+        instance = int(fields["instance"])
+        if self.agreement.is_decided(instance):
+            return True
+        assert self._voting is not None
+        is_no_op = fields.get("value") == brief(NOOP)
+        return not (is_no_op or self._voting.rules.may_be_decided(instance))
+
+    def _depart(self, departure: Violation, entry: Entry) -> None:
+        """Record a departure, unless it follows from a format error or from a violation."""
+        if self.format_error or (self.violations and not self.unordered):
+            return
+        is_first = not (self.departures.by_rule or self.violations)
+        if is_first and (error := self._cause_of(departure, entry)):
+            self.note(error)
+            return
+        if departure.kind in DEPARTURE_KINDS:  # it says more than the check that found it first
+            self.departures.withdraw(departure)
+        if departure.rule not in self.departures.by_rule:
+            departure = self.recent.with_related(departure, entry)
+        self.departures.add(departure)
+
+    def _prove(self, violation: Violation, entry: Entry) -> Violation:
+        """Record a violation, unless a format error may have caused it."""
         is_doubtful = not self.violations and self._is_earned(violation)
         if is_doubtful and (error := self._cause_of(violation, entry)):
             self.note(error)
@@ -226,6 +366,7 @@ class RecordingChecker(SafetyChecker):
         recorded = super()._record(violation, entry)
         if is_first:  # format errors and an unknown order are allowed for, but a hole is not
             self.hole = self.agreement.unchecked
+            self.departures.withdraw(recorded)
             self._chosen_at_violation = self.agreed + len(self.agreement.disputed)
             self.explanation = explain(recorded, [*self.recent, entry], self.hole)
         return recorded
@@ -248,5 +389,6 @@ class RecordingChecker(SafetyChecker):
         return None
 
     def _is_earned(self, violation: Violation) -> bool:
-        is_disagreement = violation.rule == ONE_VALUE or violation.kind == "learned two"
-        return self.format_error is None or (self._are_votes_sound and is_disagreement)
+        is_disagreement = violation.rule == ONE_VALUE or violation.kind in DISAGREEMENT_KINDS
+        is_contradiction = is_disagreement or violation.kind == "overrules chosen"
+        return self.format_error is None or (self._are_votes_sound and is_contradiction)

@@ -47,8 +47,8 @@ class PromiseReportCheck(InvariantCheck):
         Invariant(
             TRUE_REPORT,
             '"Paxos Made Simple", 2.2, phase 1 (b)',
-            "A promise reports, for each instance that it covers, the highest-numbered proposal"
-            " that the acceptor has accepted there, and hides only what it has compacted.",
+            "For each instance that it covers, a promise reports the acceptor's vote with the"
+            " highest number. It may leave out only instances that the acceptor has compacted.",
         ),
     )
 

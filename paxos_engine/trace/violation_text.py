@@ -34,6 +34,8 @@ _DIFFERS: Final = (
 )
 _ANSWERED: Final = "{client}#{sequence} was answered"
 _ANSWERED_WITH: Final = _ANSWERED + " with [instance |#]{instance}, which "
+_OVERRULES: Final = "{node} {verb} {value}< for #{instance}>[ under {number}], but {other} "
+_LEARNED: Final = "{node} learned {value}< for #{instance}>"
 _UNADMITTED: Final = " {number}[, although| but] its new disk has not been admitted"
 
 SENTENCES: Final = {
@@ -44,6 +46,8 @@ SENTENCES: Final = {
     "chosen again, one old": _WHERE + "another[ value] was chosen" + _SECOND,
     "number shared": _WHERE + "two values under {number}: {other} and {value}",
     "number shared, one old": _WHERE + "two values under {number}: another value and {value}",
+    "overrules chosen": _OVERRULES + "is chosen[ under {other_number}]",
+    "overrules choosable": _OVERRULES + "may still be chosen[ under {other_number}]",
     "not submitted": (
         "{value} is chosen< for [instance |#]{instance}>, and no client has submitted it"
     ),
@@ -69,6 +73,7 @@ SENTENCES: Final = {
     # --- promises and their reports ------------------------------------------------------
     "promised lower": "{node} promised" + _BELOW + "promised {highest}",
     "accepted lower": "{node} accepted" + _BELOW + "promised {highest}",
+    "accepted lower rank": "{node} accepted" + _BELOW + "promised {highest}",
     "promised below vote": "{node} promised" + _BELOW + "voted under {highest}",
     "accepted below vote": "{node} accepted" + _BELOW + "voted under {highest}",
     "vote hidden": "{node} reports nothing" + _HIDES,
@@ -128,6 +133,8 @@ SENTENCES: Final = {
         "{node} learned {value}< for #{instance}>, but another[ value] is chosen< there>"
     ),
     "learned two": "{node} learned {value}< for #{instance}>, but {other} was learned< there>",
+    "learned from mixed votes": _LEARNED + " from votes under different numbers",
+    "learned unvoted no-op": _LEARNED + ", but no quorum has voted for it",
     "chosen after learned": _WHERE + "{other} was learned, but {value} is chosen[ under {number}]",
     "applied unchosen": (
         "{node} <applied|learned> {value}< in #{instance}>, which is not chosen< there>"

@@ -15,21 +15,47 @@ from paxos_tui.commands.shared.files import trace_argument, unreadable
 @click.command()
 @trace_argument()
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
-def check(files: tuple[Path, ...], as_json: bool) -> None:
-    """Check a recording against every invariant.
+@click.option(
+    "--votes-only",
+    is_flag=True,
+    help="Only warn of another program's departures from the paper that did no harm.",
+)
+@click.option(
+    "--acceptors",
+    type=click.IntRange(1),
+    metavar="N",
+    help="For a plain log: how many there are; by default the nodes that promise or vote, at"
+    " least 3.",
+)
+@click.option(
+    "--phase2",
+    type=click.IntRange(1),
+    metavar="N",
+    help="For a plain log: how many votes choose a value; by default a majority.",
+)
+def check(
+    files: tuple[Path, ...],
+    as_json: bool,
+    votes_only: bool,
+    acceptors: int | None,
+    phase2: int | None,
+) -> None:
+    """Check a recording, or the log of your own Paxos.
 
-    FILE may come from another program: "paxos-tui help trace-format" defines the format. It may
-    be compressed with gzip or zstd, and - is standard input. Several files, one for each process,
-    are merged by their messages.
+    Your program needs to write only three kinds of line: "paxos-tui help check" shows them, and
+    "paxos-tui help trace-format" defines the format. Give one FILE, or one for each process. It
+    may be compressed with gzip or zstd, and - is standard input.
 
-    The exit code is 0 if it is safe, 1 if an invariant is violated, 2 if FILE is not a recording,
-    and 3 if it cannot be fully checked, because lines are missing, damaged or not understood.
+    The exit code is 0 if it is safe, 1 if an invariant is violated, and 2 if FILE is no such log.
+    It is 3 if your program departs from the paper without harm, or if the log cannot be fully
+    checked, because lines are missing, damaged or not understood.
     """
+    from paxos_engine.checks.voting.plain_form import ClusterSizeError
     from paxos_tui.commands.reports.check import EXIT_CODES, check_file, show
 
     try:
-        judgement = check_file(*files)
-    except TraceFormatError as error:
+        judgement = check_file(*files, votes_only=votes_only, acceptors=acceptors, phase2=phase2)
+    except (TraceFormatError, ClusterSizeError) as error:
         fail(str(error))
     except OSError as error:
         fail(unreadable(error, files))

@@ -277,6 +277,9 @@ class RecordedIndex(TraceIndex):
         self._checker.follow(reader)
         if is_at_end:
             self._format_error_at_end = self._checker.format_error_at_end(reader)
+            if self._checker.unordered:  # merged files do not grow, so this end is final
+                self._checker.judge_open_votes()
+                self.unchecked_from = self.unchecked_from if self.unchecked else None
 
     def _check(self, entry: Entry) -> None:
         if (found := self._checker.observe(entry)) is not None:

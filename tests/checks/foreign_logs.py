@@ -2,23 +2,55 @@
 
 from __future__ import annotations
 
+import json
+import tempfile
+from pathlib import Path
+
 from paxos_engine import Recording
 from paxos_engine.checks.offline import judge_recording
+from paxos_engine.checks.voting.plain_form import judge_plain_log
 from paxos_engine.distributed.events.process_logs import MergedRecording
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 from tests.checks.other_designs import lives
 from tests.trace.other_program import MESSAGE_EVENTS, encoded
 
 
-def judged(lines):
-    return judged_file(encoded(lines))
+def findings(judgement):
+    """Return the departures and the violations of a log, those with the earliest line first."""
+    found = [*(departure.violation for departure in judgement.departures), *judgement.violations]
+    return sorted(found, key=lambda finding: max(finding.evidence))
 
 
-def judged_file(written):
-    return judge_recording(lambda: Recording(written))
+def outcome(judgement):
+    """Return the verdict, or "departs" if only departures keep it from being "safe"."""
+    return "departs" if judgement.only_departs else judgement.verdict
 
 
-def judged_files(files):
-    return judge_recording(lambda: MergedRecording(files))
+def judged(lines, **options):
+    return judged_file(encoded(lines), **options)
+
+
+def judged_file(written, **options):
+    return judge_recording(lambda: Recording(written), **options)
+
+
+def judged_files(files, **options):
+    return judge_recording(lambda: MergedRecording(files), **options)
+
+
+def judged_plain(*files, **options):
+    """Judge a plain log. Each file is a list of lines, which are bytes or objects."""
+    pinned = {}
+    with tempfile.TemporaryDirectory() as folder:
+        for count, lines in enumerate(files):
+            path = Path(folder, f"node{count}.jsonl")
+            path.write_bytes(b"".join(map(_as_bytes, lines)))
+            pinned[path.name] = PinnedFile(path)
+        return judge_plain_log(pinned, **options)
+
+
+def _as_bytes(line):
+    return line if isinstance(line, bytes) else f"{json.dumps(line)}\n".encode()
 
 
 def judged_without_messages(lines):

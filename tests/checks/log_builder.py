@@ -133,7 +133,8 @@ def chatty():
 
 
 def twice_voted():
-    return voted().propose(MID, Y, voters="A1")
+    """A1 has voted for X, and then for Y, which the promises of A2 and A3 allow."""
+    return voted().promise("A2", MID).promise("A3", MID).propose(MID, Y, voters="A1")
 
 
 def cases(table):

@@ -1,9 +1,9 @@
-"""A format error excuses only what it can cause: the same violation without it stands."""
+"""A format error excuses only what it can cause: the same finding without it stands."""
 
 from __future__ import annotations
 
 from paxos_engine.checks import agreement
-from tests.checks.foreign_logs import judged, judged_files
+from tests.checks.foreign_logs import findings, judged, judged_files, outcome
 from tests.checks.log_builder import (
     GET,
     HIGH,
@@ -235,7 +235,7 @@ FORMAT_ERRORS = [
     ),
     (
         "would have two values",
-        chosen()
+        with_header(chosen(), ports={})
         .propose(MID, Y, 2, voters="A3")
         .without_last()
         .propose(MID, Y, voters="A2 A3")
@@ -260,7 +260,7 @@ FORMAT_ERRORS = [
     ("no instance 0", then_two_values(Log().propose(LOW, instance=0))),
     (
         "would have two values",
-        chosen()
+        with_header(chosen(), ports={})
         .propose(MID, Y, 2, voters="A3")
         .without_last()
         .propose(MID, Y, voters="A2 A3")
@@ -273,8 +273,11 @@ FORMAT_ERRORS = [
 
 
 def rival():
-    """X is chosen. Y has the vote of A2, and an unsynced one of A3."""
-    return chosen().propose(MID, Y, voters="A2 A3").without_last()
+    """X is chosen. Y has the vote of A2, and an unsynced one of A3.
+
+    It is our own recording, because in another program's log the proposal of Y is a violation.
+    """
+    return with_header(chosen().propose(MID, Y, voters="A2 A3").without_last(), ports={})
 
 
 SAFE = [
@@ -302,15 +305,15 @@ def merged(log, offsets=(0, 0, 0, 0)):
 
 
 @cases(VIOLATIONS)
-def test_the_violation_stands(expected, log):
+def test_the_violation_or_departure_stands(expected, log):
     judgement = judged(log.lines)
-    assert [found.kind for found in judgement.violations[:1]] == [expected], judgement.why_unchecked
+    assert expected in [found.kind for found in findings(judgement)], judgement.why_unchecked
 
 
 @cases(FORMAT_ERRORS)
 def test_the_format_error_is_named(expected, log):
     judgement = judged(log.lines)
-    assert judgement.verdict == "not checked", judgement.violations
+    assert outcome(judgement) == "not checked", judgement.violations
     assert expected in judgement.why_unchecked
 
 
@@ -381,12 +384,26 @@ def test_a_promise_that_is_never_sent_may_precede_the_proposal_whatever_the_cloc
         .without_last()
         .without_last()
     )
-    assert judged(log.lines).verdict == "violated"
+    assert outcome(judged(log.lines)) == "departs"
     assert "A2 has promised 1.L1, but sends no" in merged(log).why_unchecked
 
 
-def test_files_without_messages_are_never_safe():
-    assert merged(Log()).verdict == "not checked"
+def test_files_without_messages_are_safe_unless_they_have_results():
+    assert merged(chosen().learn(), (0, -99, 0, 0)).verdict == "safe"
+    assert "no messages" in merged(chosen().learn().apply()).why_unchecked
+
+
+def test_a_proposal_may_follow_promises_that_no_message_orders():
+    log = promised().propose(LOW, voters="A1").promise("A2", MID).promise("A3", HIGH)
+    log.promise("A2", HIGH).propose(HIGH, Y)
+    log.lines = [line for line in log.lines if line["event"] not in ("sent", "delivered")]
+    assert merged(log, (0, 0, 99, 99)).verdict == "not checked"
+
+
+def test_a_log_without_promises_cannot_show_that_a_value_may_still_be_chosen():
+    judgement = judged(voted().propose(MID, Y).lines)
+    assert outcome(judgement) == "not checked"
+    assert "no line is `promised`" in judgement.why_unchecked
 
 
 def test_a_renamed_command_is_no_second_value_after_the_first_is_evicted(monkeypatch):
@@ -408,11 +425,11 @@ def test_any_command_of_a_batch_may_be_the_renamed_one():
 @cases(
     [
         ("not checked", ack(two_chosen(), [1, 2], [2, 3], after=3)),
-        ("violated", ack(two_chosen(), [1, 2], [3, 4], after=3)),
+        ("departs", ack(two_chosen(), [1, 2], [3, 4], after=3)),
     ]
 )
 def test_only_the_end_of_an_interval_may_be_one_too_far(expected, log):
-    assert judged(log.lines).verdict == expected
+    assert outcome(judged(log.lines)) == expected
 
 
 def test_an_open_interval_is_found_after_one_that_did_no_harm():

@@ -45,6 +45,12 @@ def page(**changes):
     return promised().send("A3", "L1", "promise", **PAGE | changes)
 
 
+def ours(log):
+    """Make it our own recording: in another program's, proposing a second value is a violation."""
+    log.lines[0] |= {"ports": {}}
+    return log
+
+
 def unsynced(log, number, value, voters, instance=1):
     log.propose(number, value, instance)
     for node in voters.split():
@@ -87,13 +93,13 @@ UNCOUNTED = [
     ("would have two values", unsynced(unsynced(chosen(), LOW, X, "A1 A2", 2), MID, Y, "A2 A3", 2)),
     (
         "would have two values",
-        unsynced(chosen(), MID, Y, "A2 A3").add("A3", "crashed", kind="crash", forgotten=""),
+        unsynced(ours(chosen()), MID, Y, "A2 A3").add("A3", "crashed", kind="crash", forgotten=""),
     ),
 ]
 
 SAFE = [
     ("a vote is logged again", chosen().add("A1", "accepted", **vote(LOW), mark=1).sync("A1")),
-    ("too few unsynced votes for a second value", unsynced(chosen(), MID, Y, "A3")),
+    ("too few unsynced votes for a second value", unsynced(ours(chosen()), MID, Y, "A3")),
     ("a restart shows a sync", unsynced(Log(), LOW, X, "A1").restart("A1", LOW, 1)),
     ("an empty disk has synced", unsynced(Log().sync("A1").restart("A1", NONE), LOW, X, "A1")),
     (
@@ -117,7 +123,7 @@ def test_two_chosen_values_count_after_an_error_in_a_message(expected, log):
     more = Log()
     more.marks.update(log.marks)
     more.choose().choose(MID, Y)
-    assert judged([*log.lines, *more.lines[3:]]).violations[0].kind == "two values"
+    assert "two values" in [it.kind for it in judged([*log.lines, *more.lines[3:]]).violations]
 
 
 @cases(SAFE)

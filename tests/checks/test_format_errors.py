@@ -15,6 +15,7 @@ from paxos_engine.checks.reports import TRUE_REPORT
 from paxos_engine.simulation.swarm import generate_plan
 from paxos_engine.simulation.trial import run_plan
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
+from tests.checks.foreign_logs import findings, outcome
 from tests.checks.malformed_logs import (
     AT_ANY_LEVEL,
     HARMLESS,
@@ -48,7 +49,7 @@ def test_a_format_error_in_a_correct_run_is_reported_with_its_line_and_the_right
 ):
     change, advice = FORMAT_ERRORS[name]
     judgement = judged(change(run(seed, commands=2, level=level)))
-    assert judgement.verdict == "not checked", judgement.violations
+    assert outcome(judgement) == "not checked", judgement.violations
     assert re.search(r"line \d+: ", judgement.why_unchecked)
     assert advice in judgement.why_unchecked
 
@@ -57,7 +58,7 @@ def test_a_format_error_in_a_correct_run_is_reported_with_its_line_and_the_right
 @pytest.mark.parametrize("name", AT_ANY_LEVEL)
 def test_no_format_error_makes_two_chosen_values_safe(name, seed):
     lines = ONLY_VOTES(run(seed, 2, "ignores reports", "protocol"))
-    assert judged(lines).violations[0].rule == ONE_VALUE
+    assert ONE_VALUE in [violation.rule for violation in judged(lines).violations]
     assert judged(FORMAT_ERRORS[name][0](lines)).verdict != "safe"
 
 
@@ -65,8 +66,8 @@ def test_no_format_error_makes_two_chosen_values_safe(name, seed):
 def test_a_harmless_liberty_changes_no_verdict(name):
     change = HARMLESS[name]
     assert judged(change(run())).verdict == "safe"
-    assert judged(change(run(bug="ignores reports"))).violations[0].rule == DEMANDED
-    assert judged(change(run(bug="hides votes"))).violations[0].rule == TRUE_REPORT
+    assert judged(change(run(bug="ignores reports"))).cause.violation.rule == DEMANDED
+    assert judged(change(run(bug="hides votes"))).cause.violation.rule == TRUE_REPORT
 
 
 def test_the_first_line_that_is_not_understood_is_named():
@@ -83,7 +84,8 @@ def test_a_format_error_that_shows_at_the_end_names_the_line_of_the_first_vote()
 
 def test_two_values_stand_beside_a_format_error_that_spares_the_votes():
     judgement = judged(without("submitted")(run(bug="ignores reports")))
-    assert {violation.rule for violation in judgement.violations} == {ONE_VALUE}
+    kinds = {violation.kind for violation in judgement.violations}
+    assert kinds == {"overrules chosen", "two values", "learned another"}
     assert "`submitted`" in judgement.slip
     assert not judgement.hole
 
@@ -92,13 +94,14 @@ def test_a_violation_stands_before_a_format_error():
     lines = run(bug="hides votes")
     lines[-1]["outcome"] = "ok"
     judgement = judged(lines)
-    assert judgement.violations[0].rule == TRUE_REPORT
+    assert (judgement.verdict, judgement.cause.violation.rule) == ("violated", TRUE_REPORT)
     assert judgement.slip.startswith(f"line {len(lines)}: ")
 
 
 def test_unsynced_votes_of_one_acceptor_do_not_hide_a_second_value():
     lines = ONLY_VOTES(run(commands=2, bug="ignores reports", level="protocol"))
     second = next(at for at, line in enumerate(lines) if line.get("sequence") == 2)
+    lines[0] |= {"ports": {}}  # in another program's log, the proposal is already a violation
     kept = [it for it in lines[second:] if it["event"] != "synced" or it["node"] == "A1"]
     assert "#1 would have two values" in judged([*lines[:second], *kept]).why_unchecked
 
@@ -116,7 +119,7 @@ def test_chosen_lines_do_not_replace_the_votes():
     [
         (setting("header", "quorum", 2), '"quorum": {"phase1": 2, "phase2": 2}'),
         (setting("header", "acceptors", 3), '"acceptors": ["A1", "A2", "A3"]'),
-        (lacking("header", "faults"), '"faults": {}'),
+        (lacking("header", "mode"), '"mode": "classic"'),
         (renamed("header", "level", "Level"), "(it has 'Level')"),
         (setting("header", "event", "Header"), '"event": "header"'),
         (lambda lines: lines[1:], '"event": "header"'),
@@ -164,7 +167,7 @@ def test_proposals_are_checked_if_each_instance_counts_its_own_rounds():
     last = max(at for at, line in enumerate(program.lines) if line["event"] == "proposed")
     assert program.lines[last]["number"] == [1, "L1"]
     early = [*program.lines[: last - 1], program.lines[last]]  # before its second promise arrives
-    assert judged(early).violations[0].rule == QUORUM_PROMISED
+    assert findings(judged(early))[0].rule == QUORUM_PROMISED
 
 
 def test_a_seq_that_jumps_is_reported_with_how_it_should_count():

@@ -85,7 +85,8 @@ def test_a_violation_that_only_the_run_itself_has_found_counts() -> None:
 def test_long_evidence_is_shown_by_its_beginning_and_its_end() -> None:
     entries = syncs(40)
     half = MAX_EVIDENCE_SHOWN // 2
-    proof = find_evidence(recording(entries), range(3, 38))
+    violation = Violation("a rule", tuple(range(3, 38)))
+    proof = find_evidence(recording(entries), [violation])[violation]
     assert [step.seq for step in proof] == [*range(3, 3 + half), *range(38 - half, 38)]
     assert [step.line for step in proof] == [step.seq + 1 for step in proof]
     lines = explain(Violation("a rule", tuple(range(1, 41)), "it broke"), entries)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine import Recording, TraceFormatError
-from paxos_engine.checks import claims, offline
+from paxos_engine.checks import offline
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.distributed.events.process_logs import MergedRecording
-from tests.checks.foreign_logs import judged, judged_file, judged_files
+from tests.checks.foreign_logs import judged, judged_file, judged_files, outcome
 from tests.checks.log_builder import (
     GET,
     HIGH,
@@ -36,6 +36,10 @@ def file_of(log, **header):
 
 def hides_vote(log):
     return log.choose().promise("A1", MID)
+
+
+def overrules(log):
+    return log.choose().propose(MID, Y)
 
 
 def two_values(log):
@@ -122,7 +126,11 @@ NOT_CHECKED = {
         empty_promise(Log()).add("L1", "chosen", instance=1, number=LOW, voters=[])
     ),
     "an answer that nobody applies": file_of(chosen().answer()),
-    "an unsynced second value": file_of(chosen().propose(MID, Y, voters="A2 A3").without_last()),
+    "an unsynced second value": file_of(
+        chosen().propose(MID, Y, voters="A2 A3").without_last(), ports={}
+    ),
+    "a hidden vote": file_of(hides_vote(Log())),
+    "a misspelt vote, then an overruled value": file_of(overrules(misspelt_vote(Log()))),
     "an unknown event may be the vote": file_of(voted().sync("A2").add("A2", "gc").learn()),
     "two runs": file_of(chosen()) + file_of(Log().choose(MID, Y)),
     "only other output": [*IDLE, b"hello\n"],
@@ -130,11 +138,14 @@ NOT_CHECKED = {
 }
 
 VIOLATED = {
-    "a timer before the restart": file_of(voted())
-    + file_of(Log().add("A1", "timer", due=[]).restart("A1", LOW, mark=1)),
+    "a timer before the restart": file_of(chosen())
+    + file_of(Log().add("A1", "timer", due=[]).restart("L2").propose(MID, Y)),
+    "a format error, then an overruled value": file_of(overrules(empty_promise(Log()))),
     "two claims": file_of(two_claims()),
-    "a hidden vote, then a format error": file_of(empty_promise(hides_vote(Log()))),
-    "an unknown event, then a hidden vote": file_of(hides_vote(Log().add("A1", "gc"))),
+    "an overruled value, then a format error": file_of(empty_promise(overrules(Log()))),
+    "an unknown event, then an overruled value": file_of(overrules(Log().add("A1", "gc"))),
+    "a hole, then two claims": file_of(hole(Log()).learn().learn(Y, ["L2"])),
+    "a hole, then a shared number": file_of(hole(voted()).propose(LOW, Y, voters="A2")),
     "two values, then a reused id": file_of(reuses_id(two_values(Log()))),
     "our own unknown event is no vote": file_of(
         voted().sync("A2").add("A2", "gc").learn(), ports={}
@@ -157,7 +168,7 @@ def streamed_verdict(lines):
     checker = RecordingChecker(recording.header, lambda: Recording(lines))
     reported = list(filter(None, map(checker.observe, checker.entries_of(recording))))
     if checker.violations:
-        assert reported[0] == checker.violations[0]
+        assert checker.violations[0] in reported
         return "violated"
     return "safe" if checker.checked else "not checked"
 
@@ -168,15 +179,17 @@ def test_the_other_commands_come_to_the_same_verdict(verdict):
     assert found == dict.fromkeys(found, verdict)
 
 
-def test_a_warning_is_not_returned_as_a_violation_and_a_pipe_is_read_once():
-    recording = Recording(file_of(empty_promise(hides_vote(Log().prepare(LOW).prepare(LOW)))))
+def test_a_warning_or_departure_is_not_returned_as_a_violation_and_a_pipe_is_read_once():
+    recording = Recording(
+        file_of(empty_promise(hides_vote(Log().prepare(LOW).prepare(LOW)).propose(MID, Y)))
+    )
     checker = RecordingChecker(recording.header, None)
     reported = filter(None, map(checker.observe, checker.entries_of(recording)))
-    assert [violation.kind for violation in reported] == ["vote hidden"]
+    assert [violation.kind for violation in reported] == ["overrules chosen"]
 
 
 def test_a_judgement_has_the_counts_and_places_that_the_report_prints():
-    log = empty_promise(answered().add("A1", "gc").add("A1", "mine").promise("A1", MID))
+    log = empty_promise(answered().add("A1", "gc").add("A1", "mine").propose(MID, Y).sync("A1"))
     lines = [*file_of(log.choose(instance=2), own=["mine"]), b"hello\n", b"{"]
     found = judged_file(lines)
     assert (found.left_out, found.own_events, found.other_lines) == (1, 1, 1)
@@ -190,14 +203,6 @@ def test_a_violation_that_the_program_reports_counts_in_one_of_several_files():
     claim = Log("everything").add("L1", "violation", rule="a rule", evidence=[1], text="it broke")
     found = judged_files({"a": IDLE, "b": file_of(claim)})
     assert (found.verdict, found.reported, found.proof) == ("violated", True, [])
-
-
-def test_the_newest_claims_are_compared_in_a_long_log(monkeypatch):
-    monkeypatch.setattr(claims, "MAX_RECENT_DECISIONS", 1)
-    log = Log()
-    for node, instance, value in (("L1", 1, X), ("L1", 2, X), ("L2", 2, Y)):
-        log.add(node, "decided", instance=instance, value=value)
-    assert judged(log.lines).verdict == "violated"
 
 
 def test_a_history_that_the_search_gives_up_on_is_not_checked(monkeypatch):
@@ -222,7 +227,7 @@ def test_what_a_later_file_lacks_or_breaks_counts(header):
         return judged_files({"a": encoded([HEADER | header]), "b": lines}).verdict
 
     assert verdict(file_of(promised().choose(), **header)) == "safe"
-    assert verdict(file_of(hides_vote(promised()), **header)) == "violated"
+    assert verdict(file_of(two_values(promised()), **header)) == "violated"
     assert (
         verdict(lacking(file_of(promised().sync("A1").sync("A1"), **header), -2)) == "not checked"
     )
@@ -242,11 +247,11 @@ def test_files_of_one_process_prove_nothing_without_its_restart_or_their_order()
     idle = encoded([HEADER | {"level": "protocol"}])
     first = file_of(voted())
     unannounced = [line | {"t": 1.7e9} for line in Log().promise("A1", MID).lines]
-    assert judged_files({"a": first, "b": encoded(unannounced)}).verdict == "not checked"
+    assert outcome(judged_files({"a": first, "b": encoded(unannounced)})) == "not checked"
     forgetful = file_of(Log().restart("A1", LOW, 1, mark=1).promise("A1", MID))
-    assert judged_files({"a": first, "b": forgetful}).verdict == "violated"
+    assert outcome(judged_files({"a": first, "b": forgetful})) == "departs"
     assert (
-        judged_files({"idle": idle, "a": first, "b": forgetful, "c": forgetful}).verdict
+        outcome(judged_files({"idle": idle, "a": first, "b": forgetful, "c": forgetful}))
         == "not checked"
     )
 

@@ -64,23 +64,16 @@ def with_the_variant(shell, line):
     return shell.run(line, 1)
 
 
-def with_the_examples(shell, line):
-    Path("examples").symlink_to(DOCS.parent / "examples")
-    return shell.run(line)
-
-
 SPECIAL = {
     "paxos-tui check bug.jsonl": exits(1),
     "paxos-tui replay bug.jsonl": in_the_console,
     "paxos-tui explore --rule last-reply --runs 10": exits(1),
     "paxos-tui explore --exhaustive --rounds 1 --rule last-reply": exits(1),
     "paxos-tui explore --rule one_number.py": with_the_variant,
-    "python examples/three_processes.py logs --bug": with_the_examples,
-    "paxos-tui check logs/*.jsonl": exits(1),
 }
 
 
-LONG_PARTS = [SEARCH, VARIANT, "Check your own implementation"]
+LONG_PARTS = [SEARCH, VARIANT]
 
 
 @pytest.mark.slow

@@ -96,7 +96,9 @@ LOGS: Final = Scope(
     "logs",
     sources=(
         "paxos_engine/checks/format_errors/*",
-        "paxos_engine/checks/claims",
+        "paxos_engine/checks/departures",
+        "paxos_engine/checks/judgement",
+        "paxos_engine/checks/voting/*",
         "paxos_engine/checks/design_choices",
         "paxos_engine/checks/offline",
         "paxos_engine/checks/recording_checker",
@@ -105,6 +107,7 @@ LOGS: Final = Scope(
         "paxos_engine/trace/recording/caveats",
         "paxos_engine/trace/recording/line_decoder",
         "paxos_engine/trace/recording/loggers",
+        "paxos_engine/trace/recording/plain_*",
     ),
     tests=(
         "checks/test_design_choices.py",

@@ -14,7 +14,7 @@ from paxos_engine.checks.proposals import DEMANDED
 from paxos_engine.distributed.events.process_logs import MergedRecording
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import DamagedFile
-from tests.checks.foreign_logs import judged, judged_file, judged_files
+from tests.checks.foreign_logs import judged, judged_file, judged_files, outcome
 from tests.checks.malformed_logs import everywhere, renamed, setting, without
 from tests.trace.other_program import HEADER, by_process, encoded, run
 
@@ -127,7 +127,7 @@ def test_equal_json_values_are_one_value_and_others_are_two():
     lines = setting("applied", "state", 7)(change(run(commands=2)))
     assert judged(everywhere({"result"}, lambda old: {"ok": True})(lines)).verdict == "safe"
     next(line for line in lines if line["event"] == "accepted")["value"]["value"]["by"] = [1.5]
-    assert judged(lines).violations[0].kind == "accepted another"
+    assert judged(lines).violations[0].kind == "number shared"
 
 
 def test_a_binary_value_stays_binary_among_the_fields_of_a_logger():
@@ -212,7 +212,7 @@ def test_unknown_names_are_not_checked_until_the_header_that_is_shown_lists_them
 def test_an_unknown_name_hides_no_wrong_proposal(names):
     header, *rest = run(commands=2, bug="ignores reports")
     lines = listing(names, [header, GC, *message("ping"), *rest])
-    assert judged(lines).violations[0].rule == DEMANDED
+    assert judged(lines).cause.violation.rule == DEMANDED
 
 
 def test_a_listed_name_may_be_one_of_ours_unless_the_verdict_rests_on_it():
@@ -326,17 +326,18 @@ def life(round_, kept=None, t=0, mark=None):
     return encoded([HEADER | {"t": t}, *timed])
 
 
-@pytest.mark.parametrize(("kept", "verdict"), [(2, "safe"), (1, "violated")])
+@pytest.mark.parametrize(("kept", "verdict"), [(2, "safe"), (1, "departs")])
 def test_a_restarted_process_appends_or_begins_another_file(kept, verdict):
     first = life(1)
     second = life(2, kept=1)
     third = life(3, kept)
-    assert judged_file([*first, *second, *third]).verdict == verdict
-    assert judged_file([*first, *second[1:], *third[1:]]).verdict == verdict, "without headers"
+    assert outcome(judged_file([*first, *second, *third])) == verdict
+    assert outcome(judged_file([*first, *second[1:], *third[1:]])) == verdict, "without headers"
     judgement = judged_files({"idle": first[:1], "a": third, "b": first, "c": second})
-    assert judgement.verdict == verdict
-    if verdict == "violated":
-        assert (judgement.proof[-1].file, judgement.proof[-1].line) == ("a", 2)
+    assert outcome(judgement) == verdict
+    if verdict == "departs":
+        last = judgement.departures[0].proof[-1]
+        assert (last.file, last.line) == ("a", 2)
 
 
 def test_time_goes_on_after_a_restart():
@@ -368,7 +369,7 @@ def test_files_in_a_guessed_order_prove_no_violation():
     files = {"idle": life(1)[:1], "a": life(1), "b": life(2, kept=1), "c": life(3, kept=1, mark=1)}
     assert "b and c: one process wrote both" in judged_files(files).why_unchecked
     files["c"] = life(3, kept=1, mark=1, t=EPOCH)
-    assert judged_files(files).verdict == "violated"
+    assert outcome(judged_files(files)) == "departs"
 
 
 def test_a_restart_hides_no_missing_or_repeated_line():

@@ -23,7 +23,9 @@ from paxos_tui.commands.check import check
 
 HERE = Path(__file__).parent
 DOCUMENT = (DOCS / "reference/trace-format.md").read_text(encoding="utf-8")
-RECORDING, MESSAGE = re.findall(r"```json\n(.*?)```", DOCUMENT, re.DOTALL)
+GUIDE = (DOCS / "guide/check.md").read_text(encoding="utf-8")
+(MESSAGE,) = re.findall(r"```json\n(.*?)```", DOCUMENT, re.DOTALL)
+_, RECORDING = re.findall(r"```json\n(.*?)```", GUIDE, re.DOTALL)
 EXAMPLES = (HERE / "format_examples.jsonl").read_text(encoding="utf-8").splitlines()
 STRUCTS = {
     **{f"event {event.name}": event for event in ALL_EVENTS},
@@ -53,15 +55,15 @@ def test_each_example_is_read_and_written_again_as_the_same_object():
         assert to_json(from_line(line.encode())) == json.loads(line)
 
 
-def test_check_calls_the_recording_on_the_page_safe(tmp_path):
+def test_check_calls_the_recording_in_the_guide_safe(tmp_path):
     path = tmp_path / "example.jsonl"
     path.write_text(RECORDING, encoding="utf-8")
     result = CliRunner().invoke(check, [str(path)])
     assert result.exit_code == 0, result.output
 
 
-def test_the_messages_on_the_page_complete_its_recording(tmp_path):
-    (block,) = re.findall(r"```text\n(.*?)```", DOCUMENT, re.DOTALL)
+def test_the_messages_in_the_guide_complete_its_recording(tmp_path):
+    (block,) = re.findall(r"```text\n({.*?)```", GUIDE, re.DOTALL)
     shown = {line["seq"]: line for line in map(json.loads, block.splitlines())}
     for seq in (7, 10, 14):
         sent = shown[seq]

@@ -51,7 +51,7 @@ def test_clocks_change_no_verdict(seeds):
         correct = judged(with_wrong_clocks(run(seed), rng))
         assert (correct.verdict, correct.agreed) == ("safe", 3), correct
         wrong = judged(with_wrong_clocks(run(seed, bug="ignores reports"), rng))
-        assert wrong.violations[0].rule == DEMANDED
+        assert wrong.cause.violation.rule == DEMANDED
 
 
 @seeds(3, 20)
@@ -102,7 +102,7 @@ def test_clocks_that_agree_are_left_as_they_are():
 
 def test_a_proof_names_the_file_and_its_line():
     files = by_process(run(bug="hides votes"))
-    proof = judged(written(files)).proof
+    proof = judged(written(files)).cause.proof
     assert [files[step.file][step.line - 1]["event"] for step in proof] == ["accepted", "promised"]
     assert str(proof[0]).startswith(f"{proof[0].file}, line {proof[0].line}: ")
 
@@ -153,9 +153,11 @@ def test_files_without_messages_are_checked_only_for_what_needs_no_order():
     correct = judged(written(by_process(run(level="protocol"))))
     assert (correct.verdict, correct.agreed) == ("not checked", 3)
     assert "no messages" in correct.why_unchecked
-    for bug, rule in (("ignores reports", ONE_VALUE), ("hides votes", TRUE_REPORT)):
+    for bug in ("ignores reports", "hides votes"):
         wrong = judged(written(by_process(run(bug=bug, level="protocol"))))
-        assert (wrong.violations[0].rule, wrong.hole) == (rule, "")
+        assert ONE_VALUE in [violation.rule for violation in wrong.violations]
+        assert not wrong.hole
+    assert wrong.cause.violation.rule == TRUE_REPORT
 
 
 def without_kind(kind):

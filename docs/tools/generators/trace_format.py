@@ -13,10 +13,11 @@ from typing import Any, Final, NamedTuple
 from msgspec import NODEFAULT
 from msgspec.structs import fields
 
-from docs.tools.markdown import bullet, paragraph
+from docs.tools.markdown import bullet, paragraph, table
 from paxos_engine.roles.events import ALL_EVENTS, Sent
 from paxos_engine.roles.messages import KINDS, AcceptedReport, Reply
 from paxos_engine.roles.values import Command, ProposalNumber, Value
+from paxos_engine.trace.recording.loggers import DEFAULTS, MESSAGE_DEFAULTS
 
 _FORMS: Final[dict[Any, str]] = {
     int: "integer",
@@ -40,6 +41,15 @@ class Field(NamedTuple):
     form: str
     default: str
     comment: str
+
+
+def defaults() -> str:
+    """Return the table of the fields that another program may leave out."""
+    lines = {f"`{event}`": values for event, values in DEFAULTS.items()}
+    lines |= {f"`sent` of kind `{kind}`": values for kind, values in MESSAGE_DEFAULTS.items()}
+    rows = [(line, f"`{json.dumps(values)[1:-1]}`") for line, values in lines.items()]
+    rows.append(("`sent` of kind `prepare` or `promise`", "`cursor` is the same as `first`"))
+    return table(("line", "defaults"), rows)
 
 
 def events() -> str:

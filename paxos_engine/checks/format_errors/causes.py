@@ -186,23 +186,6 @@ def _unapplied_duplicate(suspect: Suspect) -> str:
     return ""
 
 
-def _unreported_compaction(suspect: Suspect) -> str:
-    """Report a promise that omits an instance which every leader has learned."""
-    fields = dict(suspect.violation.fields)
-    instance = int(fields.get("instance") or fields["up_to"])
-    learners = {
-        entry.node
-        for entry, learned in suspect.events(ev.Learned)
-        if learned.instance == instance and entry.seq < suspect.entry.seq
-    }
-    if not suspect.header.is_foreign or not learners.issuperset(suspect.header.leaders):
-        return ""
-    return (
-        f"{suspect.violation.text}. If it has dropped #{instance}, which every leader has learned,"
-        f' its promises should say so: "compacted": {instance}'
-    )
-
-
 # --- syncs and marks -------------------------------------------------------------------------
 
 
@@ -315,6 +298,13 @@ def _late_proposal(suspect: Suspect) -> str:
         if (proposed.instance, proposed.number, proposed.value) == wanted:
             return f"the value's `proposed` comes later, but {ORDER_ADVICE}"
     return ""
+
+
+def _late_promise(suspect: Suspect) -> str:
+    """Report merged files in which no message puts the promises before their proposal."""
+    if not suspect.is_merged or suspect.has_arrival(msg.Promise):
+        return ""
+    return f'no message of "kind": "promise" arrives, so its order is open: {_MESSAGE_ADVICE}'
 
 
 def _late_vote(suspect: Suspect) -> str:
@@ -486,19 +476,22 @@ class _Cause(NamedTuple):
 
 _UNPROPOSED: Final = ("not proposed", "sent unproposed")
 _UNPROMISED: Final = ("too few promises", "cites no promise", "cites undelivered")
-_UNCHOSEN: Final = (
+UNCHOSEN_KINDS: Final = (
     "learned early", "applied unchosen", "decision unchosen", "sent unchosen", "answer unchosen",
 )  # fmt: skip
+"""The violations that consist in treating a value as chosen."""
+
 _OTHER_VALUE: Final = (
     "two values", "number shared", "not submitted", "accepted another", "sent another",
     "report ignored", "vote altered", "learned another", "applied unchosen", "applied another",
-    "learned two",
+    "learned two", "overrules chosen", "overrules choosable",
 )  # fmt: skip
 
 MISSING_LINE_KINDS: Final = (
-    *_UNPROPOSED, *_UNPROMISED, *_UNCHOSEN, "not submitted", "not asked", "not sent",
+    *_UNPROPOSED, *_UNPROMISED, *UNCHOSEN_KINDS, "not submitted", "not asked", "not sent",
     "sent before sync", "vote unrecorded", "promise unrecorded", "vote invented",
     "compaction invented", "snapshot unchosen", "out of order", "begins late",
+    "overrules choosable",
 )  # fmt: skip
 """The violations that consist in a missing line, which one with an unknown name may have been."""
 
@@ -525,28 +518,30 @@ _CAUSES: Final = (
     _Cause(_never(ev.Submitted, _SUBMIT_ADVICE), ("not submitted", "not asked")),
     _Cause(_absent_node, ("not sent", "not proposed", "learned early")),
     _Cause(_never(ev.Proposed, _PROPOSE_ADVICE), _UNPROPOSED),
-    _Cause(_never(ev.Promised, _PROMISE_ADVICE), ("promise unrecorded",)),
-    _Cause(_never(ev.AcceptedValue, VOTE_ADVICE), (*_UNCHOSEN, "vote unrecorded", "vote invented")),
+    _Cause(_never(ev.Promised, _PROMISE_ADVICE), ("promise unrecorded", "overrules choosable")),
+    _Cause(
+        _never(ev.AcceptedValue, VOTE_ADVICE), (*UNCHOSEN_KINDS, "vote unrecorded", "vote invented")
+    ),
     _Cause(_never(ev.Dropped, _COMPACT_ADVICE), ("compaction invented",)),
     _Cause(_no_deliveries, _UNPROMISED),
     _Cause(_unsent_promise, _UNPROMISED),
     _Cause(_unsynced_record, ("sent before sync",)),
-    _Cause(_unsynced_vote, _UNCHOSEN),
+    _Cause(_unsynced_vote, UNCHOSEN_KINDS),
     _Cause(_low_after, ("promise mark too low", "vote mark too low")),
     _Cause(_uncounted_restart, ("records lost",)),
     _Cause(_renamed_command, _OTHER_VALUE, spares_votes=False),
     _Cause(_absent_client, ("not submitted",)),
     _Cause(_late_submission, ("not submitted",)),
     _Cause(_late_proposal, _UNPROPOSED),
+    _Cause(_late_promise, ("overrules choosable",)),
     _Cause(_late_vote, ("learned early",)),
-    _Cause(_unwritten_news, _UNCHOSEN),
+    _Cause(_unwritten_news, UNCHOSEN_KINDS),
     _Cause(_unlisted_acceptor, ("disjoint quorums",), spares_votes=False),
     _Cause(_unmatched_delivery, ("not sent",)),
     _Cause(_unknown_receiver, ("misdelivered",)),
     _Cause(_no_final_page, ("cites partial", "too few promises")),
     _Cause(_open_interval, ("vote unrecorded",)),
     _Cause(_reports_only_in_messages, ("vote hidden",)),
-    _Cause(_unreported_compaction, ("vote hidden", "compaction hidden")),
     _Cause(_unapplied_duplicate, ("out of order",)),
     _Cause(_unapplied_no_op, ("out of order", "begins late")),
 )

@@ -53,6 +53,11 @@ class LogMerge(CausalMerge):
         self._is_split = False
 
     @property
+    def file_of(self) -> Mapping[str, str]:
+        """The first file of each node's process. It grows as lines are fed."""
+        return self._file_of
+
+    @property
     def silent_nodes(self) -> list[str]:
         """The acceptors and leaders that were sent messages, and have no line so far."""
         return sorted((self._addressed & self._servers) - self._file_of.keys())

@@ -37,7 +37,7 @@ SAMPLE_LINES: Final = 1_000
 
 NO_MESSAGES: Final = (
     "the files have no messages (level protocol), so the order between them is unknown: only"
-    " agreement and each node's own lines were checked"
+    " the votes and each node's own lines were checked"
 )
 
 _Lines: TypeAlias = Iterator[tuple[SourceLine, TimedEvent]]
@@ -83,6 +83,7 @@ class MergedRecording(Recording):
         guesses = (guessed_order(names, starts) for names in groups)
         self.decoder.caveats.unclear_restart = next(filter(None, guesses), "")
         self._merge = LogMerge(header, self._processes)
+        self.decoder.caveats.process_of = self._merge.file_of
 
     @property
     def file(self) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 MAX_UNKNOWN_NAMES: Final = 30
@@ -16,10 +16,13 @@ class Caveats:
     Attributes:
         unclear_restart: the message about the first restart after which the state of a node is
             unknown; or empty. A violation may then be only an effect of the logging.
+        process_of: for merged files, the process of each node that has written a line. The order
+            of one process's lines is known even without messages.
     """
 
     def __init__(self) -> None:
         self.unclear_restart = ""
+        self.process_of: Mapping[str, str] = {}
         self._first_unknown = ""
         self._listed: tuple[str, ...] = ()
         self._unlisted: list[str] = []

@@ -24,8 +24,7 @@ _COMMAND: Final = '{"client": "C1", "sequence": 1, "value": "x"}'
 
 HEADER_EXAMPLE: Final = (
     '{"seq": 0, "t": 0, "node": "cluster", "event": "header", "acceptors": ["A1", "A2", "A3"],'
-    ' "leaders": ["L1", "L2"], "quorum": {"phase1": 2, "phase2": 2}, "mode": "classic",'
-    ' "seed": 0, "faults": {}}'
+    ' "leaders": ["L1", "L2"], "quorum": {"phase1": 2, "phase2": 2}, "mode": "classic"}'
 )
 
 LINE_FORM: Final = (

@@ -22,6 +22,25 @@ _MAX_UNIX_SECONDS: Final = 1e11
 
 _DECISION_EVENTS: Final = ("decided", "chosen")
 
+DEFAULTS: Final[dict[str, dict[str, Any]]] = {
+    "header": {"node": "cluster", "seed": 0, "faults": {}},
+    "prepared": {"reason": ""},
+    "promised": {"compacted": 0},
+    "proposed": {"promises": []},
+    "synced": {"records": 1, "bytes": 0},
+    "applied": {"state": ""},
+    "answered": {"seconds": 0},
+}
+"""By event, the fields that most programs have nothing to put into, and may leave out."""
+
+MESSAGE_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
+    "promise": {"covers_to": None, "final": True, "compacted": 0},
+    "accept": {"chosen_up_to": 0},
+}
+"""The same by kind of message. A `cursor` may be left out too, and is then `first`."""
+
+_encode_sorted: Final = json.JSONEncoder(sort_keys=True, ensure_ascii=False).encode
+
 _ENTRY_KEY: Final = re.compile(rb"""["'](event|seq)\\?["']\s*:""", re.IGNORECASE)
 
 
@@ -50,6 +69,9 @@ def is_decision(raw: dict[str, Any]) -> bool:
 def normalised(raw: dict[str, Any]) -> dict[str, Any]:
     """Return a line as `from_json` expects it. What is malformed stays, for that to report."""
     line = {key: _with_text_commands(content) for key, content in raw.items()}
+    for key, default in _defaults(raw).items():
+        if key not in raw and not other_spelling(key, raw):  # a misspelt field is reported
+            line[key] = default
     if time_key := next((key for key in _TIME_KEYS if key in raw), ""):
         line["t"] = _parse_time(raw[time_key])
     if raw.get("event") == "header":
@@ -70,6 +92,23 @@ def in_seconds(t: float) -> float:
         if t < _MAX_UNIX_SECONDS * units_per_second:
             return t / units_per_second
     return t
+
+
+def _defaults(raw: dict[str, Any]) -> dict[str, Any]:
+    match raw:
+        case {"event": "sent", "kind": "prepare" | "promise" as kind}:
+            return MESSAGE_DEFAULTS.get(kind, {}) | {"cursor": _first_instance(raw)}
+        case {"event": "sent", "kind": str(kind)}:
+            return MESSAGE_DEFAULTS.get(kind, {})
+        case {"event": str(event)} if "ports" not in raw:  # our own headers are complete
+            return DEFAULTS.get(event, {})
+    return {}
+
+
+def _first_instance(raw: dict[str, Any]) -> int:
+    """Return the `first` of a message; 1 if it is malformed, so that only it is reported."""
+    first = raw.get("first")
+    return first if type(first) is int else 1
 
 
 def _parse_time(raw: Any) -> Any:
@@ -108,8 +147,14 @@ def _as_text(raw: Any) -> Any:
     """Return the same text for equal JSON values. Text and encoded bytes stay as they are."""
     if type(raw) is str or (type(raw) is dict and "base64" in raw):
         return raw
-    value = json.loads(json.dumps(raw), parse_float=_plain_number)
-    return json.dumps(value, sort_keys=True, ensure_ascii=False)
+    return canonical_json(raw)
+
+
+def canonical_json(raw: Any) -> str:
+    """Return the same JSON text for equal values, whatever the order of their keys."""
+    text = _encode_sorted(raw)
+    may_have_floats = "." in text or "e+" in text
+    return _encode_sorted(json.loads(text, parse_float=_plain_number)) if may_have_floats else text
 
 
 def _plain_number(text: str) -> float:

@@ -29,6 +29,7 @@ from paxos_engine.trace.recording.line_decoder import (
     place_text,
     unlisted_name,
 )
+from paxos_engine.trace.recording.plain_lines import is_plain_log
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
@@ -38,6 +39,10 @@ VERSION: Final = 1
 RECORDED_LEVELS: Final = (TraceLevel.EVERYTHING, TraceLevel.PROTOCOL)
 
 NO_HEADER: Final = f"a recording begins with its header, such as {HEADER_EXAMPLE}"
+
+NEEDS_FULL_FORM: Final = (
+    "is a plain log, which only `check` reads: this needs the full form (`paxos-tui help check`)"
+)
 
 SEQ_RULE: Final = "each line's seq should be one more than the last in its file"
 
@@ -364,6 +369,22 @@ class Recording(EntryReader):
 
 def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:
     """Find the header of a trace, and return the number of its line, that line, and the header."""
+    seen: list[bytes] = []
+
+    def remembered() -> Iterator[bytes]:
+        while (line := next(lines, None)) is not None:
+            seen.append(line)
+            yield line
+
+    try:
+        return _find_header(remembered(), name)
+    except TraceFormatError:
+        if is_plain_log(chain(seen, lines)):
+            raise TraceFormatError(f"{name} {NEEDS_FULL_FORM}") from None
+        raise
+
+
+def _find_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:
     where = name
     try:
         first = next(lines, b"")

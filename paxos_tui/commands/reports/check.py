@@ -9,9 +9,18 @@ from pathlib import Path
 from typing import Any, Final
 
 import click
+from rich.cells import cell_len
 
-from paxos_engine import LINEARIZABLE, Damage, Judgement, SafetyChecker, warn_of
-from paxos_engine.checks.offline import Proof, judge_recording
+from paxos_engine import LINEARIZABLE, Damage, Judgement, SafetyChecker, Violation, warn_of
+from paxos_engine.checks.departures import departure_text
+from paxos_engine.checks.explain import RULES_BY_NAME
+from paxos_engine.checks.judgement import Departure, PlainSummary, Proof
+from paxos_engine.checks.offline import judge_recording
+from paxos_engine.checks.voting.plain_form import ClusterSizeError, judge_plain_log
+from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.wording import listed
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.progress import event_progress
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
@@ -25,17 +34,35 @@ MAX_OTHER_RULES: Final = 5
 PIPED_WIDTH: Final = 100
 INDENT: Final = " " * 11
 
+ON_PURPOSE: Final = "That is a bug, unless your design does so on purpose."
+NO_HARM: Final = (
+    "This did no harm in this run. It is a bug, unless your design does so on purpose: then"
+    " --votes-only makes it a warning."
+)
 
-def check_file(*paths: Path) -> Judgement:
-    """Check a recording, or the files of its processes, showing progress on a terminal.
+
+def check_file(
+    *paths: Path, votes_only: bool = False, acceptors: int | None = None, phase2: int | None = None
+) -> Judgement:
+    """Check a recording or a plain log, in one file or several, showing progress on a terminal.
 
     Raises:
-        TraceFormatError: it is no trace.
+        TraceFormatError: it is neither.
+        ClusterSizeError: `acceptors` or `phase2` does not fit it.
         OSError: it cannot be read.
     """
-    files = traces.pin(paths)
+    files = {path: PinnedFile(path) for path in paths}
     with event_progress() as progress:
-        return judge_recording(lambda: traces.read(files), progress)
+        if any(is_plain_log(file_lines(file)) for file in files.values()):
+            named = {str(path): file for path, file in files.items()}
+            return judge_plain_log(
+                named, progress, acceptors=acceptors, phase2=phase2, votes_only=votes_only
+            )
+        if acceptors or phase2:
+            traces.read(files)  # a file that is no recording at all has its own error
+            option = "--acceptors" if acceptors else "--phase2"
+            raise ClusterSizeError(f"{option} is for a plain log: this one has a header instead")
+        return judge_recording(lambda: traces.read(files), progress, votes_only=votes_only)
 
 
 def show(paths: Sequence[Path], judgement: Judgement, *, as_json: bool) -> None:
@@ -47,8 +74,30 @@ def show(paths: Sequence[Path], judgement: Judgement, *, as_json: bool) -> None:
 
 def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     """Yield the lines of the text report."""
-    header = judgement.header
     yield f"recording  {', '.join(map(str, paths))}"
+    if judgement.plain:
+        yield from _plain_overview(judgement, judgement.plain)
+    else:
+        yield from _overview(judgement)
+    if damage := judgement.damage:
+        if judgement.verdict == "not checked" and damage.reason in judgement.why_unchecked:
+            damage = replace(damage, reason="the rest of it was not read", own=())
+        yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
+    if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
+        yield from _labelled("format", judgement.slip)
+    for warning in judgement.leads:
+        yield from _labelled("warning", departure_text(warning))
+    if judgement.leads and not judgement.header.variant_file:
+        yield from _labelled("", ON_PURPOSE)
+    if judgement.verdict == "not checked" and not judgement.only_departs:
+        for departure in judgement.departures:
+            yield from _labelled("departure", departure_text(departure.violation))
+            yield from _proof_lines(departure.proof, len(INDENT))
+    yield from _verdict(judgement)
+
+
+def _overview(judgement: Judgement) -> Iterator[str]:
+    header = judgement.header
     if header.command:
         yield Verbatim(f"made by    {header.command}")
     yield (
@@ -61,21 +110,28 @@ def lines(paths: Sequence[Path], judgement: Judgement) -> Iterator[str]:
     yield f"checks     {_checks(judgement)}"
     for line in _skipped_checks(judgement):
         yield from wrap(INDENT + line, len(INDENT) + 2, piped_width=PIPED_WIDTH)
-    if damage := judgement.damage:
-        if judgement.verdict == "not checked" and damage.reason in judgement.why_unchecked:
-            damage = replace(damage, reason="the rest of it was not read", own=())
-        yield f"DAMAGED    {damage.file or paths[0]} is {damage}"
-    if judgement.slip and (judgement.violations or judgement.slip != judgement.why_unchecked):
-        yield from _labelled("format", judgement.slip)
-    for warning in judgement.leads:
-        yield from _labelled("warning", f'it departs from "{warning.rule}": {warning.text}')
-    if judgement.leads and not header.variant_file:
-        yield from _labelled("", "A correct Paxos may do this: see `paxos-tui help invariants`.")
-    yield from _verdict(judgement)
+
+
+def _plain_overview(judgement: Judgement, plain: PlainSummary) -> Iterator[str]:
+    writers = len(judgement.header.acceptors)
+    silent = f" ({plain.acceptors - writers:,} without a line)" if writers < plain.acceptors else ""
+    quorum = judgement.header.quorum[1]
+    cluster = f"{counted(plain.acceptors, 'acceptor')}{silent}, and a quorum of {quorum:,}"
+    yield from _labelled("cluster", f"{cluster}; if not, give --acceptors or --phase2")
+    kinds = {"promise": plain.promises, "vote": plain.votes, "decision": plain.decisions}
+    yield f"events     {listed(counted(count, noun) for noun, count in kinds.items())}"
+    skipped = [f"{name!r:.60} ({count:,})" for name, count in plain.unknown_events.items()]
+    if more := judgement.left_out - sum(plain.unknown_events.values()):
+        skipped.append(f"others ({more:,})")
+    if skipped:
+        yield from _labelled("skipped", f"unknown events: {', '.join(skipped)}")
+    if judgement.other_lines:
+        yield f"skipped    {counted(judgement.other_lines, 'line')} of other output"
+    yield f"instances  {judgement.agreed:,} with a chosen value"
 
 
 def _checks(judgement: Judgement) -> str:
-    invariants = invariant_count_text(sum(rule != LINEARIZABLE for rule in judgement.rules))
+    invariants = invariant_count_text(len(set(judgement.rules) & set(SafetyChecker.INVARIANTS)))
     return f"{invariants} and linearizability" if LINEARIZABLE in judgement.rules else invariants
 
 
@@ -83,6 +139,8 @@ def _skipped_checks(judgement: Judgement) -> Iterator[str]:
     """Yield a line for each kind of check that this trace does not support, with the reason."""
     if judgement.unordered:
         yield "the others depend on the order between the files, which is not known throughout."
+        if judgement.verdict == "safe" and judgement.silent_acceptors:
+            yield f"no file has a line of {listed(judgement.silent_acceptors)}: is one missing?"
     elif variant := visible(judgement.header.variant_file):
         yield f"only outcomes count, because this is a run of the variant {variant}."
     elif unchecked := _unchecked_invariants(judgement):
@@ -124,8 +182,12 @@ def _verdict(judgement: Judgement) -> Iterator[str]:
     match judgement.verdict:
         case "safe":
             yield "verdict    safe"
+        case "not checked" if judgement.only_departs:
+            yield from _departs(judgement.departures)
         case "not checked":
             yield from _labelled("verdict", f"not checked: {judgement.why_unchecked}")
+            yield from _proof_lines(judgement.proof)
+            yield from _table(judgement.plain)
         case "violated":
             yield from _violated(judgement)
 
@@ -134,21 +196,69 @@ def _violated(judgement: Judgement) -> Iterator[str]:
     first, *others = judgement.violations
     by = ", as the recording itself reports" if judgement.reported else ""
     yield f"verdict    VIOLATED{by}: {first.rule}"
-    for rule in ALL_RULES:
-        if rule.name == first.rule:
-            yield from wrap(f"{rule.sentence} ({rule.source})", 2, piped_width=PIPED_WIDTH)
-    yield from wrap(f"Here, {first.text}.", 2, piped_width=PIPED_WIDTH)
+    yield from _rule_and_case(first)
     if judgement.hole:
-        yield from wrap(warn_of(judgement.hole), 2, piped_width=PIPED_WIDTH)
-    for proof in judgement.proof:
-        yield from wrap(f"  {proof}", 4, piped_width=PIPED_WIDTH)
+        yield from _paragraph(warn_of(judgement.hole))
+    yield from _proof_lines(judgement.proof)
+    yield from _table(judgement.plain)
+    if cause := judgement.cause:
+        yield from _paragraph(f"Probable cause: {departure_text(cause.violation)}.")
+        yield from _proof_lines(cause.proof)
     if others:
         names = dict.fromkeys(violation.rule for violation in others)
         named = "; ".join(list(names)[:MAX_OTHER_RULES])
         more = "; ..." if len(names) > MAX_OTHER_RULES else ""
         count = len(others) + judgement.omitted_violations
         later = f"{counted(count, 'more violation')} later: {named}{more}."
-        yield from wrap(later, 2, piped_width=PIPED_WIDTH)
+        yield from _paragraph(later)
+
+
+def _departs(departures: list[Departure]) -> Iterator[str]:
+    first, *others = departures
+    yield f"verdict    DEPARTS from the paper: {first.violation.rule}"
+    yield from _rule_and_case(first.violation)
+    yield from _proof_lines(first.proof)
+    for other in others:
+        yield from _paragraph(f"Also, {departure_text(other.violation)}.")
+        yield from _proof_lines(other.proof)
+    yield from _paragraph(NO_HARM)
+
+
+def _rule_and_case(violation: Violation) -> Iterator[str]:
+    if rule := RULES_BY_NAME.get(violation.rule):
+        yield from _paragraph(f"{rule.sentence} ({rule.source})")
+    yield from _paragraph(f"Here, {violation.text}.")
+
+
+def _paragraph(text: str) -> list[str]:
+    return wrap(_printable(text), 2, piped_width=PIPED_WIDTH)
+
+
+def _proof_lines(proofs: list[Proof], indent: int = 2) -> Iterator[str]:
+    for proof in proofs:
+        yield from wrap(" " * indent + _printable(str(proof)), indent + 2, piped_width=PIPED_WIDTH)
+
+
+def _printable(text: str) -> str:
+    """Return text from a log as it is, unless it could control the terminal."""
+    return text if text.isprintable() else visible(text, full=True)
+
+
+def _table(plain: PlainSummary | None) -> Iterator[str]:
+    """Yield the table of a plain log, if it has one, after an empty line."""
+    if plain is None or not plain.table:
+        return
+    rows = [[visible(cell) if cell else "" for cell in row] for row in plain.table]
+    full_rows = [row for row in rows if len(row) > 1]  # the others are remarks
+    widths = [max(map(cell_len, column)) for column in zip(*full_rows, strict=True)]
+    yield ""
+    for row in rows:
+        cells = (
+            cell + " " * (width - cell_len(cell)) for cell, width in zip(row, widths, strict=False)
+        )
+        yield Verbatim(f"  {'  '.join(cells)}".rstrip())
+    for name, value in plain.legend.items():
+        yield Verbatim(f"  {name} is {_printable(value)}")
 
 
 def _labelled(label: str, text: str) -> list[str]:
@@ -183,10 +293,20 @@ def as_data(paths: Sequence[Path], judgement: Judgement) -> dict[str, Any]:
         "leads": [{"rule": it.rule, "text": it.text} for it in judgement.leads],
         "reported_by_the_trace_only": judgement.reported,
         "proof": [_with_file(proof) for proof in judgement.proof],
+        "departures": [_departure_data(departure) for departure in judgement.departures],
+        "only_departs": judgement.only_departs,
+        "probable_cause": judgement.cause and _departure_data(judgement.cause),
+        "plain": judgement.plain
+        and asdict(judgement.plain) | {"phase2": judgement.header.quorum[1]},
     }
 
 
+def _departure_data(departure: Departure) -> dict[str, Any]:
+    found = departure.violation
+    return {"rule": found.rule, "text": found.text, "proof": list(map(_with_file, departure.proof))}
+
+
 def _with_file(place: Damage | Proof) -> dict[str, Any]:
-    """Return the fields of `place`, with `file` and `own` only if they are not empty."""
+    """Return the fields of `place`, without the optional ones that are empty."""
     fields = asdict(place).items()
-    return {key: value for key, value in fields if value or key not in ("file", "own")}
+    return {key: value for key, value in fields if value or key not in ("file", "own", "is_plain")}

@@ -152,7 +152,7 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         notes.append(f"This is the state after event {reached}. Later events were not seen.")
     if recording.damage:
         view.matrix.complete_from = NO_INSTANCE
-    has_wrong_rule = bool(is_wrong or checker.violations)
+    has_wrong_rule = bool(is_wrong or checker.violations or checker.departures.by_rule)
     found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), question)
     is_doubtful = bool(checker.format_error or checker.unordered) and not checker.violations
     if is_doubtful and any(reason.kind in breaches.SENTENCES for reason in found.lines):

@@ -68,7 +68,7 @@ def test_the_bug_of_the_example_is_found_and_blamed_on_an_acceptor(tmp_path):
     logs = logs_of_the_example(tmp_path, "--bug")
     done = call("check", *logs)
     assert done.returncode == 1
-    assert f"VIOLATED: {TRUE_REPORT}" in done.stdout
+    assert f'Probable cause: it departs from "{TRUE_REPORT}"' in words(done)
     assert ONE_VALUE in words(done)
     explained = call("explain", *logs, "--instance", "1").stdout
     assert "WRONG: A" in explained
@@ -200,7 +200,7 @@ def test_a_promise_of_an_older_number_is_shown_and_its_leader_blamed(tmp_path):
     lines = [it for it in lines if it["event"] != "delivered" or it["message"] not in unheard]
     (log,) = saved(tmp_path, {"one.jsonl": lines})
     report = json.loads(call("check", log, "--json").stdout)
-    assert lines.index(stale) + 1 in [step["line"] for step in report["proof"]]
+    assert lines.index(stale) + 1 in [step["line"] for step in report["departures"][0]["proof"]]
     assert "WRONG: L" in call("explain", log, "--instance", str(last["instance"])).stdout
 
 

@@ -1,0 +1,196 @@
+"""Words the findings in a plain log, with their lines and a table of their instance.
+
+The rules keep only hashes and positions, so the log is read again for this.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from os.path import commonprefix
+from typing import Final
+
+from paxos_engine.checks.judgement import Proof
+from paxos_engine.checks.voting.records import Ballot, Finding
+from paxos_engine.roles.events import Violation
+from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED, PlainLine
+from paxos_engine.trace.recording.plain_log import Place, PlainLog
+
+SINGLE_DECREE: Final = 0
+"""The instance of all lines in a log that names none."""
+
+MAX_BALLOTS_SHOWN: Final = 6
+MAX_NODES_SHOWN: Final = 9
+MAX_CELL_LENGTH: Final = 10
+MAX_TEXT_LENGTH: Final = 60
+
+_LOWER: Final = "{node} accepted {number}{where}, although it had promised {other_number}"
+_OVERRULES: Final = "{node} accepted {value}{where} under {number}, although {other} "
+_DECIDES: Final = "{node} decided {value}{where}, "
+
+_SENTENCES: Final = {
+    "accepted lower": _LOWER,
+    "accepted lower rank": _LOWER,
+    "number shared": "both {other} and {value} were accepted{where} under {number}",
+    "two values": "{other} was chosen{where} under {other_number}, and {value} under {number}",
+    "overrules chosen": _OVERRULES + "is chosen under {other_number}",
+    "overrules choosable": _OVERRULES + "may still be chosen under {other_number}",
+    "learned two": _DECIDES + "but {other_node} decided {other}",
+    "learned another": _DECIDES + "but {other} is chosen under {other_number}",
+    "learned early": _DECIDES + "but no quorum has voted for it",
+    "learned from mixed votes": _DECIDES + "but no single ballot has a quorum of its votes",
+    "learned unvoted no-op": _DECIDES + "but no quorum has voted for this no-op",
+}
+
+
+class PlainEvidence:
+    """The lines that some findings rest on, and the table of the first one.
+
+    Args:
+        log: the log, which is read once more.
+        findings: what it was found to hold.
+    """
+
+    def __init__(self, log: PlainLog, findings: Sequence[Finding]) -> None:
+        self._has_instances = log.has_instances
+        self._finding = findings[0]
+        self._lines: dict[int, tuple[Place, PlainLine]] = {}  # by position
+        self._ballots: dict[Ballot, dict[tuple[str, str], PlainLine]] = {}  # by event and node
+        self._decisions: dict[str, PlainLine] = {}
+        self._has_more_ballots = False
+        wanted = {position for finding in findings for position in finding.evidence}
+        for place, line in log:
+            if place.position in wanted:
+                self._lines[place.position] = (place, line)
+            if line.instance in (None, self._finding.instance):
+                self._add_to_table(line, is_evidence=place.position in wanted)
+
+    def violation(self, finding: Finding) -> Violation:
+        """Return a finding in words."""
+        _, line = self._lines[finding.record.position]
+        _, other = self._lines[(finding.other or finding.record).position]
+        values = _shortened([line.value, other.value])
+        fields = {
+            "node": _node_text(line.node),
+            "number": _ballot_text(line),
+            "value": values[line.value],
+            "other_node": _node_text(other.node),
+            "other_number": _ballot_text(other),
+            "other": values[other.value],
+        }
+        text = _SENTENCES[finding.kind].format(where=self._where(finding.instance), **fields)
+        return Violation(finding.rule, finding.evidence, text, finding.kind)
+
+    def proof(self, finding: Finding) -> list[Proof]:
+        """Return the lines of a finding, in words."""
+        lines = [self._lines[position] for position in finding.evidence]
+        values = _shortened(line.value for _, line in lines)
+        return [
+            Proof(place.line, place.position, 0.0, self._tell(line, values), place.file, True)
+            for place, line in lines
+        ]
+
+    def table(self) -> list[list[str]]:
+        """Return the rows of the table: the nodes, each ballot's promises and votes, decisions."""
+        nodes = self._nodes()
+        short_names = {value: name for name, value in self._long_values().items()}
+        title = f"instance {self._finding.instance}" if self._has_instances else ""
+        rows = [[title, *map(_node_text, nodes)]]
+        for label, lines in self._rows():
+            cells = {node: line.value or "yes" for node, line in lines.items()}
+            cells = {node: short_names.get(cell, cell) for node, cell in cells.items()}
+            rows.append([label, *(cells.get(node, "-") for node in nodes)])
+        if self._has_more_ballots:
+            rows.append(["(other ballots are left out)"])
+        if len(self._all_nodes()) > len(nodes):
+            rows.append(["(other nodes are left out)"])
+        return rows
+
+    def legend(self) -> dict[str, str]:
+        """Return the values that are too long for a cell, by their names in the table."""
+        long_values = self._long_values()
+        shortened = _shortened(long_values.values())
+        return {name: shortened[value] for name, value in long_values.items()}
+
+    def _add_to_table(self, line: PlainLine, *, is_evidence: bool) -> None:
+        if line.event == DECIDED:
+            cells = self._decisions
+            cells[line.node] = line if is_evidence else cells.get(line.node, line)
+            return
+        row = self._ballots.setdefault(line.ballot, {})
+        if is_evidence or (line.event, line.node) not in row:
+            row[line.event, line.node] = line
+        if len(self._ballots) > MAX_BALLOTS_SHOWN:
+            self._has_more_ballots = True
+            del self._ballots[self._least_relevant_ballot()]
+
+    def _least_relevant_ballot(self) -> Ballot:
+        """Prefer the ballots of the finding, then those with votes, then those between its own."""
+        records = (self._finding.record, self._finding.other)
+        cited = sorted(record.ballot for record in records if record)
+
+        def relevance(ballot: Ballot) -> tuple[bool, bool, bool, Ballot]:
+            has_votes = any(event == ACCEPTED for event, _ in self._ballots[ballot])
+            return ballot in cited, has_votes, cited[0] < ballot < cited[-1], ballot
+
+        return min(self._ballots, key=relevance)
+
+    def _rows(self) -> list[tuple[str, dict[str, PlainLine]]]:
+        """Return the label of each row, and its lines by node."""
+        rows = []
+        for ballot in sorted(self._ballots):
+            for event in (PROMISED, ACCEPTED):
+                lines = [line for line in self._ballots[ballot].values() if line.event == event]
+                if lines:
+                    label = f"{event} {_ballot_text(lines[0])}"
+                    rows.append((label, {line.node: line for line in lines}))
+        return [*rows, (DECIDED, self._decisions)] if self._decisions else rows
+
+    def _all_nodes(self) -> set[str]:
+        return {node for _, lines in self._rows() for node in lines}
+
+    def _nodes(self) -> list[str]:
+        """Return the nodes that get a column: first those of the evidence."""
+        cited = {line.node for _, line in self._lines.values()}
+        by_relevance = sorted(self._all_nodes(), key=lambda node: (node not in cited, node))
+        return sorted(by_relevance[:MAX_NODES_SHOWN], key=lambda node: (len(node), node))
+
+    def _long_values(self) -> dict[str, str]:
+        nodes = self._nodes()
+        shown = (lines[node].value for _, lines in self._rows() for node in nodes if node in lines)
+        values = dict.fromkeys(value for value in shown if len(value) > MAX_CELL_LENGTH)
+        return {f"v{count}": value for count, value in enumerate(values, 1)}
+
+    def _where(self, instance: int | None) -> str:
+        if not self._has_instances:
+            return ""
+        return " for all instances" if instance is None else f" for instance {instance}"
+
+    def _tell(self, line: PlainLine, values: dict[str, str]) -> str:
+        subject = _ballot_text(line) if line.event == PROMISED else values[line.value]
+        under = f" under {_ballot_text(line)}" if line.event == ACCEPTED else ""
+        return f"{_node_text(line.node)} {line.event} {subject}{self._where(line.instance)}{under}"
+
+
+def _node_text(node: str) -> str:
+    return f"node {node:.{MAX_TEXT_LENGTH}}" if node.isdigit() else node[:MAX_TEXT_LENGTH]
+
+
+def _ballot_text(line: PlainLine) -> str:
+    written = line.written_ballot
+    text = written if type(written) is str else json.dumps(written, ensure_ascii=False)
+    return text[:MAX_TEXT_LENGTH]
+
+
+def _shortened(values: Iterable[str]) -> dict[str, str]:
+    """Return a short text for each value. Long ones show the part where they begin to differ."""
+    shortened = {value: value for value in values}
+    long_values = [value for value in shortened if len(value) > MAX_TEXT_LENGTH]
+    shared = len(commonprefix(long_values)) if len(long_values) > 1 else 0  # noqa: RUF071
+    start = shared - MAX_TEXT_LENGTH // 2 if shared >= MAX_TEXT_LENGTH else 0
+    for value in long_values:
+        end = start + MAX_TEXT_LENGTH
+        before = "..." if start else ""
+        after = "..." if end < len(value) else ""
+        shortened[value] = f"{before}{value[start:end]}{after}"
+    return shortened

@@ -1,0 +1,295 @@
+"""A plain log is read as people write it, and judged by the order of each node's own lines."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import random
+
+import pytest
+
+from paxos_engine import judge_trace
+from paxos_engine.checks.voting import instances, plain_form
+from paxos_engine.checks.voting.plain_form import ClusterSizeError
+from paxos_engine.trace.recording.plain_lines import is_plain_log
+from tests.checks.foreign_logs import judged_plain, outcome
+from tests.checks.voting_runs import Run, plain_files
+from tests.trace.other_program import HEADER, encoded
+from tests.work_budget import seeds
+
+
+def promised(nodes, ballot, instance=0):
+    return [{"node": n, "event": "promised", "instance": instance, "ballot": ballot} for n in nodes]
+
+
+def accepted(nodes, ballot, value="x", instance=0):
+    vote = {"event": "accepted", "instance": instance, "ballot": ballot, "value": value}
+    return [{"node": node, **vote} for node in nodes]
+
+
+def decided(nodes, value="x", instance=0):
+    return [{"node": n, "event": "decided", "instance": instance, "value": value} for n in nodes]
+
+
+def chosen(ballot=1, value="x"):
+    return promised("ab", ballot) + accepted("ab", ballot, value) + decided("a", value)
+
+
+def overruled(low=1, high=2, old="x", new="y"):
+    return chosen(low, old) + promised("bc", high) + accepted("c", high, new)
+
+
+def kinds(judgement):
+    found = [*judgement.violations, *(it.violation for it in judgement.departures)]
+    return [finding.kind for finding in found]
+
+
+SAFE = {
+    "one value": chosen(),
+    "a value that cannot be chosen": accepted("a", 1) + promised("bc", 2) + accepted("b", 2, "y"),
+    "a promise for all bars it": accepted("a", 1) + promised("bc", 2, None) + accepted("b", 2, "y"),
+    "a higher vote bars it": accepted("a", 1) + accepted("bc", 2, "y"),
+    "a promise for another instance": promised("a", 5, 1) + chosen(),
+    "a decision stored as a vote": chosen() + promised("c", 5) + decided("c") + accepted("c", 1),
+    "a shared whole number": promised("c", 1) + chosen() + accepted("c", 1),
+    "a vote below a vote": chosen(2) + accepted("c", 2) + accepted("c", 1, "y"),
+}
+
+VIOLATED = [
+    ("accepted lower", promised("a", 2) + accepted("a", 1)),
+    ("accepted lower", promised("a", 2, None) + promised("a", 1) + accepted("a", 1)),
+    ("accepted lower", promised("a", 2) + promised("a", 1, None) + accepted("a", 1)),
+    ("accepted lower", chosen() + promised("c", 5) + accepted("c", 1) + decided("c")),
+    ("accepted lower", promised("a", [1, 1]) + promised("a", [1, 2]) + accepted("a", [1, 1])),
+    (
+        "accepted lower",
+        promised("a", [1, 2])
+        + accepted("a", [1, 1])
+        + promised("b", [1, 1])
+        + promised("b", [1, 2]),
+    ),
+    ("number shared", accepted("a", 1) + accepted("b", 1, "y")),
+    ("overrules chosen", overruled()),
+    ("overrules chosen", accepted("c", 2, "y") + accepted("c", 3) + chosen()),
+    ("overrules chosen", accepted("c", 3) + accepted("c", 2, "y") + chosen()),
+    ("overrules chosen", chosen(3) + accepted("c", 2, "y") + accepted("cd", 1) + accepted("e", 1)),
+    ("learned another", chosen() + decided("c", "y")),
+    ("learned another", decided("c", "y") + accepted("ab", 1)),
+    ("learned two", decided("a") + decided("b", "y")),
+]
+
+DEPARTS = [
+    ("accepted lower rank", promised("c", [1, 2]) + chosen([1, 1]) + accepted("c", [1, 1])),
+    ("learned from mixed votes", accepted("a", 1) + accepted("b", 2) + decided("b")),
+    ("learned unvoted no-op", chosen() + decided("a", None, 1)),
+]
+
+NOT_CHECKED = [
+    ("no quorum has voted for it. That is a bug, unless", accepted("a", 1) + decided("a")),
+    ("no quorum has voted", accepted("a", 1) + decided("abc") + accepted("bc", 1)),
+    (
+        "may still be chosen under 1. That",
+        promised("ab", 1) + accepted("a", 1) + accepted("b", 2, "y"),
+    ),
+    ("log the promises too", accepted("a", 1) + accepted("b", 2, "y")),
+    ("no line is a vote", promised("abc", 1) + decided("a")),
+    ("line 6: the ballot [2, 1] cannot be compared with 1 (line 1)", overruled(1, [2, 1])),
+    ("unclear whether 'n10' is above 'n9'", overruled([1, "n10"], [1, "n9"])),
+    ("'ballot' is 'n1-3', but should be", chosen("n1-3")),
+    ("'ballot' is {", chosen({"round": 1})),
+    ("'ballot' is True", chosen(True)),
+    ("line 6: 'instance' is missing", chosen() + accepted("c", 1, instance=None)),
+    ("'instance' is 'k'", accepted("c", 1, instance="k")),
+    ("lacks 'node', which", [{"event": "accepted"}]),
+    ("; accepted lacks 'value'", [{"event": "accepted"}]),
+    ("line 6: each event should be one", [*chosen(), b"{'event': 'accepted'}\n"]),
+    ("line 6: each event should be one", [*chosen(), {"fields": accepted("c", 2, "y")[0]}]),
+    ("line 6: this is the header", [*chosen(), *encoded([HEADER])]),
+    ("line 6: this is no text in UTF-8", [*chosen(), json.dumps(chosen()[0]).encode("utf-16")]),
+    ("damaged at line 6: it ends in the middle", [*chosen(), b'{"node": "c", "ev']),
+]
+
+
+def layouts(lines):
+    """Return the same log as one file, as a file for each node, and as those joined backwards."""
+    nodes = sorted({line["node"] for line in lines})
+    files = [[line for line in lines if line["node"] == node] for node in nodes]
+    return [lines], files, [[line for file in reversed(files) for line in file]]
+
+
+@pytest.mark.parametrize("name", SAFE)
+def test_what_breaks_no_rule_is_safe(name):
+    for files in layouts(SAFE[name]):
+        assert judged_plain(*files).verdict == "safe"
+
+
+@pytest.mark.parametrize(("kind", "lines"), VIOLATED)
+def test_a_violation_is_found_in_any_layout(kind, lines):
+    assert kind in kinds(judged_plain(lines, phase2=2))
+    for files in layouts(lines):
+        assert judged_plain(*files, phase2=2).verdict == "violated"
+
+
+@pytest.mark.parametrize(("kind", "lines"), DEPARTS)
+def test_a_departure_has_its_lines_and_can_be_made_a_warning(kind, lines):
+    judgement = judged_plain(lines)
+    assert (outcome(judgement), kinds(judgement)) == ("departs", [kind])
+    assert judgement.departures[0].proof[-1].line == len(lines)
+    lenient = judged_plain(lines, votes_only=True)
+    assert (lenient.verdict, [warning.kind for warning in lenient.leads]) == ("safe", [kind])
+
+
+@pytest.mark.parametrize(("reason", "lines"), NOT_CHECKED)
+def test_what_cannot_be_judged_is_not_checked_and_says_why(reason, lines):
+    judgement = judged_plain(lines, votes_only=True)
+    assert judgement.verdict == "not checked"
+    assert reason in judgement.why_unchecked
+
+
+def test_a_disagreement_counts_even_beside_a_malformed_line():
+    malformed = {"node": "c", "event": "decided"}
+    assert judged_plain([malformed, *overruled()]).verdict == "not checked"
+    assert judged_plain([malformed, *chosen(), *decided("c", "y")]).verdict == "violated"
+
+
+def test_a_violation_counts_although_a_file_is_cut():
+    assert judged_plain([*overruled(), b'{"node": "c", "ev']).verdict == "violated"
+
+
+@pytest.mark.parametrize(
+    ("low", "high"),
+    [
+        (9, 10), (-1, 0), (1.5, 2), (2**70, 2**70 + 1), ("9", "10"), ([1, 9], [2, 0]),
+        ([1, "b"], [2, "a"]), ("3.2", "3.10"), ("(9, 2)", "(10, 1)"), ("9:n2", "10:n1"),
+        ("1.L2", "2.L1"), ("3-1", "3-2"), ("3_1", "3_2"), ([1, "9"], [1, "10"]),
+    ],
+)  # fmt: skip
+def test_ballots_are_ordered_as_their_programs_order_them(low, high, monkeypatch):
+    monkeypatch.setattr(instances, "MAX_UNPACKED", 1)
+    elsewhere = promised("a", low, 1)  # so that instance 0 is packed in between
+    assert kinds(judged_plain(chosen(low) + elsewhere + accepted("c", high, "y"))) == [
+        "overrules chosen"
+    ]
+    assert judged_plain(chosen(high) + elsewhere + accepted("c", low, "y")).verdict == "safe"
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "verdict"),
+    [
+        ({"a": 1, "b": [2.0]}, {"b": [2], "a": 1}, "safe"),
+        (1, 1.0, "safe"),
+        ("\ud800", "\ud800", "safe"),
+        (1, "1", "violated"),
+        (1, True, "violated"),
+        (None, "null", "violated"),
+        ([1, 2], [2, 1], "violated"),
+    ],
+)
+def test_values_are_compared_as_json(one, other, verdict):
+    assert judged_plain(accepted("a", 1, one) + accepted("b", 1, other)).verdict == verdict
+
+
+def test_a_log_without_instances_is_a_single_decree():
+    lines = [{key: it for key, it in line.items() if key != "instance"} for line in overruled()]
+    (violation,) = judged_plain(lines).violations
+    assert violation.text == 'c accepted "y" under 2, although "x" is chosen under 1'
+
+
+def test_what_loggers_add_changes_nothing():
+    def logged(count, line):
+        line = {"Level": "INFO", "time": "noon", "seq": 7} | {
+            k.title(): it for k, it in line.items()
+        }
+        line["Event"] = {"decided": "Learned"}.get(line["Event"], line["Event"].upper())
+        prefix = ["\ufeff", "INFO:root:", ""][count % 3]
+        return f"{prefix}{json.dumps(line)}\r\n".encode()
+
+    noise = [b"starting {up}\n", b"\n", {"msg": "hello"}, {"event": "gc"}, {"event": "gc"}]
+    judgement = judged_plain([*noise, *(logged(*it) for it in enumerate(overruled()))])
+    assert [proof.line for proof in judgement.proof] == [8, 9, 13]
+    assert (judgement.other_lines, judgement.plain.unknown_events) == (2, {"gc": 2})
+    assert (judgement.plain.promises, judgement.plain.votes, judgement.plain.decisions) == (4, 3, 1)
+
+
+def test_the_acceptors_are_those_that_promise_or_vote_and_at_least_three():
+    def size(lines, **options):
+        judgement = judged_plain(lines, **options)
+        return judgement.plain.acceptors, judgement.header.quorum[1]
+
+    assert size(accepted("a", 1)) == (3, 2)
+    assert size(accepted([0, "0", 1], 1) + promised("cd", 1) + decided("xyz")) == (4, 3)
+    assert size(accepted("a", 1), acceptors=1) == (1, 1)
+    assert size(chosen(), acceptors=5) == (5, 3)
+    assert size(chosen(), phase2=1) == (3, 1)
+
+
+def test_a_size_that_cannot_be_is_refused(monkeypatch):
+    for options in ({"acceptors": 1}, {"phase2": 4}):
+        with pytest.raises(ClusterSizeError):
+            judged_plain(chosen(), **options)
+    monkeypatch.setattr(plain_form, "MAX_ACCEPTORS", 1)
+    with pytest.raises(ClusterSizeError, match="give each one name"):
+        judged_plain(chosen())
+
+
+def test_the_table_stays_small_and_keeps_the_ballots_of_the_violation():
+    duel = [line for ballot in range(3, 500) for line in promised("abc", ballot)]
+    table = judged_plain(overruled() + duel + accepted("a", 1, "z", 1)).plain.table
+    assert table[0] == ["instance 0", "a", "b", "c"]
+    assert ["accepted 1", '"x"', '"x"', "-"] in table
+    assert ["accepted 2", "-", "-", '"y"'] in table
+    assert (len(table), table[-1]) == (11, ["(other ballots are left out)"])
+
+
+def test_long_values_are_shown_where_they_differ():
+    judgement = judged_plain(overruled(old="-" * 5_000 + "old", new="-" * 5_000 + "new"))
+    assert ["accepted 2", "-", "-", "v2"] in judgement.plain.table
+    assert [value[-4:] for value in judgement.plain.legend.values()] == ['old"', 'new"']
+    assert 'new" for' in judgement.violations[0].text
+    assert len(judgement.violations[0].text) < 200
+
+
+def test_the_library_reads_a_compressed_plain_log(tmp_path):
+    path = tmp_path / "log.jsonl.gz"
+    path.write_bytes(gzip.compress("\n".join(map(json.dumps, overruled())).encode()))
+    assert judge_trace(path).verdict == "violated"
+
+
+def test_a_header_makes_a_file_one_of_the_full_form():
+    plain = [f"{json.dumps(line)}\n".encode() for line in chosen()]
+    assert is_plain_log([*[b"hello\n"] * 2_000, *plain])
+    assert is_plain_log(encoded(chosen()))
+    assert not is_plain_log([b'{"event": "starting"}\n', *encoded([HEADER])])
+    assert not is_plain_log(encoded([{"event": "accepted", "number": [1, "L1"]}]))
+
+
+@seeds(40, 3_000)
+def test_a_garbled_log_gets_a_verdict_and_no_exception(seeds):
+    run = Run(0, length=60)
+    lines = [line for file in plain_files(run, run.steps) for line in file]
+    oddities = [
+        None,
+        True,
+        [],
+        {},
+        [[1]],
+        "",
+        "\0",
+        "\ud800",
+        1e308,
+        -(10**30),
+        "9" * 5_000,
+        [1, "a"],
+    ]
+    for seed in seeds:
+        rng = random.Random(seed)
+        garbled = list(lines)
+        for index in rng.sample(range(len(lines)), 2):
+            line = json.loads(lines[index])
+            changed = json.dumps(line | {rng.choice(list(line)): rng.choice(oddities)}).encode()
+            at = rng.randrange(len(changed))
+            torn = changed[:at] + rng.randbytes(1) + changed[at + 1 :]
+            garbled[index] = rng.choice([changed, changed, torn]) + b"\n"
+        judgement = judged_plain(garbled)
+        assert judgement.entries + judgement.left_out >= len(lines) - 2
+        assert bool(judgement.proof) or judgement.verdict != "violated"

@@ -1,0 +1,121 @@
+"""`check` on a user's own log: the plain form, departures, and the defaults of the full form."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from paxos_engine.trace.recording.loggers import DEFAULTS, MESSAGE_DEFAULTS
+from tests.checks.log_builder import HIGH, MID, Y, chosen
+from tests.trace.other_program import run, saved
+from tests.tui.command import call
+
+
+def plain_log(folder, *votes, name="log.jsonl"):
+    """Write votes, each a node, a ballot and a value, and a line of another event."""
+    lines = [{"node": n, "event": "accepted", "ballot": b, "value": v} for n, b, v in votes]
+    lines.append({"event": "gc"})
+    (folder / name).write_text("".join(f"{json.dumps(line)}\n" for line in lines))
+    return str(folder / name)
+
+
+def words(done):
+    return " ".join((done.stdout + done.stderr).split())
+
+
+def test_the_report_says_what_it_has_read_and_assumed(tmp_path):
+    done = call("check", plain_log(tmp_path, (0, 1, "x"), (1, 1, "x")))
+    assert done.returncode == 0
+    assert "3 acceptors (1 without a line), and a quorum of 2" in words(done)
+    assert "0 promises, 2 votes and 0 decisions skipped unknown events: 'gc' (1)" in words(done)
+
+
+def test_options_correct_the_size_of_the_cluster(tmp_path):
+    first = plain_log(tmp_path, (0, 1, "x"), (1, 1, "x"), name="first.jsonl")
+    second = plain_log(tmp_path, (2, 2, "y"), (3, 2, "y"), (4, 2, "y"), name="second.jsonl")
+    assert call("check", first, second).returncode == 0
+    done = call("check", first, second, "--phase2", "2", "--json")
+    report = json.loads(done.stdout)
+    assert (done.returncode, report["plain"]["acceptors"], report["plain"]["phase2"]) == (1, 5, 2)
+    assert [(step["file"], step["line"]) for step in report["proof"]][-1] == (second, 1)
+    assert "7 acceptors" in call("check", first, second, "--acceptors", "7").stdout
+    refused = call("check", first, second, "--acceptors", "3")
+    assert (refused.returncode, refused.stderr.count("\n")) == (2, 1)
+
+
+def test_a_header_leaves_no_room_for_those_options(tmp_path):
+    (log,) = saved(tmp_path, {"full.jsonl": chosen().lines})
+    done = call("check", log, "--phase2", "1")
+    assert done.returncode == 2
+    assert "--phase2 is for a plain log" in done.stderr
+
+
+def test_text_from_the_log_cannot_control_the_terminal(tmp_path):
+    log = plain_log(tmp_path, ("a\x1b[2J\n", 1, "\x9b\ud800"), ("b\ud800", 1, "\u202e" * 20))
+    done = call("check", log)
+    assert done.returncode == 1
+    assert all(line.isprintable() for line in done.stdout.split("\n"))
+
+
+@pytest.mark.parametrize("command", [("explain", "--instance", "1"), ("replay", "--ladder")])
+def test_the_other_commands_ask_for_the_full_form_in_one_line(command, tmp_path):
+    log = plain_log(tmp_path, (0, 1, "x"))
+    for files in ([log], [log, plain_log(tmp_path, (1, 1, "x"), name="other.jsonl")]):
+        done = call(*command, *files)
+        assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1)
+        assert "needs the full form" in done.stderr
+
+
+def test_a_departure_is_loud_unless_only_the_votes_count(tmp_path):
+    (log,) = saved(tmp_path, {"full.jsonl": chosen().promise("A1", MID).lines})
+    done = call("check", log)
+    assert done.returncode == 3
+    assert "verdict DEPARTS from the paper: a promise reports what was accepted" in words(done)
+    assert "line 9, 8.000 s: A1 promises 1.L2" in words(done)
+    assert "no harm in this run. It is a bug, unless your design does so on purpose" in words(done)
+    report = json.loads(call("check", log, "--json").stdout)
+    assert (report["verdict"], report["only_departs"]) == ("not checked", True)
+    lenient = call("check", log, "--votes-only")
+    assert lenient.returncode == 0
+    assert 'warning it departs from "a promise reports what was accepted"' in words(lenient)
+    assert "correct Paxos" not in words(lenient)
+
+
+def test_a_departure_in_a_log_that_is_not_fully_checked_is_not_called_harmless(tmp_path):
+    (log,) = saved(tmp_path, {"full.jsonl": chosen().promise("A1", MID).add("A1", "gc").lines})
+    said = words(call("check", log))
+    assert "departure it departs from" in said
+    assert "no harm" not in said
+
+
+def test_a_violation_names_the_departure_before_it(tmp_path):
+    (log,) = saved(tmp_path, {"full.jsonl": chosen().promise("A1", HIGH).propose(HIGH, Y).lines})
+    done = call("check", log)
+    assert done.returncode == 1
+    assert "Here, L1 proposes C1#2 'set k y' for #1 under 2.L1, but" in words(done)
+    assert 'Probable cause: it departs from "a promise reports what was accepted"' in words(done)
+
+
+def test_a_log_may_leave_out_every_field_that_has_a_default(tmp_path):
+    lines = run()
+    for line in lines:
+        defaults = DEFAULTS.get(line["event"]) or MESSAGE_DEFAULTS.get(line.get("kind"), {})
+        for key in (*defaults, "cursor"):
+            line.pop(key, None)
+    done = call("check", *saved(tmp_path, {"full.jsonl": lines}))
+    assert done.returncode == 0, done.stdout
+    assert "checks 31 invariants and linearizability" in words(done)
+
+
+def test_one_run_names_all_faults_of_a_line(tmp_path):
+    lines = [*chosen().lines, {"node": 1, "event": "promised", "number": 3, "Compacted": 0}]
+    said = words(call("check", *saved(tmp_path, {"full.jsonl": lines})))
+    for field in ("t", "node", "number", "from_instance", "reported", "Compacted", "mark"):
+        assert f"'{field}'" in said
+
+
+@pytest.mark.parametrize("options", [(), ("--instance", "1")])
+def test_the_ladder_says_why_a_log_without_messages_has_no_rows(options, tmp_path):
+    done = call("replay", *saved(tmp_path, {"full.jsonl": chosen().lines}), "--ladder", *options)
+    assert "has no messages (level protocol)" in words(done)
