@@ -204,7 +204,7 @@ def test_what_loggers_add_changes_nothing():
         prefix = ["\ufeff", "INFO:root:", ""][count % 3]
         return f"{prefix}{json.dumps(line)}\r\n".encode()
 
-    noise = [b"starting {up}\n", b"\n", {"msg": "hello"}, {"event": "gc"}, {"event": "gc"}]
+    noise = [b"event=accepted {up}\n", b"\n", {"msg": "hello"}, {"event": "gc"}, {"event": "gc"}]
     judgement = judged_plain([*noise, *(logged(*it) for it in enumerate(overruled()))])
     assert [proof.line for proof in judgement.proof] == [8, 9, 13]
     assert (judgement.other_lines, judgement.plain.unknown_events) == (2, {"gc": 2})

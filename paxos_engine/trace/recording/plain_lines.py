@@ -64,7 +64,7 @@ _FORMS: Final = {
 }
 
 _KNOWN_EVENT: Final = re.compile(
-    rb"""event\\?["']?\s*[:=]\s*\\?["']?(%b)\b""" % "|".join(EVENTS).encode(), re.IGNORECASE
+    rb"""["']event\\?["']\s*:\s*\\?["'](%b)\b""" % "|".join(EVENTS).encode(), re.IGNORECASE
 )
 _INTEGER: Final = re.compile(r"-?[0-9]{1,100}")
 _TEXT_BALLOT: Final = re.compile(r"[\s(\[{<]*(-?[0-9]{1,100})((?:\W+\w+)*)\W*")

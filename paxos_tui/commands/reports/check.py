@@ -307,6 +307,6 @@ def _departure_data(departure: Departure) -> dict[str, Any]:
 
 
 def _with_file(place: Damage | Proof) -> dict[str, Any]:
-    """Return the fields of `place`, without the optional ones that are empty."""
-    fields = asdict(place).items()
-    return {key: value for key, value in fields if value or key not in ("file", "own", "is_plain")}
+    """Return the fields of `place`, with `file` and `own` only if they are not empty."""
+    fields = ((key, value) for key, value in asdict(place).items() if key != "is_plain")
+    return {key: value for key, value in fields if value or key not in ("file", "own")}
