@@ -8,12 +8,16 @@ from __future__ import annotations
 from collections import OrderedDict
 from typing import Final
 
-from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.checks.agreement import ONE_VALUE, AgreementChecker
+from paxos_engine.checks.format_errors.causes import UNCHOSEN_KINDS
 from paxos_engine.checks.history import ANSWER_IS_TRUE, IN_ORDER, LEARNED_IS_CHOSEN, SAME_PREFIX
 from paxos_engine.checks.quorums import QUORUMS_INTERSECT
 from paxos_engine.checks.results import RIGHT_RESULT
 from paxos_engine.checks.validity import SUBMITTED_FIRST
+from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.roles.events import Violation
+from paxos_engine.roles.values import NOOP
+from paxos_engine.trace.value_text import brief
 
 OUTCOME_RULES: Final = (
     ONE_VALUE, QUORUMS_INTERSECT, LEARNED_IS_CHOSEN, SUBMITTED_FIRST, IN_ORDER, SAME_PREFIX,
@@ -54,6 +58,21 @@ class Departures:
         """Return the first departure in the instance of `violation`, or else the first of all."""
         first = next(iter(self.by_rule.values()), None)
         return self._by_instance.get(_instance(violation), first)
+
+
+def is_harm(violation: Violation, agreement: AgreementChecker, voting: VotingRules) -> bool:
+    """Return whether what a check has found is a violation without a proof by the voting rules.
+
+    It is if an outcome is wrong. But a node may go on with a value that is not chosen, if that is
+    the no-op or has votes under mixed ballots.
+    """
+    if violation.rule not in OUTCOME_RULES or violation.kind == "learned early":
+        return False
+    if violation.kind not in (*UNCHOSEN_KINDS, "snapshot unchosen"):
+        return True
+    instance = int(_instance(violation))
+    is_no_op = dict(violation.fields).get("value") == brief(NOOP)
+    return agreement.is_decided(instance) or not (is_no_op or voting.may_be_decided(instance))
 
 
 def departure_text(departure: Violation) -> str:

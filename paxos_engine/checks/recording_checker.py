@@ -8,13 +8,12 @@ from typing import Final
 
 from paxos_engine.checks.acceptor_state import AcceptorTracker
 from paxos_engine.checks.agreement import ONE_PER_NUMBER, ONE_VALUE, AgreementChecker
-from paxos_engine.checks.departures import OUTCOME_RULES, Departures, departure_text, doubt_text
+from paxos_engine.checks.departures import Departures, departure_text, doubt_text, is_harm
 from paxos_engine.checks.design_choices import DesignChoices
 from paxos_engine.checks.explain import explain
 from paxos_engine.checks.format_errors.causes import (
     APPLY_ADVICE,
     MISSING_LINE_KINDS,
-    UNCHOSEN_KINDS,
     format_error_behind,
 )
 from paxos_engine.checks.format_errors.lines import LineValidator
@@ -41,11 +40,9 @@ from paxos_engine.roles.events import (
     ValueChosen,
     Violation,
 )
-from paxos_engine.roles.values import NOOP
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.caveats import Caveats
 from paxos_engine.trace.recording.reader import MERGE_NODE, EntryReader, FormatError
-from paxos_engine.trace.value_text import brief
 
 ORDER_FREE_CHECKS: Final = (
     RestartCheck,
@@ -128,7 +125,10 @@ class RecordingChecker(SafetyChecker):
             return str(self.format_error)
         unordered = self.unordered if self._needs_order else ""
         doubt = doubt_text(self.doubt.text) if self.doubt else ""
-        return self.agreement.unchecked or unordered or self._caveats.unknown_names or doubt
+        unknown = self._caveats.unknown_names
+        if self._header.level == TraceLevel.PROTOCOL and doubt:
+            unordered = ""  # no file is known to be missing, so the doubt says more
+        return self.agreement.unchecked or unordered or unknown or doubt
 
     @property
     def chosen_before_violation(self) -> int:
@@ -285,13 +285,13 @@ class RecordingChecker(SafetyChecker):
         return type(event) in (Applied, Answered, SnapshotMade)
 
     def _is_decidable(self, finding: Violation) -> bool:
-        """Return whether the trace has all lines on which a finding of the voting rules rests."""
-        if not self.agreement.checked:  # `AgreementChecker` reports two chosen values itself
+        """Return whether a finding of the voting rules counts, given what the trace lacks."""
+        if finding.kind == "two values":
+            return False  # `AgreementChecker` reports them, and knows what is compacted
+        if not self.agreement.checked:
             return finding.rule == ONE_PER_NUMBER or finding.kind == "learned two"
         has_inherited = self._design is not None and self._design.has_inherited
-        return finding.kind != "two values" and not (
-            has_inherited and finding.kind in ABSENCE_KINDS
-        )
+        return not (has_inherited and finding.kind in ABSENCE_KINDS)
 
     def _assume_crash(self, design: DesignChoices, restart: Entry) -> None:
         """Let the mark of a restart decide what survived: a killed process logs no `crashed`."""
@@ -315,31 +315,17 @@ class RecordingChecker(SafetyChecker):
 
     def _record(self, violation: Violation, entry: Entry) -> Violation:
         """Take what one of the checks has found, and decide what it is worth."""
-        if self._design is None:
+        if self._design is None or self._voting is None:
             return self._prove(violation, entry)
         if not self.format_error:
             if self._design.excuse(violation, entry):
                 return violation
             if reason := self._design.why_unchecked(violation, entry):
                 self.note(FormatError(entry.seq, f"{violation.text}: {reason}", spares_votes=True))
-        if self._is_harm(violation):
+        if is_harm(violation, self.agreement, self._voting.rules):
             return self._prove(violation, entry)
         self._depart(violation, entry)
         return violation
-
-    def _is_harm(self, violation: Violation) -> bool:
-        """Return whether a check's finding in another program's log needs no further proof."""
-        if violation.rule not in OUTCOME_RULES or violation.kind == "learned early":
-            return False  # the voting rules judge it
-        if violation.kind not in (*UNCHOSEN_KINDS, "snapshot unchosen"):
-            return True
-        fields = dict(violation.fields)
-        instance = int(fields["instance"])
-        if self.agreement.is_decided(instance):
-            return True
-        assert self._voting is not None
-        is_no_op = fields.get("value") == brief(NOOP)
-        return not (is_no_op or self._voting.rules.may_be_decided(instance))
 
     def _depart(self, departure: Violation, entry: Entry) -> None:
         """Record a departure, unless it follows from a format error or from a violation."""

@@ -94,6 +94,18 @@ def test_what_rests_on_absent_lines_is_a_violation_only_in_a_known_order():
         assert judgement.proof
 
 
+def test_a_missing_vote_is_named_although_the_results_cannot_be_checked():
+    assert "nothing is chosen there" in by_files(started().learn().apply()).why_unchecked
+
+
+def test_a_node_may_apply_only_a_value_that_some_design_calls_decided():
+    mixed = started().propose(MID, voters="A2")
+    for log in (mixed.apply(), started().apply(None)):
+        assert outcome(judged(log.lines)) == "departs"
+    for log in (started().apply(), chosen().apply(None)):
+        assert judged(log.lines).violations[0].kind == "applied unchosen"
+
+
 def test_without_an_order_only_the_decision_of_the_same_process_excuses_a_vote():
     def stores(leader):
         log = chosen().promise("A3", HIGH).learn(nodes=[leader])
