@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from docs.tools.markdown import bullet
+from docs.tools.markdown import bullet, table
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.design_choices import EXCEPTIONS, OUR_RULES
@@ -35,10 +35,12 @@ def needing_messages() -> str:
     )
 
 
+def warnings() -> str:
+    """Return the table of what gets only a warning in another program's log."""
+    rows = [(name, f"If {exception}.") for name, exception in EXCEPTIONS.items()]
+    rows += [(name, f"Always. {reason}") for name, reason in OUR_RULES.items()]
+    return table(("rule", "when it is only a warning"), rows)
+
+
 def _item(rule: Invariant) -> str:
-    text = f"**{rule.name}:** {rule.sentence} ({rule.source})"
-    if exception := EXCEPTIONS.get(rule.name):
-        text += f" *Only a warning* if {exception}."
-    if other_design := OUR_RULES.get(rule.name):
-        text += f" *Other designs:* {other_design}"
-    return bullet(text)
+    return bullet(f"**{rule.name}:** {rule.sentence} ({rule.source})")
