@@ -64,6 +64,25 @@ def checked_output(stream: TextIO | None = None) -> Iterator[None]:
         sys.exit(EXIT_WRITE_ERROR)
 
 
+@contextlib.contextmanager
+def prints_to_stderr(is_wanted: bool) -> Iterator[None]:
+    """If wanted, send standard output to standard error, also that of new child processes.
+
+    This keeps what a user's code prints out of a report in JSON.
+    """
+    with contextlib.ExitStack() as undo:
+        if is_wanted:
+            sys.stdout.flush()
+            with contextlib.suppress(io.UnsupportedOperation):  # a stream in memory
+                descriptor = sys.stdout.fileno()
+                saved = os.dup(descriptor)
+                undo.callback(os.close, saved)
+                undo.callback(os.dup2, saved, descriptor)
+                os.dup2(sys.stderr.fileno(), descriptor)
+            undo.enter_context(contextlib.redirect_stdout(sys.stderr))
+        yield
+
+
 def _wrap(stream: io.TextIOWrapper, raw: type[_Output]) -> TextIO:
     return io.TextIOWrapper(
         io.BufferedWriter(raw(stream.fileno(), "w", closefd=False)),

@@ -21,6 +21,7 @@ from paxos_tui.commands.shared.options import (
     exhaustive_options,
 )
 from paxos_tui.commands.shared.user_code import load_rule
+from paxos_tui.output import prints_to_stderr
 
 
 @click.command()
@@ -92,7 +93,8 @@ def _judge_variant(
 
     if options["shrunk"] and runs != 1:
         fail("--shrunk is about a single run: add --runs 1")
-    variant = load_rule(rule).classes
+    with prints_to_stderr(options["as_json"]):
+        variant = load_rule(rule).classes
     assert isinstance(variant, Variant)
     if fixed is not None:
         variant = replace(variant, min_acceptors=len(fixed.acceptors))

@@ -32,6 +32,7 @@ from paxos_tui.commands.reports import explore
 from paxos_tui.commands.reports.exhaustive import as_data as search_data
 from paxos_tui.commands.reports.variant_progress import spinner, stage_bar
 from paxos_tui.commands.reports.variant_text import lines
+from paxos_tui.output import prints_to_stderr
 from paxos_tui.text import visible
 from paxos_tui.wrapping import fit
 
@@ -89,12 +90,13 @@ def variant_command(
     try:
         if record is None and save is not None:
             save.mkdir(parents=True, exist_ok=True)
-        for text in judge.check_file():
-            click.echo(f"paxos-tui: warning: {visible(text, full=True)}", err=True)
-        if request.runs == 1 and record and not (shrunk or searches):
-            judge.record_one_run()
-        else:
-            judge.search(searches, max_states)
+        with prints_to_stderr(as_json):
+            for text in judge.check_file():
+                click.echo(f"paxos-tui: warning: {visible(text, full=True)}", err=True)
+            if request.runs == 1 and record and not (shrunk or searches):
+                judge.record_one_run()
+            else:
+                judge.search(searches, max_states)
     except KeyboardInterrupt:
         report.signal = signal.SIGINT
     except _ONE_LINE_ERRORS as error:

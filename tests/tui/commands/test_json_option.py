@@ -145,6 +145,32 @@ def test_the_json_goes_to_standard_error_if_the_recording_takes_the_output(use, 
     assert all(map(is_json, done.stdout.splitlines()))
 
 
+TALKATIVE_VARIANT = """
+from dataclasses import replace
+from paxos_engine import RIGHT
+
+print("loading")
+
+class Talks(RIGHT.leader_protocol):
+    def value_to_propose(self, own):
+        print("proposing")
+        return super().value_to_propose(own)
+
+RULES = replace(RIGHT, leader_protocol=Talks)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.parametrize("options", ["--runs 1", "--exhaustive --rounds 1 --leaders 1"])
+def test_what_a_variant_prints_stays_out_of_the_json(options, tmp_path):
+    (tmp_path / "talks.py").write_text(TALKATIVE_VARIANT, encoding="utf-8")
+    command = [*PROGRAM, "explore", "--rule", "talks.py", "--json", *options.split()]
+    done = subprocess.run(command, capture_output=True, text=True, check=False, cwd=tmp_path)
+    assert is_json(done.stdout)
+    assert {"loading", "proposing"} <= set(done.stderr.split())
+
+
 def test_the_list_of_benchmarks_is_the_same_in_json():
     rows = [line.split(maxsplit=1) for line in call("bench", "--list").stdout.splitlines()]
     assert json.loads(call("bench", "--list", "--json").stdout) == dict(rows)
