@@ -106,6 +106,9 @@ SENTENCES: Final = {
 Placeholders are fields of the event or of its message. Where room is short, it may end at a `|`.
 """
 
+DOWN_REASONS: Final = frozenset({"failed", "paused", "crashed", "broken"})
+"""The loss reasons that mean that the receiver was not up."""
+
 LOSSES: Final = {
     "cut": "the link is cut",
     "partition": "the network is split",

@@ -134,7 +134,7 @@ def _network_totals(view: ClusterView) -> Reason:
         "network totals",
         delays=counted(total("delayed"), "delay"),
         duplicates=counted(total("duplicated"), "duplicate"),
-        losses=counted(total("lost"), "lost message"),
+        losses=counted(total("lost by network"), "lost message"),
     )
 
 

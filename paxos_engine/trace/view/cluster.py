@@ -27,6 +27,7 @@ from paxos_engine.roles.messages import (
     TakeSnapshot,
 )
 from paxos_engine.roles.values import commands_of
+from paxos_engine.trace.event_text import DOWN_REASONS
 from paxos_engine.trace.holes import HoleTracker, count_instances
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.pending import NOT_SEEN, PendingCommand, PendingCommands
@@ -304,6 +305,8 @@ class ClusterView(HistoryView):
         node = self.nodes.get(entry.node)
         if node is not None:
             node.counters[event.name] += 1
+            if isinstance(event, ev.Lost) and node.status == "up":
+                node.counters["lost by network"] += int(event.reason not in DOWN_REASONS)
             if node.role == "leader" and isinstance(event, ev.Delayed | ev.Lost):
                 self._note_undelivered(node, event)
         self.messages.fate(event)

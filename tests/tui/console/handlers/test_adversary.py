@@ -67,3 +67,15 @@ async def test_the_sentence_about_an_answer_leads_to_the_reply(seed):
         assert "reply" in console.cursor_row(), painted(console)
         await console.press("down", "enter")
         assert "request" in console.cursor_row(), painted(console)
+
+
+async def test_the_losses_of_a_wait_leave_out_the_messages_to_a_node_that_is_down():
+    async with open_console((80, 24), ClusterConfig(seed=1)) as console:
+        await console.press("1")
+        await asyncio.sleep(10)  # A1 misses about 100 heartbeats
+        console.cluster.faults.set_profile("hostile")
+        for number in range(5):
+            console.cluster.submit(f"set x {number}")
+        await console.wait_for_status("network delays")
+        delays, lost = re.search(r"(\d+) delays, .* (\d+) lost", await console.why("E")).groups()
+        assert 0 < int(lost) < int(delays) / 2
