@@ -9,7 +9,7 @@ from rich.cells import cell_len
 
 from paxos_engine import CellState, ClusterView, Command, NoOp, Value
 from paxos_tui.picture.columns import NARROW, Columns
-from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped
 from paxos_tui.picture.value_names import rival_values, value_label
 from paxos_tui.text import Quoted, fit
 
@@ -18,6 +18,8 @@ HOLDS: Final = frozenset({CellState.ACCEPTED, CellState.CHOSEN, CellState.NOOP})
 
 SHARE: Final = "n%"
 """Stands for the percentages of stretches in the legend."""
+
+DUPLICATE_REMARKS: Final = ("a duplicate: does nothing", "duplicate: no effect", "duplicate")
 
 NOT_SEEN = "before this recording: not seen"
 GONE = "no longer kept: go back to see it"
@@ -192,6 +194,8 @@ def _label(
         text = Quoted(f"{value_label(candidate, rivals)}?" if candidate is not None else "")
         remark = "outcome not seen" if view.is_incomplete(instance) else "open"
         return _value_with_remark(text, "accepted", remark, "gap", width)
+    if isinstance(value, Command) and value in view.done_before(instance):
+        return _duplicate_label(value_label(value, rivals), width)
     under = view.chosen_number(instance)
     if not view.known_by(instance) and not view.is_incomplete(instance):
         remark = "chosen, but no leader knows"
@@ -201,11 +205,18 @@ def _label(
         paint = "fault"
     elif found := _found_by(view, instance) or finder:
         remark = f"found by {found}"
-    elif isinstance(value, Command) and value in view.done_before(instance):
-        remark = "a duplicate: does nothing"
     elif under is not None and isinstance(value, NoOp):
         remark = "fills a gap"
     return _value_with_remark(value_label(value, rivals), "strong", remark, paint, width)
+
+
+def _duplicate_label(text: str, width: int) -> list[Part]:
+    """Label a command that was applied before. Without its remark it would seem to run twice."""
+    fitting = (it for it in DUPLICATE_REMARKS if cell_len(text) + 2 + len(it) <= width)
+    remark = next(fitting, DUPLICATE_REMARKS[-1])
+    free = max(1, width - 2 - len(remark))
+    value = text if cell_len(text) <= free else fit(text, free)
+    return clipped([Part(value, "strong"), Part("  "), Part(remark, "dim")], width)
 
 
 def _found_by(view: ClusterView, instance: int) -> str:
