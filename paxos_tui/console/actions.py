@@ -37,6 +37,19 @@ class Group(StrEnum):
 
 
 FAULT_GROUPS: Final = (Group.NODES, Group.NETWORK)
+
+ON_SELECTED_NODE: Final = frozenset(
+    {
+        "nodes.toggle_focus",
+        "nodes.crash",
+        "nodes.pause",
+        "nodes.new_disk",
+        "nodes.write_off",
+        "why.node",
+    }
+)
+"""The actions that concern the selected node."""
+
 CHANGING_GROUPS: Final = (Group.SUBMIT, *FAULT_GROUPS)
 """The groups whose actions change the cluster."""
 

@@ -24,6 +24,7 @@ from paxos_tui.console.actions import (
     CHANGING_GROUPS,
     FAULT_GROUPS,
     LAB_GROUPS,
+    ON_SELECTED_NODE,
     QUIT_BINDING,
     REDRAW_BINDING,
     Group,
@@ -345,10 +346,23 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")
         elif action is None or action.keys:
             event = event if action is None else key_event(action)
-            if is_typing or not self._lesson_takes(event, is_added=action is not None):
+            if not is_typing and self._lesson_takes(event, is_added=action is not None):
+                return
+            if not is_typing and self._is_caps_lock(event.key):
+                self.dialogs.warn(
+                    f"Ignored {event.key}. Is Caps Lock on? The key is {event.key.lower()}."
+                )
+            else:
                 await super().on_event(event)
         else:
             await self.run_action(action.call)
+
+    def _is_caps_lock(self, key: str) -> bool:
+        """Return whether a key is a capital that does nothing here, unlike its small letter."""
+        if len(key) != 1 or not key.isupper() or self.screen is not self.main:
+            return False
+        bound = self.screen.active_bindings
+        return key not in bound and key.lower() in bound
 
     def _lesson_takes(self, event: events.Key, *, is_added: bool) -> bool:
         """Show a key to the lesson, if there is one, and return whether that has used it up."""
@@ -365,6 +379,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if self.submit is not None:
             self.submit.submit_typed()  # keys take effect in the order in which they were typed
         group, method = resolve(name)
+        self.main.has_used_selection |= name in ON_SELECTED_NODE
         if ignored := self._alt_keys.refusal(name):
             self.dialogs.warn(ignored)
         elif self.timeline.takes_moves and group in self.handlers.in_lab:

@@ -103,10 +103,12 @@ class Dialogs:
         history: Sequence[str] = (),
         initial: str = "",
         validate: Callable[[str], str] | None = None,
+        example: str = "",
     ) -> None:
         """Prompt for one line and pass it to `callback`, unless the user cancels.
 
-        Input that `validate` rejects stays in the prompt for correction.
+        Input that `validate` rejects stays in the prompt for correction. The empty prompt shows
+        the `example`.
         """
 
         def answered(text: str | None) -> None:
@@ -114,7 +116,7 @@ class Dialogs:
                 callback(text)
 
         self.clear_status()
-        self.open(PromptScreen(question, list(history), initial, validate), answered)
+        self.open(PromptScreen(question, list(history), initial, validate, example), answered)
 
     def confirm(self, describe: Callable[[], str], callback: Callable[[], None]) -> None:
         """Show the continually updated text of `describe`; call `callback` if confirmed."""

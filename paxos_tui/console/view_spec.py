@@ -79,7 +79,7 @@ class ViewSpec(NamedTuple):
     has_phases: bool = True
     has_node_state: bool = True
     has_up_or_down: bool = True  # the line that says whether each node is up
-    marks_selection: bool = True  # even before the user has selected a node
+    marks_selection: bool = False  # even before a key or a pane has used the selected node
 
     @property
     def panes(self) -> tuple[str, ...]:

@@ -134,12 +134,8 @@ class Picture(Stack):
         else:
             lesson.log.startup_seq, self.instances.startup_instance = lesson.startup
 
-    def show(
-        self, timeline: Timeline, spec: ViewSpec, columns: Columns, selected_node: str
-    ) -> None:
+    def show(self, timeline: Timeline, spec: ViewSpec, columns: Columns, marked_node: str) -> None:
         """Update the headers, the chart and the gaps, and give the instance table its run."""
-        is_selecting = spec.marks_selection or selected_node != "L1"
-        marked_node = selected_node if is_selecting else ""
         self.heads.show(timeline.view, columns, marked_node, self._glyphs, spec)
         self._share_height(timeline, spec)
         self._activity.show(timeline)

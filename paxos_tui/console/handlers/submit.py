@@ -46,6 +46,8 @@ MAX_RATE = 5_000
 
 COMMENT_WARNING = "The comment is stored too. Put the content in quotes if that is meant."
 
+EXAMPLE_COMMAND = "set x 1"
+
 RATE_PROMPT = "Values per second"
 """The prompt for the workload rate."""
 
@@ -178,6 +180,7 @@ class SubmitHandler(ClusterHandler):
             self._submit_text,
             history=self._history,
             validate=partial(validate_lines, self._parse),
+            example=EXAMPLE_COMMAND if self._has_store else "",
         )
 
     def _parse(self, line: str) -> str:

@@ -77,6 +77,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.status_message = status_message
         self._way_back = way_back
         self.selected_node = "L1"
+        self.has_used_selection = False  # until then, its mark would only distract from the star
         self.ready = False
         self.glyphs = glyphs
         self.spec = ViewSpec()
@@ -177,13 +178,20 @@ class MainScreen(UsesLatestSize, Screen[None]):
             picked = instances.instance_at_cursor if self.active == "instances" else None
             self.lab.show(lab, spec, columns, picked)
         self._show_lesson(lesson, columns)
-        self.picture.show(timeline, spec, columns, self.selected_node)
+        self.picture.show(timeline, spec, columns, self._marked_node)
         self._show_lists(timeline, columns)
         self.playback.show(timeline, spec, columns)
         message = self.status_message()
         self._status.show(timeline, spec, notes, message)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
+
+    @property
+    def _marked_node(self) -> str:
+        """The selected node, if a key, a pane or a lesson uses it; otherwise empty."""
+        has_pane = self.side.is_on_screen and self.side.front in ("nodes", "node")
+        is_used = self.has_used_selection or has_pane or self.spec.marks_selection
+        return self.selected_node if is_used or self.selected_node != "L1" else ""
 
     def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
         """Select the node that a new lesson names, or the first leader if the node is gone."""
@@ -264,6 +272,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def select_node(self, node: str) -> None:
         """Select `node` and show it in the node pane."""
         self.selected_node = node
+        self.has_used_selection = True
         self.side.node_table.focus_on(node)
         self.redraw()
 

@@ -78,6 +78,7 @@ class PromptScreen(DialogScreen[str | None]):
         history: earlier answers, oldest first; up and down recall them.
         initial: the initial content of the field.
         validate: returns an error message, which keeps the prompt open, or "".
+        example: an answer that the field shows while it is empty.
     """
 
     AUTO_FOCUS = None
@@ -94,10 +95,12 @@ class PromptScreen(DialogScreen[str | None]):
         history: list[str],
         initial: str = "",
         validate: Callable[[str], str] | None = None,
+        example: str = "",
     ) -> None:
         super().__init__()
         self._validator = validate
         self._question = question
+        self._placeholder = f"for example: {example}" if example else ""
         self._history = [*history, initial]
         self._history_index = len(history)
 
@@ -105,7 +108,7 @@ class PromptScreen(DialogScreen[str | None]):
         """Show the question over the input."""
         with Vertical(id="prompt"):
             yield QuotedText(self._question)
-            yield ValueInput(self._history[-1])
+            yield ValueInput(self._history[-1], placeholder=self._placeholder)
 
     def on_mount(self) -> None:
         """Focus the field."""

@@ -10,10 +10,10 @@ from paxos_tui.console.widgets.drawn import DrawnLines
 from paxos_tui.picture.parts import Part
 
 OFFERS: Final = (
-    "Press {s} to submit a value, or {w} for a steady load.",
-    "Press {@} to see what each node knows.",
+    "C is a client, L a leader that proposes, and A an acceptor that votes.",
+    "Press {s} to submit a value, {1} to fail A1, and {a} for a hostile network.",
     "Press {U} for the course: learn Paxos through puzzles.",
-    "Press {O} for the lab: deliver each message yourself.",
+    "Press {w} for a steady load, {@} for what each node knows, {O} for the lab.",
 )
 """The hints, with their keys in braces."""
 
@@ -24,6 +24,6 @@ def _parts(offer: str) -> tuple[Part, ...]:
 
 
 class WelcomePane(DrawnLines):
-    """Suggests the first keys to press."""
+    """Says what the columns are, and suggests the first keys to press."""
 
     _lines = tuple(map(_parts, OFFERS))

@@ -301,7 +301,11 @@ def go_to(timeline: LiveTimeline, seq: int) -> None:
 
 async def test_an_empty_console_says_what_to_press_until_a_value_is_submitted() -> None:
     async with open_console((80, 24)) as console:
-        for offer in ("Press s to submit", "Press U for the course", "Press O for the lab"):
+        for offer in (
+            "C is a client",
+            "s to submit a value, 1 to fail A1, and a for",
+            "Press U for",
+        ):
             await console.wait_for_text(offer)
         await console.submit("set x 1")
         await console.until(lambda: "Press U" not in console.screen())

@@ -23,6 +23,7 @@ from paxos_tui.console.handlers.network import (
 from paxos_tui.console.handlers.nodes import SLOW_SYNC
 from paxos_tui.console.handlers.submit import (
     COMMENT_WARNING,
+    EXAMPLE_COMMAND,
     lines_with_comments,
     numbered_lines,
     validate_count,
@@ -62,7 +63,11 @@ class FaultHandler(LabHandler):
     def one(self) -> None:
         """Ask for a value and submit it to the newest primary."""
         self.dialogs.ask(
-            "Submit a value", self._submit_text, history=self._history, validate=_validate_text
+            "Submit a value",
+            self._submit_text,
+            history=self._history,
+            validate=_validate_text,
+            example=EXAMPLE_COMMAND,
         )
 
     def _submit_text(self, text: str) -> None:
