@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
 from paxos_engine.ladder.rows import Row
 from paxos_engine.trace.value_text import format_instance_range
 from paxos_engine.trace.wording import counted
@@ -35,6 +37,9 @@ class InFlightPart(LabelPart):
 MAX_LISTED: Final = 4
 """The maximum number of values that a label lists individually."""
 
+_NUMBER_STARTS: Final = frozenset("0123456789#+-")
+_ENDS_WITH_NUMBER: Final = re.compile(r"(?<![ACL\d])\d+$|\.L\d+$")  # a node's name is no number
+
 
 class Brevity(IntEnum):
     """How tersely a label is worded. A narrow row takes the first level that fits."""
@@ -44,6 +49,26 @@ class Brevity(IntEnum):
     COUNTS = 2
     TERSE = 3
     MINIMAL = 4
+
+
+def punctuated(parts: Iterable[LabelPart]) -> Iterator[tuple[str, LabelPart, str]]:
+    """Yield each part of a label that has a text, with what stands before it and after it.
+
+    Two numbers never stand side by side. The second gets quotes if it is a value, as in
+    "reply #3 '2'", and otherwise parentheses, as in "accept #2 set x 1 (1.L2)".
+    """
+    previous = ""
+    for part in parts:
+        if not part.text:
+            continue
+        before = ""
+        after = ""
+        if part.text[0] in _NUMBER_STARTS and _ENDS_WITH_NUMBER.search(previous):
+            before, after = (" '", "'") if part.tone == "value" else (" (", ")")
+        elif previous:
+            before = "  " if part.tone in ("why", "wrong") else " "  # these begin a new phrase
+        yield before, part, after
+        previous = after or part.text
 
 
 def format_nodes(nodes: Iterable[str], separator: str = ", ") -> str:
@@ -89,6 +114,23 @@ def delay_parts(row: Row, at: int) -> Iterator[LabelPart]:
         yield LabelPart(
             f"+{seconds * 1000:.0f} ms" if seconds < 1 else f"+{seconds:.1f} s", "count"
         )
+
+
+def doubled_count(row: Row, at: int) -> int:
+    """Return how many arrows of a row an adversary has duplicated as of entry `at`."""
+    if not row.has_adversary:  # a script's duplicate always arrives in a row of its own
+        return 0
+    doubled = (message for message in row.until(at) if message.twice)
+    return len({(it.sender, it.to) for it in doubled if it.to not in row.setting.down})
+
+
+def fate_phrase(row: Row, fate: str, count: int) -> str:
+    """Return a phrase such as "2 lost" for so many arrows of a row."""
+    if len(row.messages) == 1:
+        return fate
+    # An arrow may stand for several messages, of which it shows the one that got furthest.
+    is_exact = row.count == 1 and len(row.messages) < MAX_MESSAGES_PER_ROW
+    return f"{count if is_exact else 'some'} {fate}"
 
 
 def chosen_part(row: Row, count: int) -> LabelPart:

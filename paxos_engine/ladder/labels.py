@@ -13,6 +13,8 @@ from paxos_engine.ladder.label_parts import (
     LabelPart,
     chosen_part,
     delay_parts,
+    doubled_count,
+    fate_phrase,
     format_instances,
     format_nodes,
     format_range,
@@ -40,7 +42,7 @@ from paxos_engine.roles.messages import (
     TakeSnapshot,
 )
 from paxos_engine.roles.new_disks.disks import describe_table
-from paxos_engine.trace.event_text import LOSSES
+from paxos_engine.trace.event_text import DOWN_REASONS, LOSSES
 from paxos_engine.trace.value_text import text_of
 from paxos_engine.trace.wording import counted
 
@@ -49,9 +51,6 @@ DELAYS: Final = {
     "delay": "it was delayed",
     "queue": "it waited on a narrow link",
 }
-
-DOWN_REASONS: Final = frozenset({"failed", "paused", "crashed", "broken"})
-"""The loss reasons that mean that the receiver was not up."""
 
 
 def row_label(
@@ -67,16 +66,23 @@ def row_label(
     """
     if not rung.is_round:
         return list(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))
-    match rung.what:
+    label = _round_label(rung, acceptors, at, brevity)
+    if count := doubled_count(rung, at):
+        label.append(LabelPart(fate_phrase(rung, "doubled", count), "why", "doubled"))
+    return label
+
+
+def _round_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> list[LabelPart]:
+    match row.what:
         case "request":
-            return [*content_parts(rung, at), *_in_flight(rung, rung.links(at), at)]
+            return [*content_parts(row, at), *_in_flight(row, row.links(at), at)]
         case "arrival":
-            return list(_arrival(rung, at, brevity))
+            return list(_arrival(row, at, brevity))
         case "accepted":
-            return list(accepted_label(rung, acceptors, at, brevity))
+            return list(accepted_label(row, acceptors, at, brevity))
         case "promise":
-            return list(promise_label(rung, acceptors, at, brevity))
-    return _with_fates(rung, content_parts(rung, at), at, brevity)
+            return list(promise_label(row, acceptors, at, brevity))
+    return _with_fates(row, content_parts(row, at), at, brevity)
 
 
 def content_parts(row: Row, at: int) -> Iterator[LabelPart]:

@@ -13,7 +13,6 @@ from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
-from paxos_engine.ladder.labels import DOWN_REASONS
 from paxos_engine.ladder.merging import RowMerger
 from paxos_engine.ladder.polls import PollFilter
 from paxos_engine.ladder.promises import ReceivedPromises
@@ -46,6 +45,7 @@ from paxos_engine.roles.messages import (
     Replies,
     Reply,
 )
+from paxos_engine.trace.event_text import DOWN_REASONS
 from paxos_engine.trace.nack_causes import NackCauses, common_verb
 
 HEARTBEAT_TYPES: Final = (Heartbeat, HeartbeatReply)

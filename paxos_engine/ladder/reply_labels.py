@@ -97,9 +97,10 @@ def _is_plain_count(row: Row, replies: Receipts, acceptors: int, at: int) -> boo
     return bool(acceptors) and not is_disturbed and sent == {len(_senders(replies.messages))}
 
 
-def _count_part(count: int, acceptors: int, brevity: Brevity) -> LabelPart:
-    short = "" if brevity is Brevity.MINIMAL else f"{count}/{acceptors}" if brevity else None
-    return LabelPart(f"{count} of {acceptors}", "count", short)
+def _count_part(count: int, acceptors: int, brevity: Brevity, prefix: str = "") -> LabelPart:
+    fraction = f"{prefix}{count}/{acceptors}"
+    short = "" if brevity is Brevity.MINIMAL else fraction if brevity else None
+    return LabelPart(f"{prefix}{count} of {acceptors}", "count", short)
 
 
 def _heard_part(
@@ -181,14 +182,17 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     is_plain = is_even and not seems_too_few and _is_plain_count(row, replies, acceptors, at)
     if votes == {0}:
         yield LabelPart("not on disk yet", "why")
-    if is_plain and heard:
-        yield _count_part(len(heard), acceptors, brevity)
+    follows_badge = bool(chosen) and brevity >= Brevity.COUNTS  # there, it needs no "by"
+    if is_plain and heard and not follows_badge:
+        yield _count_part(len(heard), acceptors, brevity, "by ")
     if chosen:
         badge = chosen_part(row, chosen)
         yield (
             badge._replace(short="[2 VALUES]") if row.second and brevity >= Brevity.TERSE else badge
         )
-        if row.has_adversary and not (is_plain or brevity):
+        if is_plain and heard and follows_badge:
+            yield _count_part(len(heard), acceptors, brevity)
+        elif row.has_adversary and not (is_plain or brevity):
             yield from voter_parts(row, acceptors, at)
     elif 0 < row.quorum <= min(votes, default=0):
         yield LabelPart("already chosen", "why", "")

@@ -12,12 +12,14 @@ from paxos_engine.ladder.label_parts import (
     LabelPart,
     chosen_part,
     delay_parts,
+    doubled_count,
+    fate_phrase,
     format_nodes,
     instances_part,
 )
 from paxos_engine.ladder.labels import content_parts, noun_part, row_label
 from paxos_engine.ladder.reply_labels import voter_parts
-from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, RESPONSE_KINDS
+from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row
 from paxos_engine.roles.events import GapFound, Suspected
 
@@ -80,11 +82,15 @@ def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator
     if _has_hidden_fate(row, at, drawn):
         yield [*start, *_phrase(fates)]
     elif chosen:
+        if doubled_count(row, at):
+            yield [*start, *voters, *_phrase(fates[:1])]
+            yield [*start, *_shortened(voters), *_phrase(fates[:1])]
         yield [*start, *voters]
         yield [*start, *_shortened(voters)]
     elif fates:
         yield [*start, *_phrase(fates)]
         yield [*start, *_phrase(fates[:2])]
+        yield [*start, *_phrase(fates[:1])]
 
 
 def _arrival(row: Row, at: int) -> Iterator[Label]:
@@ -114,16 +120,12 @@ def _fates(row: Row, at: int) -> list[str]:
     """Return phrases such as "2 lost" for the arrows of a row, the most important first."""
     links = row.links(at)
     counts = {
+        "doubled": doubled_count(row, at),  # first, because no arrow shows it
         "lost": sum(message.fate_at(at) == "lost" for message in links),
         "late": sum(message.arrives_later(at) for message in links),
         "in flight": sum(not message.fate_at(at) for message in links),
-        "doubled": sum(message.twice for message in links),
     }
-    if len(row.messages) == 1:
-        return [fate for fate, count in counts.items() if count]
-    # An arrow may stand for several messages, of which it shows the one that got furthest.
-    is_exact = row.count == 1 and len(row.messages) < MAX_MESSAGES_PER_ROW
-    return [f"{count if is_exact else 'some'} {fate}" for fate, count in counts.items() if count]
+    return [fate_phrase(row, fate, count) for fate, count in counts.items() if count]
 
 
 def _has_hidden_fate(row: Row, at: int, drawn: Container[str]) -> bool:

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine import Header
-from paxos_engine.ladder.label_parts import InFlightPart, LabelPart
+from paxos_engine.ladder.label_parts import InFlightPart, LabelPart, punctuated
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row, RowMessage
@@ -105,9 +105,9 @@ def _id(node: str) -> str:
 def _sentence(pieces: Sequence[LabelPart]) -> str:
     """Join a row's label parts, with a comma before a reason in place of the console's gap."""
     text = ""
-    for piece in pieces:
-        is_reason = piece.tone in ("why", "wrong") and not text.endswith(",")
-        text += ("," if text and is_reason else "") + (" " if text else "") + piece.text
+    for before, piece, after in punctuated(pieces):
+        comma = " " if text.endswith(",") else ", "
+        text += f"{comma if before == '  ' else before}{piece.text}{after}"
     return text
 
 

@@ -42,7 +42,8 @@ class RowSearch:
         result = self._results.get(key)
         if result is None:
             text = self._text(row, key)
-            result = all(_matches(row.instances, text, word) for word in query.lower().split())
+            terms = (word.strip("()'") or word for word in query.lower().split())  # as in "#3 '2'"
+            result = all(_matches(row.instances, text, term) for term in terms)
             self._results[key] = result
         return result
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from rich.cells import cell_len, set_cell_size
 
-from paxos_engine.ladder.label_parts import Brevity, LabelPart
+from paxos_engine.ladder.label_parts import Brevity, LabelPart, punctuated
 from paxos_engine.ladder.labels import message_label, row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import NOW, FaultState, Row, RowMessage
@@ -164,10 +164,14 @@ def fit_label(
         return fit_label(rest, width, paint, is_cut=True)
     parts: list[Part] = []
     spare = room - _cells(shown)
-    for piece in (piece for piece in shown if piece.text):
-        if parts:
-            parts.append(Part("  " if _needs_gap(piece) else " "))
-        parts.append(Part(piece.text, TONES.get(piece.tone, paint)))
+    for before, piece, after in punctuated(shown):
+        style = TONES.get(piece.tone, paint)
+        around = [
+            Part(before, style if after else "plain"),
+            Part(piece.text, style),
+            Part(after, style),
+        ]
+        parts += [part for part in around if part.text]
     if spare < 0:
         return _truncated(parts, width)
     if is_cut and not parts[-1].text.endswith("…"):
@@ -232,14 +236,8 @@ def _shortened(pieces: Sequence[LabelPart], max_width: int) -> list[LabelPart]:
 
 def _cells(pieces: Iterable[LabelPart]) -> int:
     """Return the width of a label."""
-    shown = [piece for piece in pieces if piece.text]
-    gaps = sum(map(_needs_gap, shown[1:]))
-    return sum(cell_len(piece.text) + 1 for piece in shown) - 1 + gaps
-
-
-def _needs_gap(piece: LabelPart) -> bool:
-    """Return whether a piece begins a new phrase, which two spaces set apart."""
-    return piece.tone in ("why", "wrong")
+    widths = (len(before + after) + cell_len(it.text) for before, it, after in punctuated(pieces))
+    return sum(widths)
 
 
 def _cut(text: str, width: int) -> str:

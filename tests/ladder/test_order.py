@@ -225,10 +225,10 @@ def test_a_leader_is_not_blamed_for_a_report_that_it_never_received():
         ("S05", False, "╎   │✗──│✗──│───●"),  # no cross at the leader that is down
         ("S05", True, "WRONG: must be Y"),
         ("S02", False, "forwards c\n"),
-        ("S03", False, "accept #2 X 1.L1  3 messages lost"),
+        ("S03", False, "accept #2 X 1.L1 (3 messages lost)"),
         ("S10b", False, "▼    │    A2 goes down: power cut"),
         ("S11", True, "accepted #3  not on disk yet"),
-        ("S18", True, "accepted #3 1.L1 arrives again"),
+        ("S18", True, "accepted #3 (1.L1) arrives again"),
         ("M01", True, "A2 reports nothing for #3 but had accepted 1.L1"),
     ],
 )

@@ -45,7 +45,7 @@ def test_a_value_that_no_leader_knows_is_found_and_proposed_again() -> None:
         "promise 2 of 3 A1 had accepted #3 X 1.L1",
         "L2 leads",
         "accept #3 X 2.L2 a promise reported this value",
-        "accepted #3 3 of 3 already chosen",
+        "accepted #3 by 3 of 3 already chosen",
         "request Y",
     ]
 
@@ -281,7 +281,7 @@ def test_a_full_count_never_stands_above_the_row_that_says_chosen():
         delivered(Entry(seq, seq / 1000, *event) for seq, event in enumerate(events))
     )
     assert [*map(label_text, ladder.rows)] == [
-        "accepted #1 1 of 3",
+        "accepted #1 by 1 of 3",
         "accepted #1 to #2 [1 instance CHOSEN] L1 heard A2",
         "accepted #1 already chosen L1 heard A3",
     ]

@@ -183,7 +183,7 @@ async def test_the_smallest_terminal_has_room_for_messages_beside_what_a_scenari
         await console.pilot.pause()
         seen = painted(console)
     assert "accept #4 Y" in seen
-    assert "accepted #4 3/3 [CHOSEN]" in seen
+    assert "accepted #4 [CHOSEN] 3/3" in seen
     assert "reply #4 ok" in seen
 
 
@@ -208,3 +208,26 @@ def test_two_reasons_never_run_together() -> None:
         "prepare  from #3 on …",
         "prepare  from #3 on  2 lost",
     }
+
+
+@pytest.mark.parametrize("width", [60, 80, 120])
+def test_a_command_that_is_chosen_twice_keeps_its_remark_at_every_width(width: int) -> None:
+    view = view_after("S09")
+    columns = lay_out(["C1", "L1", "L2", "A1", "A2", "A3", "A4", "A5"], width)
+    [instance] = [at for at in range(1, view.highest_instance + 1) if view.done_before(at)]
+    row = text_of(instance_row(view, instance, columns))
+    assert "duplicate" in row
+    assert len(row) <= width
+
+
+@pytest.mark.parametrize(
+    ("parts", "text"),
+    [
+        ([("reply", "what"), ("#3", "number"), ("2", "value")], "reply #3 '2'"),
+        ([("set x 1", "value"), ("1.L2", "number"), ("1 lost", "why")], "set x 1 (1.L2)  1 lost"),
+        ([("1.L2", "number"), ("2 lost", "why")], "1.L2 (2 lost)"),
+        ([("from A12", "count"), ("+51 ms", "count")], "from A12 +51 ms"),
+    ],
+)
+def test_two_numbers_never_stand_side_by_side(parts: list[tuple[str, str]], text: str) -> None:
+    assert text_of(fit_label([LabelPart(*part) for part in parts], 80, "plain")) == text

@@ -115,7 +115,7 @@ async def test_what_is_seen_is_saved_as_text_as_a_diagram_and_as_a_picture(
         await console.wait_for_status(f"Saved {tmp_path}/paxos-tui-ladder-")
         (text,) = tmp_path.glob("*.txt")
         (diagram,) = tmp_path.glob("*.mmd")
-        assert "accepted #2 to #7 5 of 5 [CHOSEN]" in text.read_text(encoding="utf-8")
+        assert "accepted #2 to #7 by 5 of 5 [CHOSEN]" in text.read_text(encoding="utf-8")
         assert diagram.read_text(encoding="utf-8").startswith("sequenceDiagram\n")
         assert console.app.clipboard == text.read_text(encoding="utf-8")
         assert console.last_message().endswith("asked your terminal to copy the text.")
