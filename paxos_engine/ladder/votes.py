@@ -82,7 +82,7 @@ class VoteRows:
             counted = [at for low, high in spans for at in range(low, high + 1)]
         known = [instance for instance in counted if self._knows_votes(instance, body.number)]
         row.tallies = tuple([self._tally(instance, body.number) for instance in known])
-        row.quorum = self._table.header.quorum[1] if self._table.header else 0
+        row.quorum = self._quorum
         if self._unshown_choices:
             self._mark_chosen(row)
 
@@ -107,10 +107,20 @@ class VoteRows:
         for instance in [
             at for at, it in self._unshown_choices.items() if it.vote.node == entry.node
         ]:
-            second = self._unshown_choices.pop(instance).second
+            choice = self._unshown_choices.pop(instance)
             self._table.add_event_row(
-                entry, "chosen", instances=((instance, instance),), second=second, event=None
+                entry,
+                "chosen",
+                instances=((instance, instance),),
+                number=choice.number,
+                second=choice.second,
+                quorum=self._quorum,
+                event=None,
             )
+
+    @property
+    def _quorum(self) -> int:
+        return self._table.header.quorum[1] if self._table.header else 0
 
     @property
     def _has_messages(self) -> bool:

@@ -1,68 +1,172 @@
-"""Finds the rows that show how a typed command was chosen."""
+"""Finds the rows of typed commands, so that the layout can treat each command as one unit."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Final, NamedTuple
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from typing import NamedTuple, TypeAlias
 
-from paxos_engine.ladder.rows import Row
-from paxos_tui.folding.importance import Importance, is_pre_vote
-from paxos_tui.folding.lines import Line
+from paxos_engine.ladder.rows import NOW, Row
+from paxos_tui.folding.importance import PHASE_ONE, shows_choice
+from paxos_tui.folding.notable_commands import CommandKey
+from paxos_tui.folding.outline import Outline
 
-PHASE_ONE: Final = ("prepare", "promise")
+_Rows: TypeAlias = Mapping[int, Row]
+"""Rows by their position in an outline, in order."""
 
 
 class CommandRows(NamedTuple):
-    """The rows of one command, as positions in a list of lines.
+    """The rows of one typed command, as ascending positions in an outline.
 
     Args:
-        ends: its request, and the reply that reached the client.
-        consensus: its accept, and the votes that chose it.
-        examples: a retransmission and a late arrival, which show what the network did.
-        others: the rows between request and reply, except pre-votes and those of other instances.
+        key: the command.
+        steps: its request, accept, `[CHOSEN]` and reply, as far as they exist.
+        quorum: the rows with the rest of the quorum of that `[CHOSEN]`, and the votes in each.
+        votes: the rows before its choice in which an acceptor votes for the first time.
+        phase_one: in classic mode, its prepare and the first row of promises.
+        examples: the retransmissions and late arrivals that best show what the network did.
+        choices: its rows with `[CHOSEN]`. There are two if it is chosen in two instances.
+        others: the rest of its rows.
+        batch: the typed commands that share its request's row or its instance, and itself.
     """
 
-    ends: list[int]
-    consensus: list[int]
+    key: CommandKey
+    steps: list[int]
+    quorum: dict[int, int]
+    votes: list[int]
+    phase_one: list[int]
     examples: list[int]
+    choices: list[int]
     others: list[int]
+    batch: frozenset[CommandKey]
 
 
-def find_command_rows(lines: Sequence[Line], request: int) -> CommandRows:
-    """Return the rows that exist so far of the command that `lines[request]` submits."""
-    command = max(lines[request].commands)
-    later = {at: lines[at] for at in range(request + 1, len(lines)) if not lines[at].is_folded}
-    own = {at: line for at, line in later.items() if command in line.commands}
+class CommandFinder:
+    """Finds commands in an outline. It reads back only as far as the oldest one asked for."""
 
-    choice = [at for at, line in own.items() if line.importance is Importance.CHOICE][:1]
-    chosen_at = min(choice, default=len(lines))
-    proposals = [at for at, line in own.items() if line.importance is Importance.PROPOSAL]
-    proposal = [at for at in proposals if at < chosen_at][-1:]
-    replies = [at for at, line in own.items() if line.row.what == "reply"]
-    received = [at for at in replies if not _is_lost(lines[at].shown_row)][:1]
-    answered_at = min(received, default=len(lines))
+    def __init__(self, outline: Outline) -> None:
+        self._outline = outline
+        self._unread = len(outline.command_positions)
+        self._positions: defaultdict[CommandKey, list[int]] = defaultdict(list)  # newest first
 
-    retries = [at for at, line in own.items() if line.row.again and at < chosen_at]
-    resent_accepts = [at for at in retries if lines[at].row.what == "accept"]
-    instances = [lines[at].shown_row.instances for at in proposal]
-    arrivals = [
-        at
-        for at, line in later.items()
-        if line.row.what == "arrival" and line.row.instances in instances
-    ]
-    arrival = [at for at in arrivals if at < chosen_at][-1:] or arrivals[:1]
-    related = [
-        at
-        for at, line in later.items()
-        if at in own or line.row.instances in ((), *instances) or line.row.kind in PHASE_ONE
-    ]
+    def newest_first(self, span: range) -> Iterator[CommandRows]:
+        """Yield the commands that are requested in `span`, and still have all their steps."""
+        outline = self._outline
+        for key, at in reversed(outline.requests.items()):
+            if at < span.start or outline.lines[at].seq < outline.commands_from:
+                return
+            if at in span:
+                yield self.find(key)
+
+    def with_batch(self, command: CommandRows) -> list[CommandRows]:
+        """Return a command, followed by those that cannot be left out if it is drawn."""
+        found = {command.key: command}
+        unread = [command]
+        while unread:
+            for key in sorted(unread.pop().batch - found.keys()):
+                if key in self._outline.requests:
+                    found[key] = self.find(key)
+                    unread.append(found[key])
+        return list(found.values())
+
+    def find(self, key: CommandKey) -> CommandRows:
+        """Return the rows that a command has so far. The outline must have its request."""
+        outline = self._outline
+        request = outline.requests[key]
+        while self._unread and outline.command_positions[self._unread - 1] >= request:
+            self._unread -= 1
+            at = outline.command_positions[self._unread]
+            for command in outline.lines[at].commands:
+                self._positions[command].append(at)
+        rows = {at: outline.row_for(at, [key]) for at in reversed(self._positions[key])}
+        return _command_rows(key, rows, outline)
+
+
+def _command_rows(key: CommandKey, rows: _Rows, outline: Outline) -> CommandRows:
+    seq = outline.seq
+    reply = _reply(rows, seq)
+    choices = [at for at, row in rows.items() if shows_choice(row, seq)]
+    # A command that is chosen twice is applied, and answered, in only one of the instances.
+    answered = [rows[at].instances for at in reply]
+    choice = ([at for at in choices if rows[at].instances in answered] or choices)[:1]
+    proposal = _same_proposal(rows, choice or _of_kind(rows, "accept")[-1:])
+    accept = _of_kind(proposal, "accept")[:1]
+    chosen_at = min(choice, default=NOW)
+    votes = _first_votes(proposal, set(), seq)
     return CommandRows(
-        ends=[request, *(received or replies[:1])],
-        consensus=[*proposal, *choice],
-        examples=[*(resent_accepts or retries)[-1:], *arrival],
-        others=[at for at in related if at < answered_at and not is_pre_vote(lines[at].row)],
+        key,
+        steps=sorted([min(rows), *accept, *choice, *reply]),
+        quorum=_rest_of_quorum(proposal, chosen_at, seq) if choice else {},
+        votes=[at for at in votes if at < chosen_at],
+        phase_one=[at for kind in PHASE_ONE for at in _of_kind(proposal, kind)[:1]],
+        examples=_examples(rows, proposal, min(accept, default=NOW), chosen_at, reply),
+        choices=choices,
+        others=[at for at in rows if at not in choices],
+        batch=outline.lines[min(rows)].commands.union(
+            *(outline.sharers(rows[at]) for at in accept)
+        ),
     )
 
 
-def _is_lost(row: Row) -> bool:
-    return all(message.fate == "lost" for message in row.messages)
+def _of_kind(rows: _Rows, what: str) -> list[int]:
+    return [at for at, row in rows.items() if row.what == what]
+
+
+def _same_proposal(rows: _Rows, positions: Iterable[int]) -> _Rows:
+    """Return the rows with the proposal number and the instance of those at `positions`."""
+    proposals = [(rows[at].number, rows[at].instances) for at in positions]
+    return {at: row for at, row in rows.items() if (row.number, row.instances) in proposals}
+
+
+def _reply(rows: _Rows, seq: int) -> list[int]:
+    """Return the reply that reached the client first, or else the last one sent, if any."""
+    replies = _of_kind(rows, "reply")
+    arrivals = [
+        (message.end, at)
+        for at in replies
+        for message in rows[at].until(seq)
+        if message.fate_at(seq) == "delivered"
+    ]
+    return [min(arrivals)[1]] if arrivals else replies[-1:]
+
+
+def _voters(row: Row, seq: int) -> set[str]:
+    return {message.sender for message in row.until(seq)} if row.is_round else {row.node}
+
+
+def _first_votes(proposal: _Rows, known: set[str], seq: int) -> dict[int, int]:
+    """Return the rows with voters that are not `known` or in an earlier row, and their number."""
+    voters = set(known)
+    counts = {}
+    for at in _of_kind(proposal, "accepted"):
+        if new := _voters(proposal[at], seq) - voters:
+            voters |= new
+            counts[at] = len(new)
+    return counts
+
+
+def _rest_of_quorum(proposal: _Rows, chosen_at: int, seq: int) -> dict[int, int]:
+    """Return as many of the first votes as the deciding row lacks for a quorum."""
+    voters = _voters(proposal[chosen_at], seq)
+    missing = proposal[chosen_at].quorum - len(voters)
+    needed = {}
+    for at, count in _first_votes(proposal, voters, seq).items():
+        if missing <= 0:
+            break
+        needed[at] = count
+        missing -= count
+    return needed
+
+
+def _examples(
+    rows: _Rows, proposal: _Rows, accepted_at: int, chosen_at: int, reply: list[int]
+) -> list[int]:
+    """Return the rows that led to a step, where the step before it did not, the best first."""
+    requests = [at for at in _of_kind(rows, "request")[1:] if at < accepted_at]
+    accepts = [at for at in _of_kind(proposal, "accept")[1:] if at < chosen_at]
+    arrivals = _of_kind(proposal, "arrival")
+    before_choice = [at for at in arrivals if at < chosen_at]
+    replies = [at for at in _of_kind(rows, "arrival") if rows[at].kind == "reply"]
+    is_reply_late = any(message.late for at in reply for message in rows[at].messages)
+    late_reply = replies[:1] if is_reply_late else []
+    return [*requests[-1:], *accepts[-1:], *late_reply, *(before_choice[-1:] or arrivals[:1])]

@@ -15,6 +15,9 @@ MIN_SECONDS: Final = 0.5
 MIN_STALLED_SECONDS: Final = 0.1
 """A fold that reaches none of these gets no line."""
 
+LONG_SECONDS: Final = 1.0
+"""A wait or a load of this length never goes without a line."""
+
 LONG_STALL_SECONDS: Final = 2.0
 """Under an adversary, shorter waits are normal."""
 
@@ -53,6 +56,27 @@ class Summary(NamedTuple):
     duplicated: int = 0
 
 
+class Contents(NamedTuple):
+    """What a fold says about its notable rows, other than faults.
+
+    Args:
+        command_count: the number of typed commands that are requested in it.
+        command: the value of the oldest of those.
+        new_primaries: the leader of each election that is won in it.
+        votes: its votes that a drawn `[CHOSEN]` needs for its quorum.
+        voted_instance: the instance of those votes.
+    """
+
+    command_count: int = 0
+    command: str | bytes = ""
+    new_primaries: tuple[str, ...] = ()
+    votes: int = 0
+    voted_instance: int = 0
+
+
+NOTHING_NOTABLE: Final = Contents()
+
+
 @dataclass(slots=True)
 class Fold:
     """The rows from `first` up to, but not including, `following`.
@@ -63,26 +87,23 @@ class Fold:
         counted_from: the row at which its counts start. That is before `first` if the rows just
             above are narrowed to a typed command, so that their other commands count here.
         omitted: nearby folds that had no room. They appear when this one is opened.
-        hides_command: whether it has the request of a typed command, and no load runs.
-        hides_election: whether it has a prepare or a promise, and no load runs.
+        is_required: whether it must have a line, because it contains something notable.
+        contents: what that is.
+        shown_choices: the instances that were chosen during it, by the votes of a drawn row.
     """
 
     first: Row
     following: Row
     counted_from: Row
     omitted: Sequence[Fold] = ()
-    hides_command: bool = False
-    hides_election: bool = False
+    is_required: bool = False
+    contents: Contents = NOTHING_NOTABLE
+    shown_choices: int = 0
 
     @property
     def seq(self) -> int:
         """Its first entry."""
         return self.first.seq
-
-    @property
-    def moment(self) -> int:
-        """The entry at which the other panes show the cluster while it is selected."""
-        return self.seq
 
     @property
     def t(self) -> float:
@@ -96,8 +117,8 @@ class Fold:
 
     @property
     def chosen(self) -> int:
-        """The number of instances that were chosen."""
-        return self.following.totals.chosen - self.counted_from.totals.chosen
+        """The number of instances that were chosen in its own rows."""
+        return self.following.totals.chosen - self.counted_from.totals.chosen - self.shown_choices
 
     @property
     def stalled_seconds(self) -> float:
@@ -105,9 +126,15 @@ class Fold:
         return min(_waited_by(self.following), self.following.t - self.t)
 
     @property
+    def is_long(self) -> bool:
+        """Whether it contains a long wait, or a long time of load."""
+        has_load = self.chosen >= MIN_CHOSEN and self.following.t - self.t >= LONG_SECONDS
+        return has_load or self.stalled_seconds >= LONG_SECONDS
+
+    @property
     def is_worth_a_line(self) -> bool:
-        """Whether it hides more than a few routine messages."""
-        if self.hides_command or self.hides_election:
+        """Whether it contains more than a few routine messages."""
+        if self.is_required:
             return True
         if self.chosen >= MIN_CHOSEN or self.stalled_seconds >= MIN_STALLED_SECONDS:
             return True
@@ -130,7 +157,8 @@ class Fold:
         chosen = self.chosen
         highest = after.highest_chosen
         sum_of_range = chosen * (2 * highest - chosen + 1) // 2  # any other instances sum to less
-        is_range = chosen > 0 and after.chosen_sum - before.chosen_sum == sum_of_range
+        is_whole = chosen > 0 and not self.shown_choices
+        is_range = is_whole and after.chosen_sum - before.chosen_sum == sum_of_range
         silence = self.following.t - after.last_row_at
         is_idle = self.following.is_round and self.stalled_seconds < MIN_STALLED_SECONDS
         return Summary(
@@ -173,18 +201,7 @@ def _waited_by(row: Row) -> float:
 
 @dataclass(slots=True)
 class NetworkFold(Fold):
-    """Rows that are hidden under an adversary while no load runs: mostly late messages.
-
-    Args:
-        shown_choices: the instances that were chosen during it, by the votes of a visible row.
-    """
-
-    shown_choices: int = 0
-
-    @property
-    def chosen(self) -> int:
-        """The number of instances that were chosen in its own rows."""
-        return self.following.totals.chosen - self.counted_from.totals.chosen - self.shown_choices
+    """Rows that are hidden under an adversary while no load runs: mostly late messages."""
 
     @property
     def is_worth_a_line(self) -> bool:
@@ -197,8 +214,6 @@ class NetworkFold(Fold):
         if summary is None:
             return None
         waiting = summary.waiting_seconds if self.stalled_seconds >= LONG_STALL_SECONDS else 0.0
-        if self.shown_choices:
-            summary = summary._replace(chosen_up_to=0)
         return summary._replace(
             seconds=0.0, longest_wait=0.0, idle_seconds=0.0, waiting_seconds=waiting
         )
@@ -211,25 +226,14 @@ class IncidentFold(Fold):
     Args:
         incidents: the incidents that the sentence names; empty if it only counts them.
         incident_count: the number of incidents that begin in it.
-        command_count: the typed commands in it that have no row of their own below it.
-        command: the value of the oldest of those.
         longest_wait: the longest wait that its incidents have caused, even after its end.
         overlaps: whether the incident before was not over when this one began.
-        after_calm: the incident's first row, if the fold also covers the fault-free time before.
     """
 
     incidents: Sequence[Incident] = ()
     incident_count: int = 0
-    command_count: int = 0
-    command: str | bytes = ""
     longest_wait: float = 0.0
     overlaps: bool = False
-    after_calm: Row | None = None
-
-    @property
-    def moment(self) -> int:
-        """Where the incident that it names begins, or else its first entry."""
-        return (self.after_calm or self.first).seq
 
     @property
     def key(self) -> tuple[int, ...]:

@@ -11,13 +11,17 @@ from typing import Final
 from paxos_engine import Ladder
 from paxos_engine.ladder.rows import Row
 from paxos_engine.trace.view.incidents.record import IncidentRecord
+from paxos_tui.folding.command_rows import CommandFinder
 from paxos_tui.folding.fold import Fold, IncidentFold, RowOrFold
 from paxos_tui.folding.headlines import HeadlineCache, Headlines
 from paxos_tui.folding.importance import KEY_IMPORTANCES, Importance
-from paxos_tui.folding.layout import MIN_EARLIER_LINES, Layout
+from paxos_tui.folding.layout import Layout
 from paxos_tui.folding.lines import SEQ, Line, merge, row_at, shown
+from paxos_tui.folding.notable_commands import CommandKey
 from paxos_tui.folding.notices import NOTICE
-from paxos_tui.folding.outline import Outline, RunOutline
+from paxos_tui.folding.outline import Outline
+from paxos_tui.folding.priorities import MIN_EARLIER_LINES
+from paxos_tui.folding.run_outline import RunOutline
 
 MAX_MOVING_ROWS: Final = 8
 """The newest rows scroll by unfolded. They get about a quarter of the pane, up to this many."""
@@ -66,6 +70,7 @@ class FoldedLog:
         self._headlines_at_anchor = HeadlineCache()
         self._latest_headlines = HeadlineCache()
         self._page: tuple[object, list[RowOrFold]] = (None, [])
+        self._page_commands: set[CommandKey] = set()  # the typed commands that it draws
         self._lines: tuple[object, list[RowOrFold]] = (None, [])
         self._older: tuple[object, list[RowOrFold]] = (None, [])
         self._sentences: tuple[object, list[IncidentFold]] = (None, [])
@@ -93,8 +98,8 @@ class FoldedLog:
         self._contents.clear()
 
     def reveal_last_row(self) -> None:
-        """Give the row at the anchor a line, even if it is one that the adversary's folds hide."""
-        if not self._moving_rows:
+        """Give the row at the anchor a line, even if it is one that would be folded."""
+        if not self.anchor.keeps_last_row:
             self.anchor = replace(self.anchor, keeps_last_row=True)
 
     def hides(self, seq: int, near: Ladder) -> bool:
@@ -120,8 +125,8 @@ class FoldedLog:
 
     def is_notable(self, line: RowOrFold) -> bool:
         """Return whether `<` and `>` stop at a line."""
-        if isinstance(line, IncidentFold):  # after a calm, they stop at the incident's own row
-            return line.incident_count > 0 and line.after_calm is None
+        if isinstance(line, IncidentFold):
+            return line.incident_count > 0
         if isinstance(line, Fold):
             return False
         return self._outline.line_of(line).importance >= Importance.EVENT
@@ -159,7 +164,8 @@ class FoldedLog:
             at_anchor = Layout(self.anchor.outline, self.anchor.headlines)
             latest = Layout(self._outline.whole(), self._latest_headlines.read(record))
             first = max(self.anchor.following, self._first or self.anchor.following, key=SEQ)
-            later = latest.fit_after_cursor(first, self._latest.end_marker(), self._room)
+            end = self._latest.end_marker()
+            later = latest.fit_after_cursor(first, end, self._room, self._page_commands)
             unused = {fold.key: fold for fold in self.opened}
             lines = [
                 *self._with_opened(page, at_anchor, near, unused),
@@ -226,7 +232,7 @@ class FoldedLog:
     @property
     def _moving_rows(self) -> int:
         anchor = self.anchor
-        if anchor.newest and anchor.outline.shows_network(anchor.newest[-1]):
+        if anchor.newest and anchor.newest[-1].seq >= anchor.outline.unloaded_from:
             return int(anchor.keeps_last_row)  # late messages would push the command out
         is_crowded = len(anchor.headlines.incidents) >= MIN_EARLIER_LINES - 1
         rows = self.height // 4 if is_crowded else (self.height + 1) // 4
@@ -244,16 +250,50 @@ class FoldedLog:
         newest = [row for row in anchor.newest if row.seq >= first.seq]
         if not newest:
             return []
-        moving = newest[max(0, len(newest) - self._moving_rows) :]
-        following = moving[0] if moving else anchor.following
-        layout = Layout(anchor.outline, anchor.headlines)
-        lines = [*layout.fit(first, following, self._room), *moving]
-        spare = self.height - len(lines)
+        moving = self._after_steps(newest[max(0, len(newest) - self._moving_rows) :])
+        lines = self._page_before(moving, first)
+        if not self._page_commands.issuperset(self._commands_in(moving)):
+            while self._commands_in(moving):  # they must not be the only rows of a folded command
+                moving = moving[1:]
+            lines = self._page_before(moving, first)
+        spare = self.height - len(lines) - len(moving)
         if moving and spare > 0 and len(slow := self._slow_load(newest)) > len(moving):
             moving = slow[-len(moving) - spare :]
-            lines = [*layout.fit(first, moving[0], self._room), *moving]
+            lines = self._page_before(moving, first)
+        lines += moving
         assert all(a.seq <= b.seq for a, b in pairwise(lines)), "in the order of the run"
         return lines
+
+    def _page_before(self, moving: list[Row], first: Row) -> list[RowOrFold]:
+        """Return the lines from `first` up to the moving rows, and note the commands in them."""
+        anchor = self.anchor
+        following = moving[0] if moving else anchor.following
+        keeps_last_row = anchor.keeps_last_row and not moving
+        room = self._room + 1 if keeps_last_row else self._room
+        layout = Layout(anchor.outline, anchor.headlines)
+        page = layout.fit(first, following, room, keeps_last_row=keeps_last_row)
+        self._page_commands = page.commands
+        return page.lines()
+
+    def _commands_in(self, moving: list[Row]) -> set[CommandKey]:
+        """Return the typed commands that the newest rows are about."""
+        if not moving:
+            return set()
+        outline = self.anchor.outline
+        lines = outline.lines[outline.position_of(moving[0].seq) :]
+        return {command for line in lines for command in line.commands}
+
+    def _after_steps(self, moving: list[Row]) -> list[Row]:
+        """Return the rows that follow the last step of a typed command. The page draws those."""
+        outline = self.anchor.outline
+        finder = CommandFinder(outline)
+        commands = map(finder.find, outline.requests.keys() & self._commands_in(moving))
+        last_step = max(
+            (at for it in commands for at in (*it.steps, *it.quorum, *it.choices)), default=None
+        )
+        return [
+            row for row in moving if last_step is None or row.seq > outline.lines[last_step].seq
+        ]
 
     def _slow_load(self, rows: list[Row]) -> list[Row]:
         """Return the rows of a load with which `rows` end, if it is slow; otherwise none."""
@@ -277,17 +317,14 @@ class FoldedLog:
 
         `unused` has the opened folds by key. Each one that is found is removed from it.
         """
-        replaced_until = 0  # the rows that stood below an incident's line are among its contents
         for line in lines:
             opened = unused.pop(line.key, None) if isinstance(line, Fold) else None
             if opened is None or isinstance(line, Row):
-                if line.seq >= replaced_until:
-                    yield line
+                yield line
             elif isinstance(line, IncidentFold):
                 if line.key not in self._contents:
                     self._contents[line.key] = layout.open(line)
                 yield from self._with_opened(self._contents[line.key], layout, near, unused)
-                replaced_until = line.following.seq
             else:
                 end = min(opened.following, line.following, key=SEQ)  # it may have grown since
                 yield from self._rows_between(line.first, end, near)

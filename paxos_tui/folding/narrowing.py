@@ -2,43 +2,39 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from dataclasses import replace
 
+from paxos_engine.ladder.label_parts import instance_count
 from paxos_engine.ladder.rounds import instances_of
-from paxos_engine.ladder.rows import Row, RowMessage, merged
+from paxos_engine.ladder.rows import Row, RowMessage, VoteTally, merged
 from paxos_engine.roles.messages import Replies, Reply, Request, Requests
 from paxos_engine.roles.values import Command, Value, commands_of
 from paxos_engine.trace.holes import Spans
 from paxos_engine.trace.value_text import text_of, words
+from paxos_tui.folding.importance import PHASE_ONE, is_classic_phase_one
 from paxos_tui.folding.notable_commands import CommandKey, NotableCommands, NotableProposal
 
 
-def narrow(row: Row, commands: NotableCommands) -> Row | None:
-    """Return `row` with only its notable commands: itself if it has no others, None if it has none.
+def narrow(row: Row, commands: NotableCommands, wanted: Container[CommandKey]) -> Row | None:
+    """Return `row` with only the `wanted` commands: itself if it has no others, None if none.
 
-    Of the rows of votes, only the one that chooses the command counts.
+    They must be among the notable `commands`.
     """
-    match row.what:
-        case "request":
-            return _narrow_request(row, commands)
-        case "accept":
-            return _narrow_to_proposals(row, commands.proposals(row.number, row.instances))
-        case "accepted":
-            proposals = commands.proposals(row.number, row.instances)
-            if not proposals:
-                return None
-            chosen = {instance for _, instance in row.choices}
-            decided = [proposal for proposal in proposals if proposal.instance in chosen]
-            return _narrow_to_proposals(row, decided)
-        case "reply":
-            return _narrow_reply(row, commands)
-    return None
+    if row.kind == "request":
+        return _narrow_request(row, wanted)
+    if row.kind == "reply":
+        return _narrow_reply(row, wanted)
+    if not _is_about_proposals(row):
+        return None
+    proposals = commands.proposals(row.number, row.instances)
+    return _narrow_to_proposals(row, [it for it in proposals if _has_any(it.value, wanted)])
 
 
 def commands_in(narrowed: Row, commands: NotableCommands) -> frozenset[CommandKey]:
     """Return the notable commands of a row that `narrow` has returned."""
     found: list[Command | Reply] = []
-    if narrowed.what in ("accept", "accepted"):
+    if _is_about_proposals(narrowed):
         for proposal in commands.proposals(narrowed.number, narrowed.instances):
             found += commands_of(proposal.value)
     else:
@@ -51,13 +47,23 @@ def commands_in(narrowed: Row, commands: NotableCommands) -> frozenset[CommandKe
     return frozenset(map(CommandKey.of, filter(commands.includes, found)))
 
 
-def _narrow_request(row: Row, commands: NotableCommands) -> Row | None:
+def _is_about_proposals(row: Row) -> bool:
+    if row.kind in PHASE_ONE:
+        return is_classic_phase_one(row)
+    return row.kind in ("accept", "accepted") or row.what == "chosen"
+
+
+def _has_any(value: Value, wanted: Container[CommandKey]) -> bool:
+    return any(CommandKey.of(command) in wanted for command in commands_of(value))
+
+
+def _narrow_request(row: Row, wanted: Container[CommandKey]) -> Row | None:
     found: dict[int, Command] = {}  # by sequence number, because retries repeat a command
     messages: list[RowMessage] = []
     for message in row.messages:
         body = message.body
         requested = body.commands if isinstance(body, Request | Requests) else ()
-        notable = [command for command in requested if commands.includes(command)]
+        notable = [command for command in requested if CommandKey.of(command) in wanted]
         found.update((command.sequence, command) for command in notable)
         if notable:
             messages.append(message)
@@ -83,18 +89,27 @@ def _narrow_to_proposals(row: Row, proposals: list[NotableProposal]) -> Row | No
         subject=_subject(*(proposal.value for proposal in proposals)),
         count=len(proposals),
         choices=[(vote, instance) for vote, instance in row.choices if instance in wanted],
-        tallies=(),
+        tallies=_tallies_of(row, wanted),
     )
 
 
-def _narrow_reply(row: Row, commands: NotableCommands) -> Row | None:
+def _tallies_of(row: Row, instances: Container[int]) -> tuple[VoteTally, ...]:
+    """Return the tallies of some instances of a row; none unless it has one for each of its own."""
+    if len(row.tallies) != instance_count(row):
+        return ()
+    every = (instance for low, high in row.instances for instance in range(low, high + 1))
+    pairs = zip(every, row.tallies, strict=True)
+    return tuple(tally for instance, tally in pairs if instance in instances)
+
+
+def _narrow_reply(row: Row, wanted: Container[CommandKey]) -> Row | None:
     found: list[Reply] = []
     messages: list[RowMessage] = []
     for message in row.messages:
         body = message.body
         replies = body.replies if isinstance(body, Replies) else (body,)
         for reply in replies:
-            if isinstance(reply, Reply) and commands.includes(reply):
+            if isinstance(reply, Reply) and CommandKey.of(reply) in wanted:
                 found.append(reply)
                 messages.append(message)
     if not found:

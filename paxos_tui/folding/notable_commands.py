@@ -69,12 +69,17 @@ class NotableCommands:
 
     def __init__(self) -> None:
         self.load_seq = NOW  # the entry that submitted the first command of a load
+        self.version = 0  # grows whenever a row that exists may have to be classified anew
         self._load_changes: list[int] = []  # the entries at which a load began and ended, in turn
         self._last_load_at = 0.0
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
         self._is_notable: BoundedDict[CommandKey, bool] = BoundedDict(MAX_REMEMBERED)
         self._proposals: list[NotableProposal] = []  # ordered by instance
+
+    def __contains__(self, key: object) -> bool:
+        """Return whether the command with this key is notable."""
+        return isinstance(key, CommandKey) and self._is_notable.get(key, False)
 
     @property
     def has_load(self) -> bool:
@@ -137,6 +142,7 @@ class NotableCommands:
                 self._note_load(entry.seq, entry.t)
             return
         proposal = NotableProposal(event.instance, event.number, event.value)
+        self.version += 1
         insort(self._proposals, proposal, key=_INSTANCE)
         if len(self._proposals) > MAX_REMEMBERED:
             del self._proposals[0]
@@ -147,12 +153,14 @@ class NotableCommands:
 
     def _add_notable(self, submission: _Submission) -> None:
         self._is_notable.put(submission.key, True)
+        self.version += 1
         if self._is_loaded and submission.t >= self._last_load_at + LOAD_PAUSE_SECONDS:
             self._load_changes.append(submission.seq)
 
     def _note_load(self, first_seq: int, now: float) -> None:
         self._last_load_at = now
         if not self._is_loaded:
+            self.version += 1
             self.load_seq = min(self.load_seq, first_seq)
             self._load_changes.append(max([first_seq, *self._load_changes[-1:]]))
 
@@ -165,7 +173,8 @@ class NotableCommands:
             return
         self._note_load(recent[0].seq, submission.t)
         for earlier in recent:
-            if earlier.key in self._is_notable:
+            if earlier.key in self:
+                self.version += 1
                 self._is_notable.put(earlier.key, False)
 
     def _is_in(self, value: Value) -> bool:

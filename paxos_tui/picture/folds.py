@@ -8,12 +8,12 @@ from typing import Final, NamedTuple
 
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS
 from paxos_engine.trace.value_text import format_instance_range
-from paxos_tui.folding.fold import Fold, IncidentFold, Summary
+from paxos_tui.folding.fold import NOTHING_NOTABLE, Contents, Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.incident_lines import LONG_WAIT_SECONDS, incident_label
+from paxos_tui.picture.incident_lines import LONG_WAIT_SECONDS, command_phrases, incident_label
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, text_of, width_of
 from paxos_tui.picture.rows import MARGIN, draw_lifelines, draw_time
-from paxos_tui.text import counted
+from paxos_tui.text import counted, visible
 
 MIN_SHOWN_SECONDS: Final = 0.05
 """A fold that is shorter would say that it took 0.0 s."""
@@ -31,7 +31,7 @@ class _Fact(NamedTuple):
 
 
 def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
-    """Render a fold: a break in each node's line and what it hides, or a sentence across them."""
+    """Render a fold: a break in each node's line and its contents, or a sentence across them."""
     if isinstance(fold, IncidentFold):
         label_x = columns.ends[0] + 2
         canvas = Canvas(label_x)
@@ -40,7 +40,7 @@ def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Par
         label_x = columns.label_x
         canvas = Canvas(label_x)
         draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
-    draw_time(canvas, _start_of(fold), columns)
+    draw_time(canvas, fold.t, columns)
     return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN)]
 
 
@@ -51,43 +51,40 @@ def fold_text(fold: Fold) -> str:
 
 def dated_fold_text(fold: Fold) -> str:
     """Return all that a fold says, after the time at which its line begins."""
-    return f"{_start_of(fold):.3f} s  {fold_text(fold)}"
-
-
-def _start_of(fold: Fold) -> float:
-    """Return the time of a fold's line. That of an incident may hold the calm start too."""
-    if isinstance(fold, IncidentFold) and fold.incidents:
-        return (fold.after_calm or fold.first).t
-    return fold.t
+    return f"{fold.t:.3f} s  {fold_text(fold)}"
 
 
 def fold_wordings(fold: Fold) -> list[str]:
     """Return enough forms of a fold's label to have every word that it shows at any width."""
     summary = None if isinstance(fold, IncidentFold) else fold.summary()
-    return [text_of(label) for label in _labels(summary)] if summary else [fold_text(fold)]
+    if summary is None:
+        return [fold_text(fold)]
+    return [text_of(label) for label in _labels(summary, fold.contents)]
 
 
 def _label(fold: Fold, width: int) -> list[Part]:
     if isinstance(fold, IncidentFold):
         return incident_label(fold, width)
-    return fold_label(fold.summary(), width)
+    return fold_label(fold.summary(), width, fold.contents)
 
 
-def fold_label(summary: Summary | None, width: int) -> list[Part]:
+def fold_label(
+    summary: Summary | None, width: int, contents: Contents = NOTHING_NOTABLE
+) -> list[Part]:
     """Return the most detailed label that fits."""
     if summary is None:
         return clipped([Part("folded, events are missing", "fault")], width)
-    for label in _labels(summary):
+    for label in _labels(summary, contents):
         if width_of(label) <= width:
             return label
     return clipped(label, width)
 
 
-def _labels(summary: Summary) -> Iterator[list[Part]]:
+def _labels(summary: Summary, contents: Contents) -> Iterator[list[Part]]:
     """Yield ever shorter labels. The time goes before any count, since the next row has it too."""
-    first, *others = _facts(summary)
+    first, *others = _facts(summary, contents)
     duration = ""
-    if summary.seconds >= MIN_SHOWN_SECONDS and summary.chosen:
+    if summary.seconds >= MIN_SHOWN_SECONDS and summary.chosen and not contents.votes:
         duration = f" in {summary.seconds:,.1f} s"
     full = [Part(fact.text, fact.paint) for fact in others]
     short = [Part(fact.short, fact.paint) for fact in others]
@@ -102,15 +99,22 @@ def _labels(summary: Summary) -> Iterator[list[Part]]:
         yield _joined([Part(first.short, first.paint), *short[:kept]])
 
 
-def _facts(summary: Summary) -> Iterator[_Fact]:
-    """Yield what a fold hides, the most important first."""
+def _facts(summary: Summary, contents: Contents) -> Iterator[_Fact]:
+    """Yield what a fold contains, the most important first."""
+    notable = list(_notable_facts(contents))
     network = list(_network_facts(summary))
+    if contents.votes:
+        votes = counted(contents.votes, "vote")
+        named = f"{votes} for #{contents.voted_instance}"
+        yield _Fact(named, named if summary.chosen else votes, "chosen")
     if summary.chosen:
         yield _chosen(summary)
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
         yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")
-    elif not summary.chosen and (summary.idle_seconds or not network):
+    elif not summary.chosen and (
+        summary.idle_seconds or not (contents.votes or notable or network)
+    ):
         yield _Fact("more messages", "more messages")
     if summary.failures:
         failures = counted(summary.failures, "failure")
@@ -122,7 +126,19 @@ def _facts(summary: Summary) -> Iterator[_Fact]:
         seconds = f"{summary.longest_wait:,.1f} s"
         paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "plain"
         yield _Fact(f"longest wait {seconds}", f"wait {seconds}", paint)
+    yield from notable
     yield from network
+
+
+def _notable_facts(contents: Contents) -> Iterator[_Fact]:
+    if contents.command_count:
+        yield _Fact(*command_phrases(contents), "primary")
+    if len(contents.new_primaries) > 1:
+        takeovers = f"{len(contents.new_primaries):,} elections"
+        yield _Fact(takeovers, takeovers, "plain")
+    elif contents.new_primaries:
+        leads = f"{visible(contents.new_primaries[0])} elected"
+        yield _Fact(leads, leads, "plain")
 
 
 def _network_facts(summary: Summary) -> Iterator[_Fact]:

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
 from paxos_engine.trace.view.incidents.summary import (
     describe,
-    describe_since,
+    describe_lasting,
     describe_wait,
     format_seconds,
     name_partners,
@@ -18,7 +18,7 @@ from paxos_engine.trace.view.incidents.summary import (
     reported_effects,
     takeover_phrase,
 )
-from paxos_tui.folding.fold import IncidentFold
+from paxos_tui.folding.fold import Contents, IncidentFold
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.text import counted, visible
 
@@ -62,8 +62,9 @@ def incident_label(fold: IncidentFold, width: int) -> list[Part]:
 def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
     """Yield ever shorter forms of a fold's sentence."""
     first, *others = _named(fold) if fold.incidents else _counted(fold)
-    if fold.command_count:
-        others.append(_hidden_commands(fold))
+    if fold.contents.command_count:
+        text, short = command_phrases(fold.contents)
+        others.append(_Phrase(text, "primary", _Weight.TYPED, short=short))
     yield _joined([first, *others])
     for weights in ({_Weight.DETAIL, _Weight.LONG_WAIT}, {_Weight.TYPED}):
         others = [it.shortened() if it.weight in weights else it for it in others]
@@ -73,11 +74,11 @@ def _labels(fold: IncidentFold) -> Iterator[list[Part]]:
         yield [*_joined([first, *others]), Part(" …", "dim")]
 
 
-def _hidden_commands(fold: IncidentFold) -> _Phrase:
-    more = f" and {fold.command_count - 1:,} more" if fold.command_count > 1 else ""
-    text = f"hides '{visible(fold.command, MAX_COMMAND_WIDTH)}'{more}"
-    short = f"hides {counted(fold.command_count, 'command')}"
-    return _Phrase(text, "primary", _Weight.TYPED, short=min(text, short, key=len))
+def command_phrases(contents: Contents) -> tuple[str, str]:
+    """Return the words for the typed commands in a fold, and their short form."""
+    more = f" and {contents.command_count - 1:,} more" if contents.command_count > 1 else ""
+    text = f"contains '{visible(contents.command, MAX_COMMAND_WIDTH)}'{more}"
+    return text, min(text, f"contains {counted(contents.command_count, 'command')}", key=len)
 
 
 def _joined(phrases: Sequence[_Phrase]) -> list[Part]:
@@ -110,7 +111,7 @@ def _named(fold: IncidentFold) -> Iterator[_Phrase]:
 
 def _clause(incident: Incident, *, is_meanwhile: bool) -> str:
     if not incident.is_over:
-        return visible(describe_since(incident), full=True)
+        return visible(describe_lasting(incident), full=True)
     return f"{'meanwhile ' if is_meanwhile else ''}{visible(describe(incident), full=True)}"
 
 

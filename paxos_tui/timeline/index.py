@@ -35,7 +35,7 @@ from paxos_engine.trace.recording.reader import FormatError
 from paxos_engine.trace.store.packed import Packable
 from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
-from paxos_tui.folding.outline import RunOutline
+from paxos_tui.folding.run_outline import RunOutline
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.timeline.evicted import EvictedCache
 from paxos_tui.timeline.first_lines import FirstLines

@@ -189,7 +189,7 @@ class TimelineLog:
         return [
             line
             for line in lines
-            if line.moment > self.cleared_seq and fold_matches(line, self.filter_text)
+            if line.seq > self.cleared_seq and fold_matches(line, self.filter_text)
         ]
 
     def last_page(self) -> list[RowOrFold]:
@@ -257,8 +257,8 @@ class TimelineLog:
             self._found_sentences = query, sentences, found
         folds = [line for line in self._folded.lines(self.ladder()) if isinstance(line, Fold)]
         shown = [fold for fold in folds if fold_matches(fold, query)]
-        told = {fold.moment for fold in shown if isinstance(fold, IncidentFold) and fold.incidents}
-        return [*shown, *(fold for fold in self._found_sentences[2] if fold.moment not in told)]
+        named = {fold.seq for fold in shown if isinstance(fold, IncidentFold) and fold.incidents}
+        return [*shown, *(fold for fold in self._found_sentences[2] if fold.seq not in named)]
 
     def _update_layout(self) -> None:
         """Let the folds follow the cursor and the pane's height, unless a line is selected."""
@@ -313,7 +313,7 @@ class TimelineLog:
         key_row = None
         if not self.filter_text:
             fold = self.selected_fold() if step > 0 else None
-            seq = fold.moment if fold else self.selected_seq
+            seq = fold.seq if fold else self.selected_seq
             key_row = self._folded.next_key_row(NOW if self._cursor.follows else seq, step)
         if key_row and self.shows(key_row):
             lines = _including(lines, key_row)
@@ -379,7 +379,7 @@ class TimelineLog:
         """Open a fold by one level. Rows that have left the memory come with the cursor."""
         if not self._folded.is_unread(fold):
             self._folded.opened.append(fold)
-        self.go_to_row(fold.moment)
+        self.go_to_row(fold.seq)
 
     def close_fold(self) -> None:
         """Close the fold with the selected row, or else the last one opened."""

@@ -49,7 +49,7 @@ def moment_of(lines: Sequence[RowOrFold], at: int) -> int:
     """
     row = lines[at]
     if isinstance(row, Fold):
-        return row.moment
+        return row.seq
     moment = row.end
     if at + 1 < len(lines):
         moment = max(row.settled, min(moment, lines[at + 1].seq - 1))

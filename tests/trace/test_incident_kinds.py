@@ -10,7 +10,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.faults.rules import CALM, FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.view.incidents.kinds import TRAITS, IncidentKind
-from paxos_engine.trace.view.incidents.summary import describe, describe_since, name_cause
+from paxos_engine.trace.view.incidents.summary import describe, describe_lasting, name_cause
 from paxos_engine.why.sentences import SENTENCES
 from paxos_tui.picture.status import active_faults
 from tests.tui.activity_runs import RunBuilder
@@ -65,7 +65,7 @@ def test_a_fault_has_its_words_its_label_and_its_remedy(kind: IncidentKind) -> N
     view = view_of(RunBuilder().leads(0.1, "L2").add(1, "A1", event).entries)
     (incident,) = view.incidents
     assert (incident.kind, describe(incident), list(active_faults(view))) == (kind, clause, labels)
-    assert "{" not in describe_since(incident) + name_cause([incident.condition])
+    assert "{" not in describe_lasting(incident) + name_cause([incident.condition])
     assert f"help: {incident.traits.remedy}" in SENTENCES
     assert incident.traits.miss_sentence in SENTENCES
     assert bool(labels) == bool(incident.traits.repair)

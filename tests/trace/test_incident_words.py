@@ -9,7 +9,7 @@ from paxos_engine.trace.view.incidents.kinds import Condition, IncidentKind
 from paxos_engine.trace.view.incidents.summary import (
     describe,
     describe_cause,
-    describe_since,
+    describe_lasting,
     format_seconds,
     name_cause,
     state_clause,
@@ -48,6 +48,7 @@ def test_the_verb_agrees_with_what_is_at_fault(condition, clause) -> None:
     [
         (incident(away("A1 A2"), 1), "A1 A2 are down"),
         (incident(away("A1"), 1, 3), "A1 was down for 2.0 s"),
+        (incident(away("A1"), 1, 1.0002), "A1 was down for a moment"),
         (incident(away("A1"), 1, 3, is_partial=True), "A1 was down for at least 2.0 s"),
         (incident(away("A1", IncidentKind.WIPED), 1, 3), "A1 was wiped, and out for 2.0 s"),
         (incident(away("L2", IncidentKind.TAKEOVER), 1, 1), "L2 lost the lead"),
@@ -60,15 +61,15 @@ def test_only_what_has_lasted_and_is_over_gets_a_duration(described, clause) -> 
 @pytest.mark.parametrize(
     ("condition", "clause"),
     [
-        (away("A1"), "A1 has been down since then"),
-        (away("A1 A2"), "A1 A2 have been down since then"),
-        (away("A1", IncidentKind.UNSEEN), "A1 has not been seen since then"),
+        (away("A1"), "A1 is down"),
+        (away("A1 A2"), "A1 A2 are down"),
+        (away("A1", IncidentKind.UNSEEN), "A1 is not seen"),
         (away("A1", IncidentKind.WIPED), "A1 was wiped and is still out"),
         (away("A1 A2", IncidentKind.WIPED), "A1 A2 were wiped and are still out"),
     ],
 )
-def test_a_lasting_incident_is_told_from_its_start(condition, clause) -> None:
-    assert describe_since(incident(condition, 1)) == clause
+def test_a_lasting_incident_is_told_in_the_present(condition, clause) -> None:
+    assert describe_lasting(incident(condition, 1)) == clause
 
 
 def test_a_cause_names_nodes_that_are_away_in_the_same_way_together_in_column_order() -> None:

@@ -121,7 +121,7 @@ class ExplainHandler(Handler):
         elif row is None and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
         elif isinstance(row, IncidentFold) and row.incidents:  # one that a filter has found
-            self._seek.read(self._event(row.moment))
+            self._seek.read(self._event(row.seq))
         elif not isinstance(row, Row):
             self.dialogs.warn("There is no row to explain.")
         elif row.kind == NOTICE:

@@ -90,10 +90,10 @@ def test_the_incidents_of_an_export_are_those_known_at_the_cursor():
     timeline = at_end(six_faults())
     whole = timeline.log.incident_lines()
     assert len(whole) == 6
-    timeline.go_to_event(whole[2].moment - 1)
+    timeline.go_to_event(whole[2].seq - 1)
     timeline.finish_seek()
     earlier = timeline.log.incident_lines()
-    assert [line.moment for line in earlier] == [line.moment for line in whole[:2]]
+    assert [line.seq for line in earlier] == [line.seq for line in whole[:2]]
     assert not earlier[-1].incidents[0].is_over
 
 

@@ -10,7 +10,7 @@ from paxos_engine import Ladder
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rows import Row
 from paxos_tui.folding.fold import Fold
-from paxos_tui.folding.outline import RunOutline
+from paxos_tui.folding.run_outline import RunOutline
 from tests.tui.folding.runs import fail_primary, growing, indexed, loaded_run, page, turn_hostile
 
 HIGH = 1_000
@@ -188,7 +188,7 @@ def test_a_frame_costs_no_more_as_the_run_grows(monkeypatch):
 
 @pytest.mark.slow
 def test_a_long_outline_is_bounded_and_keeps_its_causes(monkeypatch):
-    monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", 12)
+    monkeypatch.setattr("paxos_tui.folding.run_outline.MAX_LINES", 12)
     for timeline in growing(hostile_takeover()):
         assert len(timeline.cursor.index.outline._settled.lines) <= 12
     assert {"network is hostile", "L2 fails", "L1 leads"} <= set(labels(page(timeline, HIGH)))

@@ -42,11 +42,11 @@ def text(lines):
 @pytest.mark.slow
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
-        r"L2 was down for 2.0 s: L1 took over in 0.\d s.*; hides 'set x 1'",
+        r"1 earlier incident, longest wait 0.\d s; contains 'set x 1'",
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
-        "A1 has been paused since then",
+        "A1 is paused",
         r"L\d fails",
         "commands wait, .* so far",
         r"L\d leads",
@@ -57,27 +57,18 @@ def test_a_small_screen_tells_six_faults_in_order():
 
 
 @pytest.mark.slow
-def test_a_sentence_that_also_holds_the_calm_start_acts_as_its_incident():
+def test_a_line_with_the_calm_start_only_counts_its_incident_and_opens_into_both():
     timeline = at_end(six_faults())
-    log = timeline.log
     oldest = page(timeline, 11)[0]
-    log.go_to_row(oldest.seq)
-    timeline.finish_seek()
-    assert timeline.view.nodes["L2"].status != "up"
-    log.open_fold(oldest)
-    assert re.match(r"the run began.*\nL2 fails\n", text(log.lines()))
-    assert text([log.selected_line()]) == "L2 fails"
-    log.close_fold()
-    assert text([log.selected_line()]).startswith("L2 was down")
-    log.go_to_notable(1)
-    assert text([log.selected_line()]) == "L1 leads"
+    timeline.log.open_fold(oldest)
+    assert re.match(r"the run began.*\nL2 was down for 2.0 s", text(timeline.log.lines()))
 
 
 @pytest.mark.slow
 def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     lines = page(at_end(six_faults()), 20)
     assert "set x 1" in [line.subject for line in lines if isinstance(line, Row)]
-    assert "hides" not in text(lines)
+    assert "contains" not in text(lines)
 
 
 def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
@@ -99,7 +90,7 @@ def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
         7: methodcaller("fail", "A3"),
     }
     shown = text(page(at_end(loaded_run(9, 5, actions)), 6))
-    assert "since then\nL2 was down for 1.0 s, with L1 down: no leader, commands" in shown
+    assert "L1 is down\nL2 was down for 1.0 s, with L1 down: no leader, commands" in shown
 
 
 @pytest.mark.slow
@@ -107,7 +98,7 @@ def test_the_past_does_not_know_how_an_incident_ends():
     timeline = indexed(six_faults())
     timeline.go_to_time(7.9)
     timeline.finish_seek()
-    assert "A3 has been down since then" in text(page(timeline, 8))
+    assert "A3 is down\n" in text(page(timeline, 8))
 
 
 @pytest.mark.slow
@@ -138,7 +129,7 @@ def test_stepping_and_the_filter_reach_every_fault(step):
 @pytest.mark.parametrize(
     "limit",
     [
-        "paxos_tui.folding.outline.MAX_LINES",
+        "paxos_tui.folding.run_outline.MAX_LINES",
         "paxos_engine.trace.view.incidents.record.MAX_INCIDENTS",
         "paxos_tui.folding.layout.MAX_OPENED_LINES",
     ],
@@ -173,7 +164,7 @@ def test_a_frame_makes_no_more_calls_after_many_incidents():
 @pytest.mark.slow
 @pytest.mark.parametrize("max_lines", [2, 2_000])
 def test_a_violation_is_never_folded(monkeypatch, max_lines):
-    monkeypatch.setattr("paxos_tui.folding.outline.MAX_LINES", max_lines)
+    monkeypatch.setattr("paxos_tui.folding.run_outline.MAX_LINES", max_lines)
     entries = six_faults().copy()
     beat = next(it for it in entries if it.t > 4 and isinstance(it.event, ev.HeartbeatHeard))
     entries[beat.seq] = ev.Entry(beat.seq, beat.t, beat.node, ev.Violation("agreement", "two", ()))

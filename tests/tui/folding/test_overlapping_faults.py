@@ -57,7 +57,7 @@ def test_a_fault_that_lasts_has_no_meanwhile() -> None:
     actions = {1: lambda cluster: cluster.fail("L1"), 3: lambda cluster: cluster.fail("A2")}
     timeline = indexed(loaded_run(4, 3, actions))
     timeline.cursor.follow()
-    assert sentences(timeline) == ["L1 has been down since then", "A2 has been down since then"]
+    assert sentences(timeline) == ["L1 is down", "A2 is down"]
 
 
 @pytest.mark.slow

@@ -12,8 +12,9 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Promise
 from paxos_tui.folding.fold import Fold
 from tests.tui.driving import timeline_of
+from tests.tui.folding.log_oracle import Run, Screen
 from tests.tui.folding.runs import indexed, page
-from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, election_run, mixed_run, typed_run
+from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, election_run, typed_run
 
 TWO_DOWN = ("A1", "A2")
 
@@ -34,18 +35,6 @@ def at_end(entries):
     timeline.cursor.follow()
     timeline.log.resize(SMALL_HEIGHT)
     return timeline
-
-
-def assert_readable(command, texts):
-    number = f"#{command.instance} "
-    steps = [
-        rf"request {command.value}\b",
-        f"●.* accept {number}",
-        rf"accepted {number}.*\[CHOSEN\]",
-        f"[◀○].* reply (again )?{number}",
-    ]
-    screen = "\n".join(texts)
-    assert re.search(r"[\s\S]*".join(steps), screen), screen
 
 
 class Events:
@@ -74,24 +63,22 @@ class Events:
     [
         {"count": 5},
         {"count": 3, "down": TWO_DOWN, "load": 10},
-        pytest.param({"count": 100}, marks=pytest.mark.slow),
-        pytest.param({"count": 100, "down": TWO_DOWN}, marks=pytest.mark.slow),
+        pytest.param({"count": 30, "down": TWO_DOWN}, marks=pytest.mark.slow),
         pytest.param({"count": 20, "profile": "lossy", "load": 50}, marks=pytest.mark.slow),
         pytest.param({"count": 20, "profile": "jittery"}, marks=pytest.mark.slow),
         pytest.param({"count": 1, "pause": 90}, marks=pytest.mark.slow),
     ],
     ids=str,
 )
-def test_a_command_keeps_its_four_rows_with_true_figures_and_few_labels_are_cut(options):
+def test_the_rows_of_a_command_have_true_figures_and_few_labels_are_cut(options):
     entries, commands = typed_run(**options)
     events = Events(entries)
     rows = []
     for command, timeline in watch(entries, commands):
         assert timeline.log.is_folded
-        for height in (SMALL_HEIGHT - 1, SMALL_HEIGHT):  # a long status takes a line
-            lines = page(timeline, height)
-            texts = drawn(lines, timeline.seq)
-            assert_readable(command, texts)
+        lines = page(timeline, SMALL_HEIGHT)
+        texts = drawn(lines, timeline.seq)
+        assert f"request {command.value}" in "".join(texts)
         for line, text in zip(lines, texts, strict=True):
             if isinstance(line, Row):
                 events.check(line, text)
@@ -100,6 +87,45 @@ def test_a_command_keeps_its_four_rows_with_true_figures_and_few_labels_are_cut(
     for texts in (rows, every_row):
         cut = [text for text in texts if "…" in text]
         assert len(cut) <= len(texts) / 10, "\n".join(cut)
+
+
+@pytest.mark.parametrize("width", [80, 120])
+def test_every_kind_of_row_says_that_it_was_doubled(width):
+    entries = typed_run(count=12, mode="classic")[0]
+    doubled = {it.event.message for it in entries if type(it.event) is ev.Duplicated}
+    kinds = set()
+    for row in at_end(entries).latest_ladder.rows:
+        [text] = drawn([row], len(entries), width)
+        if row.what == "arrival" or doubled.isdisjoint(it.ident for it in row.messages):
+            assert "doubled" not in text
+        elif "doubled" in text:
+            kinds.add(row.what)
+        else:  # a narrow row has more important things to say
+            assert width == 80, text
+            assert "[CHOSEN]" in text or "…" in text, text
+    assert kinds >= {"request", "prepare", "accept", "accepted"}
+
+
+def test_spare_lines_go_to_the_prepare_and_promises_of_the_newest_command():
+    for command, timeline in watch(*typed_run(count=5, mode="classic")):
+        screen = "\n".join(drawn(page(timeline, 18), timeline.seq, 120))
+        steps = rf"(?s)request {command.value}.* prepare .* promise .* accept #{command.instance} "
+        assert re.search(steps, screen), screen
+
+
+@pytest.mark.slow
+def test_a_command_is_drawn_whole_or_not_at_all_after_the_outline_was_thinned(monkeypatch):
+    monkeypatch.setattr("paxos_tui.folding.run_outline.MAX_LINES", 60)
+    entries, commands = typed_run(count=30, down=TWO_DOWN)
+    timeline = at_end(entries)
+    assert timeline.cursor.index.outline.whole().commands_from
+    run = Run()
+    for entry in entries:
+        run.read(entry)
+    names = "        C1   L1   L2   A1   A2   A3   A4   A5"
+    texts = drawn(page(timeline, 1_000), timeline.seq)
+    assert f"request {commands[-1].value}" in "".join(texts)
+    assert not list(Screen(names, texts, run).faults()), "\n".join(texts)
 
 
 def test_no_fold_repeats_that_the_command_was_chosen():
@@ -132,23 +158,6 @@ def test_a_jump_to_a_folded_message_shows_its_row():
 def is_on_page(row, lines):
     """Return whether a row has a line, or lies in a fold that has one."""
     return any(it.covers(row.seq) if isinstance(it, Fold) else it.seq == row.seq for it in lines)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", SEEDS)
-def test_every_earlier_command_has_a_row_or_a_visible_fold(seed):
-    entries, commands = mixed_run(seed)
-    values = {command.value for command in commands}
-    for command in commands[5:]:
-        timeline = at_end(entries[: command.seen_at])
-        rows = [row for row in timeline.latest_ladder.rows if row.subject in values]
-        requests = [row for row in rows if row.node == "C1" and row.what == "request"]
-        assert len(requests) > 5
-        for height in (SMALL_HEIGHT - 1, SMALL_HEIGHT, 18):
-            lines = page(timeline, height)
-            texts = drawn(lines, timeline.seq)
-            assert_readable(command, texts)
-            assert all(row.again or is_on_page(row, lines) for row in requests), "\n".join(texts)
 
 
 def promised_by(entries, election):

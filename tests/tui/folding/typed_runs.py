@@ -27,9 +27,9 @@ class Typed(NamedTuple):
 
 
 @cache
-def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, seed=1):
+def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, mode="multi"):
     """Return a trace and its commands. `load` commands come first; a `pause` follows each reply."""
-    cluster = new_cluster(ClusterConfig(seed=seed))
+    cluster = new_cluster(ClusterConfig(seed=1, mode=mode))
     reader = cluster.trace.reader(limit=1_000_000)
     entries: list[Entry] = []
     commands = []
@@ -43,40 +43,11 @@ def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, seed=1):
             future.result()
         cluster.runner.sleep(1)
         for number in range(1, count + 1):
-            value = f"set x {number}"
+            value = f"set k{number} 1"
             instance = cluster.submit(value).result().instance
             cluster.runner.sleep(pause)
             entries += reader.drain(1_000_000)
             commands.append(Typed(value, instance, len(entries)))
-    return entries, commands
-
-
-@cache
-def mixed_run(seed):
-    """Return a trace with commands before and after two failures, mostly on a hostile network."""
-    cluster = new_cluster(ClusterConfig(seed=seed))
-    reader = cluster.trace.reader(limit=1_000_000)
-    commands = []
-    entries: list[Entry] = []
-
-    def submit(*values):
-        for value in values:
-            instance = cluster.submit(value).result().instance
-            cluster.runner.sleep(1.5)
-            entries.extend(reader.drain(1_000_000))
-            commands.append(Typed(value, instance, len(entries)))
-
-    with cluster:
-        until(lambda: primaries(cluster))
-        submit("set x 1")
-        cluster.faults.set_profile("hostile")
-        submit("incr x", "incr x", "incr x")
-        for name in ("A1", "A2"):
-            cluster.fail(name)
-            cluster.runner.sleep(0.3)
-        submit("set y 2", "incr y", "get y")
-        cluster.faults.set_profile("calm")
-        submit("set z 3", "incr z", "get z")
     return entries, commands
 
 

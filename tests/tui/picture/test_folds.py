@@ -8,7 +8,7 @@ from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.ladder.totals import Totals
 from paxos_engine.trace.view.incidents.incident import Effects, Incident, PrimaryChange
 from paxos_engine.trace.view.incidents.kinds import Condition, IncidentKind
-from paxos_tui.folding.fold import Fold, IncidentFold, Summary
+from paxos_tui.folding.fold import Contents, Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import lay_out_overview
 from paxos_tui.picture.folds import draw_fold, fold_label
 from paxos_tui.picture.incident_lines import incident_label
@@ -70,6 +70,25 @@ def test_a_fold_says_as_much_as_fits(width, totals, label):
     assert text_of(fold_label(Summary(seconds=7.6, rows=300, **totals), room)) == label
 
 
+@pytest.mark.parametrize(
+    ("totals", "contents", "label"),
+    [
+        ({"lost": 3}, Contents(votes=2, voted_instance=7), "2 votes for #7, 3 messages lost"),
+        (
+            {"lost": 13, "late": 12},
+            Contents(votes=2, voted_instance=7),
+            "2 votes, 13 lost, 12 late",
+        ),
+        ({**CHOSEN, "lost": 9}, Contents(votes=1, voted_instance=7), "1 vote for #7, 133 chosen"),
+        ({"chosen": 1}, Contents(1, "set x 1"), "1 chosen, contains 'set x 1'"),
+        ({"lost": 3}, Contents(new_primaries=("L1",)), "L1 elected, 3 messages lost"),
+        ({}, Contents(new_primaries=("L1", "L2")), "2 elections"),
+    ],
+)
+def test_a_fold_names_its_votes_commands_and_elections(totals, contents, label):
+    assert text_of(fold_label(Summary(seconds=0, rows=9, **totals), 31, contents)) == label
+
+
 def test_a_short_sentence_has_the_whole_cause_of_an_effect_or_neither():
     partners = (Condition(IncidentKind.DOWN, ("A1",)), Condition(IncidentKind.SLOW_DISK))
     texts = {text_of(sentence(width, 5.0, partners)) for width in range(30, 130)}
@@ -103,8 +122,7 @@ def sentence(width, seconds_waited, partners=()):
         row,
         incidents=[incident],
         incident_count=1,
-        command_count=1,
-        command="set colour blue",
+        contents=Contents(1, "set colour blue"),
     )
     return incident_label(fold, width)
 
@@ -112,11 +130,11 @@ def sentence(width, seconds_waited, partners=()):
 @pytest.mark.parametrize(
     ("width", "seconds_waited", "ending"),
     [
-        (94, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s; hides 'set colour blue'"),
-        (82, 0.5, "L1 took over in 0.5 s, wait 0.5 s; hides 'set colour blue'"),
-        (74, 0.5, "L1 took over in 0.5 s, wait 0.5 s; hides 1 command"),
-        (64, 0.5, "L1 took over in 0.5 s; hides 1 command …"),
-        (56, 5.0, "wait 5.0 s; hides 1 command …"),
+        (97, 0.5, "L1 took over in 0.5 s, commands waited 0.5 s; contains 'set colour blue'"),
+        (85, 0.5, "L1 took over in 0.5 s, wait 0.5 s; contains 'set colour blue'"),
+        (77, 0.5, "L1 took over in 0.5 s, wait 0.5 s; contains 1 command"),
+        (67, 0.5, "L1 took over in 0.5 s; contains 1 command …"),
+        (59, 5.0, "wait 5.0 s; contains 1 command …"),
     ],
 )
 def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_waited, ending):
@@ -124,8 +142,8 @@ def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_w
 
 
 def test_only_a_long_wait_is_as_loud_as_its_fault():
-    assert ("commands waited 5.0 s", "fault") in sentence(94, 5.0)
-    assert ("commands waited 0.5 s", "fault") not in sentence(94, 0.5)
+    assert ("commands waited 5.0 s", "fault") in sentence(97, 5.0)
+    assert ("commands waited 0.5 s", "fault") not in sentence(97, 0.5)
 
 
 def test_a_fold_over_missing_events_gives_no_figures():

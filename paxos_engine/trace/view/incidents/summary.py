@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from paxos_engine.trace.view.incidents.headlines import column_order
 from paxos_engine.trace.view.incidents.incident import MIN_NOTABLE_WAIT, Effects, Incident
 from paxos_engine.trace.view.incidents.kinds import NODE_FAULTS, TRAITS, Condition, IncidentKind
 from paxos_engine.trace.wording import listed
+
+MOMENT_SECONDS: Final = 0.01
+"""A shorter incident gets no figure. The console stages such ones to make a gap."""
 
 
 def describe(incident: Incident) -> str:
@@ -16,19 +20,19 @@ def describe(incident: Incident) -> str:
     if incident.end is None or incident.kind is IncidentKind.TAKEOVER:
         return clause
     at_least = "at least " if incident.is_partial else ""
-    duration = at_least + format_seconds(incident.seconds(incident.end))
+    seconds = incident.seconds(incident.end)
+    duration = at_least + (format_seconds(seconds) if seconds >= MOMENT_SECONDS else "a moment")
     if incident.kind is IncidentKind.WIPED:
         return f"{clause}, and out for {duration}"
     return f"{clause} for {duration}"
 
 
-def describe_since(incident: Incident) -> str:
-    """Return a clause such as "A5 has been down since then", for an incident that lasts."""
+def describe_lasting(incident: Incident) -> str:
+    """Return a clause such as "A5 is down", for an incident that lasts."""
     if incident.kind is IncidentKind.WIPED:
         verb = "are" if len(incident.nodes) > 1 else "is"
         return f"{state_clause(incident.condition)} and {verb} still out"
-    clause = _clause(incident.condition, "has been", "have been")
-    return f"{clause.replace('been not seen', 'not been seen')} since then"
+    return state_clause(incident.condition, is_past=False)
 
 
 def state_clause(condition: Condition, *, is_past: bool = True) -> str:

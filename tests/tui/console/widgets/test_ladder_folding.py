@@ -82,7 +82,9 @@ async def test_a_typed_value_stays_amid_the_load_of_another_program():
         await asyncio.sleep(1)
         await console.submit("incr mine")
         await running
-        assert re.search(r"(?s)request incr mine.*\[CHOSEN].*reply #\d+ 1.*chosen in", log(console))
+        assert re.search(
+            r"(?s)request incr mine.*\[CHOSEN].*reply #\d+ '1'.*chosen in", log(console)
+        )
 
 
 @pytest.mark.slow
@@ -129,7 +131,7 @@ async def test_a_fault_that_is_older_than_the_rows_in_memory_is_found_explained_
         await console.press("end", "y")
         (export,) = tmp_path.glob("*.txt")
         exported = export.read_text(encoding="utf-8")
-        assert re.match(r"Incidents:\n.* L2 has been down since then: L1 took over", exported)
+        assert re.match(r"Incidents:\n.* L2 is down: L1 took over", exported)
         assert re.search(r"\n> Taken from the main events, and all rows from 3\.\d s on", exported)
         assert re.search(r"(?s)L2 fails.*L1 leads.*> Folded from .* chosen.*work-180", exported)
 

@@ -1,0 +1,236 @@
+"""Compares the painted text of a folded log with the raw events. It knows nothing of rows."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from dataclasses import dataclass, field
+
+from paxos_engine.roles import events as ev
+from paxos_engine.roles import messages as msg
+from paxos_engine.roles.values import commands_of
+
+TYPED = re.compile(r"set k\d+ 1")
+
+LANDMARKS = {
+    ev.Failed: "fails",
+    ev.Recovered: "is back",
+    ev.Paused: "is paused",
+    ev.Resumed: "is back",
+    ev.BecamePrimary: "leads",
+}
+
+SHARED_ROW_SECONDS = 0.003
+"""Network changes that follow each other so closely share a row, or cancel out."""
+
+
+@dataclass
+class TypedCommand:
+    """What has been sent about one command."""
+
+    value: str
+    requested_at: float | None = None
+    proposals: set = field(default_factory=set)  # pairs of instance and number
+    chosen: set = field(default_factory=set)  # instances
+    replies: set = field(default_factory=set)  # instances
+    has_arrived: bool = False
+
+
+class Run:
+    """What the events say, up to the last one that was read."""
+
+    def __init__(self):
+        self.commands = {}  # by sequence number
+        self.staged = 0  # the commands that G has submitted, which the log treats as typed
+        self.landmarks = []  # the time, and words of the row
+        self.voters = defaultdict(set)  # by instance and number
+        self.quorum = 0
+        self._replies = defaultdict(list)  # commands, by the id of the message
+        self._plan = None
+
+    def read(self, entry):
+        match event := entry.event:
+            case ev.Header():
+                self.quorum = event.quorum[1]
+                self._plan = event.faults
+            case ev.Submitted() if TYPED.fullmatch(str(event.command.value)):
+                self.commands[event.sequence] = TypedCommand(event.command.value)
+            case ev.Submitted() if event.command.value in ("X", "Y"):
+                self.staged += 1
+            case ev.Sent():
+                self._read_message(entry, event.body)
+            case ev.Delivered():
+                for command in self._replies.get(event.message, ()):
+                    command.has_arrived = True
+            case ev.FaultsChanged() if event.plan != self._plan:
+                self._read_plan(entry)
+            case _ if type(event) in LANDMARKS:
+                self.landmarks.append((entry.t, f"{entry.node} {LANDMARKS[type(event)]}"))
+
+    def _read_plan(self, entry):
+        self._plan = entry.event.plan
+        last_t, last_words = self.landmarks[-1] if self.landmarks else (0, "")
+        is_shared = last_words in ("═", "") and entry.t < last_t + SHARED_ROW_SECONDS
+        if is_shared and self.landmarks:
+            self.landmarks[-1] = (entry.t, "")
+        else:
+            self.landmarks.append((entry.t, "═"))
+
+    def _typed(self, items):
+        return [self.commands[it.sequence] for it in items if it.sequence in self.commands]
+
+    def _read_message(self, entry, body):
+        match body:
+            case msg.Request() | msg.Requests():
+                for command in self._typed(body.commands):
+                    command.requested_at = command.requested_at or entry.t
+            case msg.Accept() | msg.Accepts():
+                for accept in body.each() if isinstance(body, msg.Accepts) else [body]:
+                    for command in self._typed(commands_of(accept.value)):
+                        command.proposals.add((accept.instance, accept.number))
+            case msg.Accepted():
+                self._read_vote(entry.node, body)
+            case msg.Reply() | msg.Replies():
+                for reply in body.replies if isinstance(body, msg.Replies) else [body]:
+                    for command in self._typed([reply]):
+                        command.replies.add(reply.instance)
+                        self._replies[entry.event.message].append(command)
+
+    def _read_vote(self, acceptor, vote):
+        for command in self.commands.values():
+            for instance, number in command.proposals:
+                is_about = any(low <= instance <= high for low, high in vote.intervals)
+                if is_about and number == vote.number:
+                    self.voters[instance, number].add(acceptor)
+                    if len(self.voters[instance, number]) >= self.quorum:
+                        command.chosen.add(instance)
+
+
+class Line:
+    """What a painted line says. `columns` has the position of each node's name."""
+
+    def __init__(self, text, columns):
+        self.text = text
+        whole, fraction = re.match(r"\W*(\d+)\.?(\d*)", text).groups()
+        t = float(f"{whole}.{fraction}0")
+        tick = 10.0 ** -len(fraction)
+        self.earliest = t - tick
+        self.latest = t + tick
+        self.is_sentence = "▸" in text
+        self.is_fold = self.is_sentence or "≈" in text or not re.search("[●○▼★!═◆]", text)
+        self.senders = {name for name, x in columns.items() if "●" in text[x - 1 : x + 3]}
+        spans = re.findall(r"#(\d+)(?: to #(\d+))?", text)
+        self.instances = {n for low, high in spans for n in range(int(low), int(high or low) + 1)}
+
+    def says(self, pattern, instances=None):
+        is_about = instances is None or self.instances & instances
+        return bool(not self.is_fold and is_about and re.search(pattern, self.text))
+
+
+class Screen:
+    """The lines of a message log, under the line with the names of the nodes."""
+
+    def __init__(self, names, texts, run):
+        columns = {found[0]: found.start() for found in re.finditer(r"A\d", names)}
+        self.lines = [Line(text, columns) for text in texts if text.strip()]
+        self.run = run
+
+    def faults(self):
+        """Yield a sentence for each way in which the screen breaks one of the four statements."""
+        yield from self._vanished()
+        for command in self.run.commands.values():
+            yield from self._torn(command)
+            yield from self._without_quorum(command)
+        yield from self._told_too_late()
+        yield from self._newest_is_folded()
+        for line in self.lines:
+            if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
+                yield f"two numbers stand side by side: {line.text}"
+
+    def _spans(self):
+        """Yield each line with the latest time that it can stand for."""
+        ends = [line.latest for line in self.lines[1:]] + [float("inf")]
+        return zip(self.lines, ends, strict=True)
+
+    def _is_folded(self, t):
+        return any(line.is_fold and line.earliest <= t <= end for line, end in self._spans())
+
+    def _saying(self, pattern, instances=None):
+        return [line for line in self.lines if line.says(pattern, instances)]
+
+    def _requests(self, command):
+        return self._saying(rf"(request|forwards).* {command.value[:-2]}\b")
+
+    def _vanished(self):
+        for t, words in self.run.landmarks:
+            is_drawn = any(line.earliest <= t <= line.latest for line in self._saying(words))
+            if words and not (is_drawn or self._is_folded(t)):
+                yield f"1: '{words}' at {t:.3f} has vanished"
+        for command in self.run.commands.values():
+            t = command.requested_at
+            if t and not (self._has_request(command) or self._is_folded(t)):
+                yield f"1: '{command.value}' at {t:.3f} has vanished"
+
+    def _has_request(self, command):
+        """Return whether its request is drawn. A row of several commands may not name them all."""
+        shared = self._saying(r"request.*(…|commands)")
+        is_shared = any(it.earliest <= command.requested_at <= it.latest for it in shared)
+        return is_shared or bool(self._requests(command))
+
+    def _torn(self, command):
+        if not command.requested_at:
+            return
+        proposed = {instance for instance, _ in command.proposals}
+        replies = self._saying(r"●.* repl(y|ies)\b", command.replies)
+        drawn = {"request": self._has_request(command)}
+        if proposed:
+            drawn["accept"] = self._saying(r"●.* accept\b", command.chosen or proposed)
+        if command.chosen:
+            drawn["[CHOSEN]"] = self._saying(r"CHOSEN\]", command.chosen)
+        if command.replies:
+            drawn["reply"] = replies
+        is_visible = (
+            self._requests(command)
+            or self._saying(rf" {command.value[:-2]}\b")
+            or self._saying(r"CHOSEN\]", command.chosen)
+            or self._saying(r" repl(y|ies)\b", command.replies)
+        )
+        if is_visible and (missing := [step for step in drawn if not drawn[step]]):
+            yield f"2: '{command.value}' lacks its {' and '.join(missing)}"
+        has_only_lost = replies and not any(re.search("[◀○]", line.text) for line in replies)
+        if command.has_arrived and has_only_lost:
+            yield f"2: no drawn reply to '{command.value}' arrives"
+
+    def _without_quorum(self, command):
+        for instance in command.chosen:
+            if not self._saying(r"CHOSEN\]", {instance}):
+                continue
+            votes = self._saying(r"  accepted #", {instance})
+            drawn = {name for line in votes for name in line.senders}
+            folds = " ".join(line.text for line in self.lines if line.is_fold)
+            counted = sum(map(int, re.findall(r"(\d+) votes?\b", folds)))
+            if len(drawn) + counted < self.run.quorum:
+                yield f"3: #{instance} is chosen by {sorted(drawn)} and {counted} folded votes"
+            voters = [names for (at, _), names in self.run.voters.items() if at == instance]
+            is_own_row = all(line.instances == {instance} for line in votes)
+            if is_own_row and not drawn <= set().union(*voters):
+                yield f"3: not all of {sorted(drawn)} have voted in #{instance}"
+
+    def _told_too_late(self):
+        times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}
+        for line, end in self._spans():
+            inside = [value for value, t in times.items() if line.earliest <= t <= end]
+            named = re.search(r"contains '(.*?)'(?: and (\d+) more)?", line.text)
+            if line.is_sentence and named and TYPED.fullmatch(named[1]) and named[1] not in inside:
+                yield f"4: '{named[1]}' is not from the time of: {line.text}"
+            count = re.search(r"contains (\d+) command", line.text)
+            if line.is_sentence and count and int(count[1]) > len(inside) + self.run.staged:
+                yield f"4: only {len(inside)} commands are from the time of: {line.text}"
+
+    def _newest_is_folded(self):
+        """A log that folded everything would be true too. So a command stays until a fault."""
+        for command in list(self.run.commands.values())[-1:]:
+            t = command.requested_at
+            faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]
+            if t and t > max(faults, default=0) and not self._has_request(command):
+                yield f"the newest command, '{command.value}', is folded"
