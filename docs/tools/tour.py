@@ -61,7 +61,7 @@ STEPS: Final = (
     Step(
         "two-down",
         ("1", "2", Answer("s", "incr x")),
-        ("DOWN", "accepted #3 3 of 5", "reply #3 2"),
+        ("DOWN", "accepted #3 by 3 of 5", "reply #3 '2'"),
         seconds=1.0,
     ),
     Step(
@@ -70,7 +70,7 @@ STEPS: Final = (
         ("incr x?", "2 of 5 acceptors up, 3 needed", "SAFE"),
         seconds=3.25,
     ),
-    Step("recovered", ("r",), ("accept again #4", "reply #4 3"), seconds=1.0),
+    Step("recovered", ("r",), ("accept again #4", "reply #4 '3'"), seconds=1.0),
     Step("takeover", ("p",), ("tries to lead", "prepare", "promise", "leads"), seconds=3.0),
     Step("gap", ("r", "G"), ("Gap #5 is open", "◇", "reports #6 Y"), seconds=2.0),
     Step("back", (Answer("#", "5"),), ("accept #5 X", "✗", "later")),
