@@ -294,6 +294,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
             {
                 "-too-small": self.is_too_small,
                 "-wide": width >= WIDE,
+                "-narrow": width < WIDE,
                 "-lowest": height < LOWEST,
                 "-low": height < LOW,
                 "-high": height >= HIGH,

@@ -135,7 +135,7 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         number = self._row_at(position)
         return DrawnLine(
             tuple(clipped(self.row(number, width - MARGIN), width - MARGIN)),
-            number == self.cursor and self.has_focus,
+            number == self.cursor and (self.has_focus or self._is_active),
         )
 
     def rows_on_screen(self) -> list[int]:
@@ -187,6 +187,11 @@ class LineTable(ScrollView, Drawn, can_focus=True):
         self._is_active = is_active
         if is_left and self.CHRONOLOGICAL:
             self.go_to_newest()
+
+    def on_resize(self) -> None:
+        """Keep the cursor in sight when another pane, such as an explanation, takes rows."""
+        if self._is_active:
+            self._show_cursor()
 
     def on_leave(self) -> None:
         """Follow again when the mouse leaves a table that it has only scrolled."""
