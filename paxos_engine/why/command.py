@@ -54,6 +54,8 @@ def explain_command(evidence: Evidence, client: str, sequence: int) -> Explanati
     reasons = list(_lifecycle(evidence, client, sequence, in_short=cause.remedy != ()))
     if _applied(evidence, client, sequence):
         reasons.append(because("answer is missing", client=client))
+        if cause.reason.kind == "goes on":  # which would add nothing
+            return Explanation(title, tuple(reasons))
     return Explanation(title, (*reasons, *cause.lines), cause.remedy or ())
 
 

@@ -1,215 +1,160 @@
-"""Explains an event by dispatching to the explanation of its instance, command or node."""
+"""Explains an event, a row of the ladder or a move of the lab, and then its background."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable
 from typing import Final
 
-from paxos_engine.faults.rules import FaultRules
+from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.roles import events as ev
-from paxos_engine.roles import messages as msg
-from paxos_engine.trace.event_text import tell
-from paxos_engine.trace.milestones import instance_of
-from paxos_engine.trace.view.reachability import (
-    Reachability,
-    primary_quorum,
-    takeover_quorum,
-    votes_needed,
-)
-from paxos_engine.trace.violation_text import textbook_text
-from paxos_engine.trace.wording import counted
-from paxos_engine.why.admission import explain_step
-from paxos_engine.why.command import explain_command
+from paxos_engine.roles.messages import Envelope
+from paxos_engine.why.background import background_of_event, background_of_message
 from paxos_engine.why.evidence import Evidence
-from paxos_engine.why.instance import explain_instance
-from paxos_engine.why.node import explain_node, missed_heartbeats
+from paxos_engine.why.journeys import Journey, message_of
+from paxos_engine.why.node import explain_node
+from paxos_engine.why.opening.events import open_with_event, open_with_merged_row
+from paxos_engine.why.opening.messages import (
+    later_in_row,
+    open_with_arrival,
+    open_with_sending,
+    open_with_step,
+)
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.sentences import textbook
-from paxos_engine.why.takeover import explain_nack, explain_takeover, was_primary_at
+from paxos_engine.why.sentences import openings
 from paxos_engine.why.unseen import qualified
 
-MAX_INSTANCES_SCANNED: Final = 1_000
-"""Instances of one interval that are searched for a second value."""
+_STATES_ITS_EVENT: Final = frozenset({
+    "begins", "network", "rule broken", "tries to lead", "refused", "admitted", "took a snapshot",
+    "failed", "paused", "crashed", "wiped", "broken", "joining", "wants",
+})  # fmt: skip
+"""A background that begins with one of these sentences needs no opening, if it cites the event."""
 
 
 @qualified
 def explain_event(evidence: Evidence, entry: ev.Entry) -> Explanation:
-    """Explain what an event means, and why it happened.
+    """Explain an event: what happened, what came of it, and then its instance, command or node.
 
     Args:
         evidence: the run up to the moment that is asked about; the event is part of it.
         entry: the event.
     """
-    found = explain_step(evidence, entry) or _of_event(evidence, entry)
-    if found is not None:
-        return found
-    if entry.node in evidence.view.nodes and evidence.view.nodes[entry.node].role != "client":
-        return explain_node(evidence, entry.node)
-    what = tell(entry.event, body_of=evidence.view.messages.body_of)
-    return Explanation(because("event", [entry], node=entry.node, what=what))
+    if journey := _journey_of(evidence, entry):
+        opening = open_with_step(evidence, journey, entry)
+        return opened(opening, background_of_message(evidence, journey))
+    background = background_of_event(evidence, entry)
+    if background is not None:
+        title = background.title
+        if title.kind in _STATES_ITS_EVENT and entry.seq == max(title.events, default=None):
+            return background
+    return opened(open_with_event(evidence, entry), background)
 
 
-def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
-    match entry.event:
-        case ev.Sent(_, to, body):
-            return _of_message(evidence, entry, to, body)
-        case ev.Rejected(instance, number, promised):
-            return explain_nack(evidence, entry, instance, number, promised)
-        case ev.Prepared(_, first, last) | ev.Promised(_, first, last) if last is not None:
-            return explain_instance(evidence, first)
-        case (
-            ev.Prepared(number)
-            | ev.Promised(number)
-            | ev.BecamePrimary(number)
-            | ev.PromiseDropped(number)
-            | ev.Admitted(number=number)
-        ):
-            return explain_takeover(evidence, number)
-        case (
-            ev.Submitted(client, sequence)
-            | ev.Retried(client, sequence)
-            | ev.Answered(client, sequence)
-        ):
-            return explain_command(evidence, client, sequence)
-        case ev.Suspected():
-            title = because("tries to lead", [entry], leader=entry.node)
-            return Explanation(title, (missed_heartbeats(evidence, entry.node, entry),))
-        case ev.Header(acceptors, leaders):
-            needed = votes_needed(evidence.view)
-            fields = {"acceptors": acceptors, "leaders": leaders, "needed": needed}
-            return Explanation(because("begins", [entry], **fields))
-        case ev.FaultsChanged(plan, reason):
-            title = because("network", [entry], reason=reason)
-            return Explanation(
-                title, tuple(_partition_quorums(evidence, FaultRules.from_trace(plan)))
-            )
-        case ev.Violation(rule, shown, text) as violation:
-            if evidence.wording.is_textbook:
-                rule = textbook.RULES.get(rule, rule)
-                text = textbook_text(violation)
-            lines = because("what broke", text=text or rule)._replace(events=shown)
-            return Explanation(because("rule broken", [entry], rule=rule), (lines,))
-    about = instance_of(entry)
-    return explain_instance(evidence, about) if about is not None else None
+@qualified
+def explain_event_row(evidence: Evidence, row: Row, entry: ev.Entry) -> Explanation:
+    """Explain a row of the ladder that has no messages, and begins with `entry`."""
+    explanation = explain_event(evidence, entry)
+    title = open_with_merged_row(evidence, row, entry)
+    return explanation._replace(title=title) if title is not None else explanation
 
 
-def _of_message(
-    evidence: Evidence, entry: ev.Entry, to: str, body: msg.Message
-) -> Explanation | None:
-    if isinstance(body, msg.PreVote | msg.PreVoteReply | msg.CatchUpRequest | msg.CatchUpReply):
-        return _pre_vote_or_catch_up(entry, to, body)
-    match body:
-        case msg.Nack(number, instance, promised):
-            return explain_nack(evidence, entry, instance, number, promised)
-        case msg.Redirect(client, sequence, primary):
-            return _redirect(evidence, entry, (client, sequence), primary)
-        case msg.Prepare(_, first, last) | msg.Promise(_, first, last) if last is not None:
-            return explain_instance(evidence, first)
-        case msg.Prepare(number) | msg.Promise(number):
-            return explain_takeover(evidence, number)
-        case msg.Request() | msg.Requests():
-            first_command = body.commands[0]
-            return explain_command(evidence, first_command.client, first_command.sequence)
-        case msg.Reply(client, sequence):
-            return explain_command(evidence, client, sequence)
-        case msg.Replies(replies=replies):
-            return explain_command(evidence, replies[0].client, replies[0].sequence)
-        case msg.Accept(instance=instance):
-            return explain_instance(evidence, instance)
-        case msg.Accepts(first=first, values=values):
-            return _of_several(evidence, [(first, first + len(values) - 1)])
-        case msg.Accepted(intervals=intervals) | msg.Decision(intervals=intervals):
-            return _of_several(evidence, intervals)
-    return None
+@qualified
+def explain_messages(evidence: Evidence, row: Row, revealed_seq: int = NOW) -> Explanation:
+    """Explain the messages of a row of the ladder, as they stand at the end of the evidence.
 
-
-def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Explanation:
-    """Explain the instance that has two chosen values, or else the last one."""
-    instances = (
-        at for low, high in intervals for at in range(low, high + 1)[:MAX_INSTANCES_SCANNED]
-    )
-    disputed = (at for at in instances if len(evidence.view.chosen_values(at)) > 1)
-    return explain_instance(evidence, next(disputed, intervals[-1][1]))
-
-
-def _pre_vote_or_catch_up(
-    entry: ev.Entry,
-    to: str,
-    body: msg.PreVote | msg.PreVoteReply | msg.CatchUpRequest | msg.CatchUpReply,
-) -> Explanation:
-    """Explain a pre-vote or catch-up message."""
-    match body:
-        case msg.PreVote():
-            title = because("asks who leads", [entry], leader=entry.node)
-            return Explanation(title, (because("one hears it", leader=entry.node),))
-        case msg.PreVoteReply():
-            title = because("tells who leads", [entry], acceptor=entry.node, leader=to)
-            return Explanation(title, (because("one hears it", leader=to),))
-        case msg.CatchUpRequest():
-            return _catch_up_request(entry, to, body)
-        case msg.CatchUpReply():
-            return _catch_up_reply(entry, to, body)
-
-
-def _catch_up_request(entry: ev.Entry, to: str, request: msg.CatchUpRequest) -> Explanation:
-    fields = {"leader": entry.node, "other": to, "first": request.first}
-    if request.first == request.last:  # it may be a poll, for an instance that is still open
-        title = because("asks whether chosen", [entry], **fields)
-        return Explanation(title, (because("when a leader asks"),))
-    title = because("asks what was chosen", [entry], **fields)
-    return Explanation(title, (because("has to catch up", leader=entry.node),))
-
-
-def _catch_up_reply(entry: ev.Entry, to: str, reply: msg.CatchUpReply) -> Explanation:
-    fields = {"leader": to, "other": entry.node, "first": reply.first}
-    if not reply.entries and not reply.compacted:
-        title = because("has nothing to send", [entry], **fields)
-        return Explanation(title, (because("when a leader asks"),))
-    kind = "tells what was chosen" if reply.entries else "has only a snapshot"
-    return Explanation(because(kind, [entry], **fields), (because("has to catch up", leader=to),))
-
-
-def _redirect(
-    evidence: Evidence, entry: ev.Entry, command: tuple[str, int], primary: str | None
-) -> Explanation:
-    """Explain why a leader redirects a client."""
-    led = was_primary_at(evidence, entry)
-    if primary not in (None, entry.node):
-        kind = "redirect"
-    elif not led:
-        kind = "no leader known"
+    What the row knows of later events is told as the future, up to `revealed_seq`.
+    """
+    now = evidence.last.seq if evidence.last is not None else NOW
+    messages = list(row.until(now)) or row.messages[:1]
+    journeys = [_journey_in_row(evidence, message, now, revealed_seq) for message in messages]
+    arrivals = [
+        (journey, entry)
+        for journey, message in zip(journeys, messages, strict=True)
+        for entry in journey.arrivals
+        if entry.seq == message.seq  # only so in a row of late arrivals
+    ]
+    if arrivals:
+        opening = list(open_with_arrival(evidence, arrivals, is_late=True, is_again=row.again))
     else:
-        kind = "in hand" if primary else "cannot take it"
-    title = because(kind, [entry], leader=entry.node, client=command[0], other=primary)
-    is_unchanged = led == evidence.view.nodes[entry.node].is_primary
-    return Explanation(title, explain_node(evidence, entry.node).lines if is_unchanged else ())
+        opening = list(open_with_sending(evidence, journeys))
+    later = [
+        evidence.journeys.of(message.ident, message.sender, message.to, message.body)
+        for message in row.messages[len(messages) :]
+        if message.seq <= revealed_seq
+    ]
+    opening += later_in_row(evidence, later, are_arrivals=bool(arrivals))
+    if row.messages[-1].seq < row.last_seq <= now:
+        opening.append(because("row is full"))
+    return opened(opening, background_of_message(evidence, journeys[0]))
 
 
-def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason]:
-    """State for each side of a partition whether it has a quorum and a leader."""
-    view = evidence.view
-    acceptors = {node.name for node in view.acceptors}
-    leaders = {node.name for node in view.leaders}
-    to_choose = primary_quorum(view)
-    to_take_over = takeover_quorum(view)
-    if not rules.groups:
-        cuts = len(rules.cuts)
-        yield because("links are cut", count=cuts) if cuts else because("no partition")
-        return
-    able = {node.name for node in Reachability(view).able_leaders()}
-    for side in rules.sides([node.name for node in (*view.leaders, *view.acceptors)]):
-        count = len(acceptors.intersection(side))
-        if count < to_choose:
-            kind = "cannot choose"
-            needed = to_choose
-        elif leaders.isdisjoint(side):
-            kind = "no leader there"
-            needed = to_choose
-        else:
-            kind = "cannot elect" if count < to_take_over else "can choose"
-            needed = to_take_over
-        can_work = any(name in able for name in side)
-        if kind == "can choose" and rules == view.fault_rules and not can_work:
-            continue  # it has enough nodes, but too many of them are down or cut off
-        votes = counted(count, "acceptor")
-        yield because(kind, nodes=tuple(side), acceptors=votes, needed=needed)
+@qualified
+def explain_held(evidence: Evidence, envelope: Envelope) -> Explanation:
+    """Explain a message that the lab holds."""
+    journey = evidence.journeys.of(envelope.id, envelope.sender, envelope.to, envelope.message)
+    return opened(open_with_sending(evidence, [journey]), background_of_message(evidence, journey))
+
+
+@qualified
+def explain_move(evidence: Evidence, text: str, leader: str = "") -> Explanation:
+    """Explain a move of the lab that has no message.
+
+    Args:
+        evidence: the run before the move.
+        text: what the lab's list says of it.
+        leader: the leader that it lets start phase 1; empty if the move only waits.
+    """
+    if not leader:
+        return Explanation(because("move waits", text=text))
+    return opened([because("move claims", text=text)], explain_node(evidence, leader))
+
+
+def opened(opening: Iterable[Reason], background: Explanation | None) -> Explanation:
+    """Return `background` with the sentences of `opening` in front."""
+    title, *reasons = opening
+    if background is None:
+        return Explanation(title, tuple(reasons))
+    return Explanation(title, (*reasons, *background.lines), background.remedy)
+
+
+def opening_of(explanation: Explanation) -> list[Reason]:
+    """Return the sentences that are about the selected event itself."""
+    return [line for line in explanation.lines if line.kind in openings.SENTENCES]
+
+
+def without_opening(explanation: Explanation) -> Explanation:
+    """Return the background alone, or the whole explanation if it has none."""
+    lines = [line for line in explanation.lines if line.kind not in openings.SENTENCES]
+    return Explanation(lines[0], tuple(lines[1:]), explanation.remedy) if lines else explanation
+
+
+def _journey_in_row(
+    evidence: Evidence, message: RowMessage, now: int, revealed_seq: int
+) -> Journey:
+    """Return the journey of a message. If it ends outside the evidence, the row knows how."""
+    journey = evidence.journeys.of(message.ident, message.sender, message.to, message.body)
+    fate = message.fate_at(max(now, revealed_seq))
+    if fate not in ("delivered", "lost"):
+        return journey
+    event: ev.Event = ev.Delivered(message.ident, message.sender)
+    if fate == "lost":
+        event = ev.Lost(message.ident, message.sender, message.why)
+    end = ev.Entry(message.end, message.ended, message.to, event)
+    if end.seq > now:
+        return journey._replace(later_end=end)
+    return journey if journey.sent or journey.steps else journey._replace(steps=[end])
+
+
+def _journey_of(evidence: Evidence, entry: ev.Entry) -> Journey | None:
+    """Return the message that an event is about; None if there is none, or it is unknown."""
+    ident = message_of(entry)
+    if not ident:
+        return None
+    journey = evidence.journeys.find(ident)
+    event = entry.event
+    if journey is None and isinstance(event, ev.Sent):
+        journey = evidence.journeys.of(ident, entry.node, event.to, event.body)
+    elif journey is None and (body := evidence.view.messages.body_of(ident)) is not None:
+        journey = evidence.journeys.of(ident, getattr(event, "from_", ""), entry.node, body)
+    if journey is None or isinstance(event, ev.Sent) or entry in journey.steps:
+        return journey
+    return None  # the event is older than the evidence

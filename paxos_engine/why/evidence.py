@@ -15,6 +15,7 @@ from paxos_engine.trace.decisions import PROCESS_CRASH
 from paxos_engine.trace.nack_causes import EITHER, PROMISED, VOTED
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.arrivals import Arrivals
+from paxos_engine.why.journeys import Journeys
 from paxos_engine.why.wording import Wording, departs_from_rules
 
 E = TypeVar("E", bound=ev.Event)
@@ -74,7 +75,7 @@ class Evidence:
         self.rules = SOME_WRONG_RULE if has_wrong_rule else RIGHT_RULES
         self.last: ev.Entry | None = None
         self._from_the_start = False  # whether the entries begin where the trace does
-        self._count = 0
+        self._entries = list(entries)
         self.lost: set[int] = set()  # `seq` of unsynced promises and votes lost in a power cut
         self._votes: defaultdict[int, list[CountedVote]] = defaultdict(list)
         self._by_instance: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(
@@ -84,7 +85,7 @@ class Evidence:
         self._by_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
         self.arrivals = Arrivals()
         self._unsynced: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
-        for entry in entries:
+        for entry in self._entries:
             self._index_entry(entry)
 
     def _index_entry(self, entry: ev.Entry) -> None:
@@ -92,7 +93,6 @@ class Evidence:
         if self.last is None:
             self._from_the_start = isinstance(event, ev.Header)
         self.last = entry
-        self._count += 1
         self.arrivals.observe(entry)
         if type(event) in _NOT_INDEXED:
             return
@@ -134,8 +134,20 @@ class Evidence:
     @property
     def is_whole(self) -> bool:
         """Whether the entries cover the entire run, so that an absent event never happened."""
-        has_all = self._from_the_start and self._count >= self.view.version
+        has_all = self._from_the_start and len(self._entries) >= self.view.version
         return has_all and not (self.view.before_trace or self.view.skipped)
+
+    def shows_all_since(self, entry: ev.Entry) -> bool:
+        """Return whether an event that is absent after `entry` has not happened.
+
+        Another program need not log every step.
+        """
+        return self.view.skipped_at < entry.seq and not self.wording.is_foreign
+
+    @cached_property
+    def journeys(self) -> Journeys:
+        """The index of single messages, which only the explanation of an event needs."""
+        return Journeys(self._entries)
 
     @property
     def has_wrong_rule(self) -> bool:

@@ -19,7 +19,7 @@ from paxos_engine.why.client import explain_client, is_client
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.heard import promises_heard, unheard_promises
 from paxos_engine.why.reason import Explanation, Reason, because
-from paxos_engine.why.takeover import count_promises, used_before
+from paxos_engine.why.takeover import count_promises, successor_of, used_before, was_away_since
 from paxos_engine.why.unseen import qualified, unseen_node
 
 MAX_INSTANCES_NAMED = 4
@@ -147,8 +147,16 @@ def _leader(evidence: Evidence, node: NodeView) -> Iterator[Reason]:
 def _leads(evidence: Evidence, node: NodeView, claims: list[Takeover]) -> Iterator[Reason]:
     """Describe a primary: its election, its phase 1 quorum and any suspended heartbeats."""
     won = next((claim for claim in reversed(claims) if claim.became_primary is not None), None)
-    if won is None or won.became_primary is None:
+    has_elections = not evidence.wording.is_textbook
+    successor = successor_of(evidence, node.number or ZERO) if has_elections else None
+    if successor is not None and isinstance(successor.event, ev.BecamePrimary):
+        rival = {"other": successor.node, "higher": successor.event.number, "t": successor.t}
+        yield because("deposed", [successor], leader=node.name, number=node.number, **rival)
+    elif won is None or won.became_primary is None:
         yield because("leads for long", leader=node.name, number=node.number)
+    elif has_elections and was_away_since(evidence, won.became_primary):
+        entries = [won.became_primary, node.changed]
+        yield because("leads again", entries, leader=node.name, number=node.number)
     else:
         # A primary reruns phase 1 to fill a gap, and stays primary meanwhile.
         kind = "leads" if won is claims[-1] else "leads on"

@@ -74,11 +74,28 @@ def _title(evidence: Evidence, takeover: Takeover) -> Reason:
     fields = {"leader": prepared.node, "number": takeover.number}
     is_current = takeover.ended is None and evidence.view.nodes[prepared.node].status == "up"
     if leads is not None:
-        kind = "asked for promises" if is_current else "got to lead"
+        is_unbroken = is_current and not was_away_since(evidence, leads)
+        has_led = is_unbroken and successor_of(evidence, takeover.number) is None
+        kind = "asked for promises" if has_led else "got to lead"
         return because(kind, [prepared, leads], t=leads.t, **fields)
     if was_primary_at(evidence, prepared):
         return because("asks again" if is_current else "asked anew", [prepared], **fields)
     return because("asks for promises" if is_current else "asked in vain", [prepared], **fields)
+
+
+def successor_of(evidence: Evidence, number: ProposalNumber) -> ev.Entry | None:
+    """Return where another leader first became primary under a higher number, if one did."""
+    for takeover in evidence.view.takeovers.by_number.values():
+        is_rival = takeover.number > number and takeover.number.leader != number.leader
+        if is_rival and takeover.became_primary is not None:
+            return takeover.became_primary
+    return None
+
+
+def was_away_since(evidence: Evidence, entry: ev.Entry) -> bool:
+    """Return whether the node of `entry` has been down or paused after it."""
+    changed = evidence.view.nodes[entry.node].changed
+    return changed is not None and changed.seq > entry.seq
 
 
 def used_before(takeover: Takeover, before: ev.Entry) -> Reason:
@@ -289,7 +306,8 @@ def explain_nack(
         if (vote.node, event.number) == (entry.node, promised)
     ]
     reasons = list(_why_refused(promises, votes, number, promised))
-    fate = evidence.arrivals.of_nack(entry, number)
+    # The explanation of the nack itself opens with its fate.
+    fate = None if isinstance(entry.event, ev.Sent) else evidence.arrivals.of_nack(entry, number)
     if fate is not None and fate.state != "arrived":
         kind = "nack lost" if fate.state == "lost" else "nack under way"
         reasons.append(because(kind, [fate.entry], other=number.leader))

@@ -34,6 +34,9 @@ def explain(files: tuple[Path, ...], word: str | None, as_json: bool, **asked: A
     Each sentence names the events that prove it. For example:
     paxos-tui explain run.jsonl --instance 4
 
+    --event says what the event is, what came of it, and then how things stand. For a message,
+    it reads on until the message has arrived or is lost, but not beyond --at.
+
     Several files, one for each process, are merged by their messages. --event then also says
     where an event stands in them.
 

@@ -315,9 +315,12 @@ class Timeline:
     def _why_missing(self) -> str:
         return ""
 
-    def evidence(self, instance: int | None = None) -> Steps[tuple[Evidence, list[Entry]]]:
-        """Return the evidence at the cursor and its entries, reaching back to `instance`."""
-        evidence, entries = yield from gather_evidence(self.cursor, instance)
+    def evidence(
+        self, instance: int | None = None, messages: Collection[str] = ()
+    ) -> Steps[tuple[Evidence, list[Entry]]]:
+        """Return the evidence at the cursor and its entries, as `gather_evidence` does."""
+        gathering = gather_evidence(self.cursor, instance, messages, self.revealed_seq)
+        evidence, entries = yield from gathering
         evidence.rules = self.rules_played
         return evidence, entries
 

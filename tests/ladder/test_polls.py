@@ -55,10 +55,10 @@ def test_a_leader_that_is_behind_keeps_its_rows_wherever_the_ladder_is_copied():
 @pytest.mark.parametrize(
     ("reply", "seq", "title", "has_missed"),
     [
-        (NOTHING, 1, "L2 asks L1 whether it has a chosen value for #5.", False),
-        (NOTHING, 3, "L1 has nothing to send L2 for #5.", False),
-        (COMPACTED, 3, "L1 tells L2 that it has #5 only in a snapshot.", True),
-        (VALUE, 3, "L1 sends L2 what was chosen from #5 on.", True),
+        (NOTHING, 1, "L2 sends a catch-up request to L1: it asks what is chosen for #5.", False),
+        (NOTHING, 3, "L1 sends a catch-up reply to L2: it has nothing to send for #5.", False),
+        (COMPACTED, 3, "L1 sends a catch-up reply to L2: it has #5 only in a snapshot.", True),
+        (VALUE, 3, "L1 sends a catch-up reply to L2: a no-op for #5.", True),
     ],
 )
 def test_an_explanation_claims_only_what_the_message_shows(reply, seq, title, has_missed):

@@ -330,6 +330,15 @@ async def open_trace(
         yield console
 
 
+def finish(steps):
+    """Return the result of work that the console does between its frames."""
+    while True:
+        try:
+            next(steps)
+        except StopIteration as end:
+            return end.value
+
+
 def is_settled(view: ClusterView) -> bool:
     """Return whether all leaders agree on one primary."""
     heard = {node.heartbeat_from for node in view.leaders}

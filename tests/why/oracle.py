@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from paxos_engine.why.event import without_opening
 from paxos_engine.why.reason import Explanation, Reason
+from paxos_engine.why.sentences import openings
 from tests.why import (
     oracle_admissions,
     oracle_broken,
@@ -32,13 +34,15 @@ GENERAL_KINDS: Final = {
 def is_confirmed(moment: TracePrefix, explanation: Explanation, reason: Reason) -> bool:
     """Return whether a sentence is true and cites only events up to `moment`.
 
-    "It" in a sentence may refer to the subject of the explanation's first sentence.
+    "It" in a sentence may refer to the subject of the first sentence after the opening.
+    The opening has its own oracle, in `oracle_openings.py`.
     """
     if max(reason.events, default=0) > moment.last:
         return False
-    if reason.kind in GENERAL_KINDS:
+    if reason.kind in GENERAL_KINDS or reason.kind in openings.SENTENCES:
         return True
-    return SENTENCE_CHECKS[reason.kind](moment, {**explanation.title.given, **reason.given})
+    subject = without_opening(explanation).title
+    return SENTENCE_CHECKS[reason.kind](moment, {**subject.given, **reason.given})
 
 
 def unconfirmed(moment: TracePrefix, explanation: Explanation) -> list[str]:

@@ -8,15 +8,12 @@ from typing import TypeVar
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
     CatchUpReply,
-    CatchUpRequest,
     PreVote,
-    PreVoteReply,
     Redirect,
 )
 from paxos_engine.roles.values import ProposalNumber, commands_of
-from paxos_engine.trace.event_text import tell
 from tests.why.oracle_instances import SentenceFields, confirms
-from tests.why.oracle_nodes import leads_since
+from tests.why.oracle_nodes import is_unbroken, leads_since
 from tests.why.trace_prefix import Choice, TracePrefix
 
 E = TypeVar("E", ev.Submitted, ev.Retried, ev.Answered)
@@ -155,44 +152,6 @@ def _asks_who_leads(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["leader"] in asked
 
 
-@confirms("tells who leads")
-def _tells_who_leads(moment: TracePrefix, given: SentenceFields) -> bool:
-    stated = [
-        (entry.node, event.to)
-        for entry, event in moment.all(ev.Sent)
-        if isinstance(event.body, PreVoteReply)
-    ]
-    return (given["acceptor"], given["leader"]) in stated
-
-
-@confirms("asks what was chosen", "asks whether chosen")
-def _asks_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
-    observed = [(e.node, event.to, event.body) for e, event in moment.all(ev.Sent)]
-    asked = [(node, to, b.first) for node, to, b in observed if isinstance(b, CatchUpRequest)]
-    return (given["leader"], given["other"], given["first"]) in asked
-
-
-def _catch_up_replies(moment: TracePrefix, given: SentenceFields) -> list[CatchUpReply]:
-    link = (given["other"], given["leader"])
-    sent = [event.body for e, event in moment.all(ev.Sent) if (e.node, event.to) == link]
-    return [it for it in sent if isinstance(it, CatchUpReply) and it.first == given["first"]]
-
-
-@confirms("tells what was chosen")
-def _tells_what_was_chosen(moment: TracePrefix, given: SentenceFields) -> bool:
-    return any(reply.entries for reply in _catch_up_replies(moment, given))
-
-
-@confirms("has nothing to send")
-def _has_nothing_to_send(moment: TracePrefix, given: SentenceFields) -> bool:
-    return any(not (it.entries or it.compacted) for it in _catch_up_replies(moment, given))
-
-
-@confirms("has only a snapshot")
-def _has_only_a_snapshot(moment: TracePrefix, given: SentenceFields) -> bool:
-    return any(reply.compacted >= reply.first for reply in _catch_up_replies(moment, given))
-
-
 @confirms("has to catch up")
 def _has_to_catch_up(moment: TracePrefix, given: SentenceFields) -> bool:
     behind = [entry.node for entry, _ in moment.all(ev.CatchUpAsked)]
@@ -232,7 +191,7 @@ def _got_to_lead(moment: TracePrefix, given: SentenceFields) -> bool:
 @confirms("asked for promises")
 def _asked_for_promises(moment: TracePrefix, given: SentenceFields) -> bool:
     since = leads_since(moment, given["leader"])
-    return since is not None and since.t == given["t"]
+    return since is not None and since.t == given["t"] and is_unbroken(moment, since)
 
 
 @confirms("number used before")
@@ -411,17 +370,6 @@ def _begins(moment: TracePrefix, given: SentenceFields) -> bool:
     header = moment.header
     stated = (given["acceptors"], given["leaders"], given["needed"])
     return stated == (header.acceptors, header.leaders, header.quorum[1])
-
-
-@confirms("event")
-def _event(moment: TracePrefix, given: SentenceFields) -> bool:
-    """Return whether the trace contains the event, of whatever type."""
-    sent = {event.message: event.body for _, event in moment.all(ev.Sent)}
-    return any(
-        entry.node == given["node"] and given["what"] in (tell(event), tell(event, None, sent.get))
-        for kind in ev.ALL_EVENTS
-        for entry, event in moment.all(kind)
-    )
 
 
 # --- what several of them ask ----------------------------------------------------------------

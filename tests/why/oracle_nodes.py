@@ -23,7 +23,41 @@ def _leads(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = last_of(moment, given["leader"], ev.Prepared)
     assert asked is not None
     number = getattr(asked.event, "number", None)
-    return since is not None and (number, since.t) == (given["number"], given["t"])
+    if since is None or not is_unbroken(moment, since):
+        return False
+    return (number, since.t) == (given["number"], given["t"])
+
+
+def is_unbroken(moment: TracePrefix, led: ev.Entry) -> bool:
+    """Return whether a primary has been up since `led`, and nobody has replaced it.
+
+    The textbook case has no primary, and its sentences only say that phase 1 is finished.
+    """
+    if not moment.all(ev.Suspected):
+        return True
+    away = last_of(moment, led.node, *DOWN)
+    number = [event.number for e, event in moment.all(ev.Prepared) if e.node == led.node][-1]
+    rivals = [
+        entry
+        for entry, event in moment.all(ev.BecamePrimary)
+        if entry.node != led.node and event.number > number
+    ]
+    return not rivals and (away is None or away.seq < led.seq)
+
+
+@confirms("leads again")
+def _leads_again(moment: TracePrefix, given: SentenceFields) -> bool:
+    since = leads_since(moment, given["leader"])
+    away = last_of(moment, given["leader"], *DOWN)
+    return since is not None and away is not None and since.seq < away.seq
+
+
+@confirms("deposed")
+def _deposed(moment: TracePrefix, given: SentenceFields) -> bool:
+    led = [(entry.node, event.number, entry.t) for entry, event in moment.all(ev.BecamePrimary)]
+    is_replaced = (given["other"], given["higher"], given["t"]) in led
+    believes = leads_since(moment, given["leader"]) is not None
+    return believes and is_replaced and given["higher"] > given["number"]
 
 
 @confirms("leads for long")

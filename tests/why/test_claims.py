@@ -15,6 +15,7 @@ import pytest
 
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.roles.values import ProposalNumber, Value
+from paxos_engine.why.event import without_opening
 from tests.tui.lessons import COURSE
 from tests.why.sweep import explanations, moment_of
 from tests.work_budget import seeds
@@ -64,7 +65,7 @@ CLAIMS: Final[dict[str, Callable[[Truth], bool]]] = {
 NO_CLAIM: Final = re.compile(
     r"may (already )?be chosen|If so, it was chosen|(what|whether it|which value) (is|was) chosen"
     r"|whether it has a chosen value"
-    r"|A value is chosen when|wants .* to be chosen|can get it chosen|learn the chosen values"
+    r"|A value is chosen when|wants .* to be chosen|learn the chosen values"
 )
 ABOUT_CHOICE: Final = re.compile(r"chosen|#\d+ (holds|is open|is empty|is a gap)")
 
@@ -103,7 +104,7 @@ def truths(lab: Lab, said: Mapping[str, Any], own: Mapping[str, Any]) -> Iterato
 def false_claims(lab: Lab) -> set[str]:
     """Return the sentences that the checker contradicts, of all that can be asked for now."""
     found = set()
-    for explanation in explanations(moment_of(lab)):
+    for explanation in map(without_opening, explanations(moment_of(lab))):
         for line in explanation.lines:
             text = NO_CLAIM.sub("", line.text)
             if not ABOUT_CHOICE.search(text):

@@ -15,12 +15,12 @@ from paxos_engine.scenarios import WRONG_RULES, Scenario, WrongRule, shipped_sce
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.why.cell import explain_cell
 from paxos_engine.why.command import explain_command
-from paxos_engine.why.event import explain_event
+from paxos_engine.why.event import explain_event, without_opening
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.node import explain_node
 from paxos_engine.why.reason import Explanation
-from paxos_engine.why.sentences import SENTENCES, foreign, stretches, unseen
+from paxos_engine.why.sentences import SENTENCES, foreign, openings, stretches, unseen
 from paxos_engine.why.takeover import explain_takeover
 from paxos_engine.why.waits import explain_wait
 from tests.bundled_scenarios import played
@@ -39,7 +39,7 @@ MESSAGES = (ev.Sent, ev.Delivered, ev.Lost, ev.Duplicated, ev.Delayed, ev.Refuse
 """The events that trace level "protocol" omits."""
 
 MAX_LINES = 12
-"""The maximum length of an explanation, in lines."""
+"""The maximum length of an explanation after its opening, in lines."""
 
 PLAYS = [
     pytest.param(scenario, wrong, id=f"{scenario.id}{' wrong' * wrong}")
@@ -106,7 +106,10 @@ def false_sentences(
         evidence = Evidence(view, available)
         moment = TracePrefix(entries[:until], end, is_whole=first == 0)
         for explanation in ask(evidence, available):
-            assert len(explanation.lines) <= MAX_LINES, (until, explanation.title.text)
+            assert len(without_opening(explanation).lines) <= MAX_LINES, (
+                until,
+                explanation.title.text,
+            )
             found += [(until, text) for text in unconfirmed(moment, explanation)]
     return found
 
@@ -115,7 +118,8 @@ def test_each_kind_of_sentence_is_confirmed_by_the_oracle() -> None:
     # test_unseen.py compares the sentences about missing events with the complete run.
     # Those about stretches need a load, and are in test_stretch.py.
     # Those about other programs are in test_foreign.py.
-    elsewhere = {*unseen.SENTENCES, *stretches.SENTENCES, *foreign.SENTENCES}
+    # Those that open an explanation are in test_openings.py.
+    elsewhere = {*unseen.SENTENCES, *stretches.SENTENCES, *foreign.SENTENCES, *openings.SENTENCES}
     assert {*SENTENCES} - elsewhere - GENERAL_KINDS == {*SENTENCE_CHECKS}
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import pytest
+from msgspec.structs import replace
 
 from paxos_engine import (
     ClusterView,
@@ -13,6 +14,7 @@ from paxos_engine import (
     Event,
     Evidence,
     Explanation,
+    Lab,
     explain_cell,
     explain_command,
     explain_event,
@@ -84,8 +86,11 @@ def test_a_candidate_names_the_primary_whose_heartbeats_it_missed() -> None:
 @pytest.mark.parametrize(
     ("kind", "said"),
     [
-        (PreVote, "L2 has missed heartbeats, and asks the acceptors which primary they hear."),
-        (PreVoteReply, "A2 sends L2 its reply: which primary it heard last, and how long ago."),
+        (PreVote, "L2 sends a pre-vote to A1: it asks which primary is heard."),
+        (
+            PreVoteReply,
+            "A2 sends a pre-vote reply to L2: the last primary heard was L1, under 1.L1.",
+        ),
     ],
 )
 def test_a_leader_that_misses_heartbeats_first_asks_the_acceptors(kind: type, said: str) -> None:
@@ -345,7 +350,11 @@ def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
         ("L1", ev.Sent("L1.1", "C1", Redirect("C1", 1, "L1"), 0)),
     )
     text = text_of(explain_event(evidence_of(entries), entries[-1]))
-    assert text.startswith("L1 is already working on the command. C1 only has to wait.")
+    assert text.splitlines()[:3] == [
+        "L1 sends a redirect to C1: for command 1, the leader to ask is L1.",
+        "It is in flight.",
+        "L1 is already working on the command. C1 only has to wait.",
+    ]
 
 
 def test_a_side_without_a_leader_does_not_go_on() -> None:
@@ -427,7 +436,8 @@ def test_a_promise_is_no_reason_to_refuse_a_higher_number() -> None:
         ("A1", ev.Promised(lower, 1, None, (), 0, 1)), ("A1", ev.Rejected(1, higher, lower))
     )
     wrong = "WRONG: A1 refused 1.L2, though it had promised no higher number than 1.L1."
-    assert text_of(explain_event(evidence_of(entries), entries[-1])) == wrong
+    said = text_of(explain_event(evidence_of(entries), entries[-1]))
+    assert said.splitlines() == ["A1 refuses 1.L2 for #1.", wrong]
     assert wrong in text_of(explain_cell(evidence_of(entries), "A1", 1))
 
 
@@ -482,8 +492,8 @@ def test_a_value_that_late_votes_choose_was_not_chosen_before_it_was_proposed_ag
 @pytest.mark.parametrize(
     ("body", "said"),
     [
-        (CatchUpRequest, "L1 asks L2 what was chosen from #4 on."),
-        (CatchUpReply, "L2 sends L1 what was chosen from #4 on."),
+        (CatchUpRequest, "L1 sends a catch-up request to L2: it asks what is chosen for #4 to #6."),
+        (CatchUpReply, "L2 sends a catch-up reply to L1: 'c', 'b' and 'd' for #4 to #6."),
     ],
 )
 def test_a_leader_that_lacks_history_says_why_it_asks_for_it(body: type, said: str) -> None:
@@ -492,3 +502,42 @@ def test_a_leader_that_lacks_history_says_why_it_asks_for_it(body: type, said: s
     answer = text_of(explain_event(evidence_of(entries), sent[0]))
     assert answer.startswith(said)
     assert "L1 had missed some values." in answer
+
+
+@pytest.mark.parametrize(
+    ("meanwhile", "status"),
+    [
+        ((), "L1 was away, and still leads under 1.L1."),
+        (
+            ("claim L2", "deliver prepare L2->*", "deliver promise *->L2"),
+            "L1 still believes that it leads under 1.L1, but L2 took over under 2.L2",
+        ),
+    ],
+)
+def test_a_primary_that_is_back_has_not_led_all_along(meanwhile, status: str) -> None:
+    lab = Lab()
+    lab.do("fail L1", *meanwhile, "recover L1")
+    (back,) = (entry for entry in lab.entries if isinstance(entry.event, ev.Recovered))
+    entries = [entry for entry in (*lab.history(), *lab.entries) if entry.seq <= back.seq]
+    lines = text_of(explain_event(evidence_of(entries), back)).splitlines()
+    assert lines[0] == "L1 recovers: it sends and receives again."
+    assert lines[2].startswith(status)
+    claim = next(entry for entry in entries if isinstance(entry.event, ev.BecamePrimary))
+    assert "has led" not in text_of(explain_event(evidence_of(entries), claim))
+
+
+def test_an_applied_command_only_waits_for_its_answer() -> None:
+    lab = Lab()
+    lab.do("deliver accept L1->*", "deliver accepted *->L1")
+    explanation = explain_command(evidence_of([*lab.history(), *lab.entries]), "C1", 1)
+    assert explanation.lines[-1].text == "The answer has not reached C1 yet."
+
+
+@pytest.mark.parametrize("is_foreign", [False, True])
+def test_an_arrival_that_may_be_missing_from_the_trace_is_not_denied(is_foreign: bool) -> None:
+    sending = ("L1", ev.Sent("L1.1", "L2", CatchUpRequest(1, 3), 0))
+    header, sent, skipped = trace(sending, ("cluster", ev.Skipped(5)))
+    entries = [header, sent, skipped]
+    if is_foreign:
+        entries = [replace(header, event=replace(header.event, ports=None)), sent]
+    assert explain_event(evidence_of(entries), sent).reasons[0].text == "It was not seen to arrive."

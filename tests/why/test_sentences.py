@@ -14,6 +14,7 @@ from paxos_engine.why.sentences import (
     foreign,
     instances,
     nodes,
+    openings,
     stretches,
     unseen,
     waits,
@@ -21,7 +22,18 @@ from paxos_engine.why.sentences import (
 
 
 def test_no_kind_of_sentence_stands_in_two_tables() -> None:
-    modules = (admissions, breaches, commands, foreign, instances, nodes, stretches, unseen, waits)
+    modules = (
+        admissions,
+        breaches,
+        commands,
+        foreign,
+        instances,
+        nodes,
+        openings,
+        stretches,
+        unseen,
+        waits,
+    )
     assert sum(len(module.SENTENCES) for module in modules) == len(SENTENCES)
 
 

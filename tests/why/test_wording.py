@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache
 
 import pytest
 
@@ -13,7 +11,8 @@ from paxos_engine.lessons.catalog import read_course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Nack
-from paxos_engine.scenarios import WRONG_RULES, Scenario, shipped_scenarios
+from paxos_engine.scenarios import Scenario, shipped_scenarios
+from paxos_engine.why.event import without_opening
 from paxos_engine.why.glossary import GLOSSARY
 from paxos_engine.why.reason import Explanation, because, worded
 from paxos_engine.why.sentences import SENTENCES, textbook, wrong_rule
@@ -21,22 +20,10 @@ from paxos_engine.why.wording import Wording
 from tests.why.oracle import is_confirmed
 from tests.why.sweep import Moment, explanations, lesson_moments, scenario_moments, texts
 from tests.why.trace_prefix import TracePrefix
+from tests.why.vocabulary import GUARANTEE, is_out_of_place
 from tests.work_budget import one_in
 
-NOT_IN_TEXTBOOK = re.compile(
-    r"(?i)heartbeat|backup|primary|client|session|\bC\d|#\d|instance|history|\bappl(y|ie)|no-op"
-    r"|snapshot|command|\blead(s|ing)?\b|\bled\b|take over|\d s\b"
-)
-
-GUARANTEE = re.compile(
-    r"(?i)never (hold|change)|can ever|cannot have been|no longer be chosen|must refuse|always"
-    r"|has to propose|any leader with|[Ss]o no(thing| value| older)|includes one of|overlap"
-    r"|lose nothing|only once|applied once|in order|refuses (all|every|lower|numbers)|\bknows that"
-)
-
 LESSONS = read_course().lessons
-
-RULE_NAMES = re.compile("|".join(WRONG_RULES))
 
 
 def attempts(entries: Sequence[ev.Entry]) -> Iterator[TracePrefix]:
@@ -57,20 +44,6 @@ def attempts(entries: Sequence[ev.Entry]) -> Iterator[TracePrefix]:
                 ]
                 yield TracePrefix([entry for entry in entries if entry not in first])
             prepared.add(number)
-
-
-@cache
-def is_out_of_place(text: str, is_single: bool, has_wrong_rule: bool) -> bool:
-    """Return whether a sentence does not fit its kind of run."""
-    own_words = re.sub(r"'[^' ]*'", "", text)
-    is_hedged = "right rules" in text or text.startswith("An invariant is violated")
-    return bool(
-        (is_single and NOT_IN_TEXTBOOK.search(own_words))
-        or (has_wrong_rule and GUARANTEE.search(text) and not is_hedged)
-        or (not has_wrong_rule and "right rules" in text)
-        or RULE_NAMES.search(text)
-        or "refusal" in text
-    )
 
 
 def faults(moments: Iterable[Moment]) -> set[str]:
@@ -155,7 +128,7 @@ def played(*moves: str, rule: str = "", acceptors: int = 3) -> tuple[Lab, Eviden
 
 def last_takeover(lab: Lab, evidence: Evidence) -> list[str]:
     *_, prepared = (entry for entry in lab.entries if isinstance(entry.event, ev.Prepared))
-    return [reason.text for reason in explain_event(evidence, prepared).lines]
+    return [reason.text for reason in without_opening(explain_event(evidence, prepared)).lines]
 
 
 X_AT_A1 = ("claim L1", "deliver prepare L1->*", "deliver promise *->L1", "deliver accept L1->A1")
@@ -205,10 +178,12 @@ def test_a_lost_nack_stops_nobody() -> None:
     moves = ("claim L1", *L2_ASKS, "deliver prepare L1->A1", "lose nack A1->L1")
     lab, evidence = played(*moves)
     (nack,) = (e for e in lab.entries if isinstance(getattr(e.event, "body", None), Nack))
-    assert [reason.text for reason in explain_event(evidence, nack).reasons[1:]] == [
+    (rejection,) = (e for e in lab.entries if isinstance(e.event, ev.Rejected))
+    assert [reason.text for reason in explain_event(evidence, rejection).reasons[1:]] == [
         "L1 gives up 1.L1 once a nack reaches it.",
         "This nack was lost, so L1 hears nothing of it.",
     ]
+    assert explain_event(evidence, nack).reasons[0].text == "It was lost."
 
 
 def test_a_leader_does_not_rely_on_a_promise_that_was_lost() -> None:

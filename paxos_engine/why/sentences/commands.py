@@ -39,18 +39,10 @@ SENTENCES: Final = {
     "asks who leads": (
         "{leader} has missed heartbeats, and asks the acceptors which primary they hear."
     ),
-    "tells who leads": (
-        "{acceptor} sends {leader} its reply: which primary it heard last, and how long ago."
-    ),
     "one hears it": (
         "{leader} does not take over while an acceptor still hears a primary: perhaps only its own"
         " link is cut."
     ),
-    "asks what was chosen": "{leader} asks {other} what was chosen from #{first} on.",
-    "tells what was chosen": "{other} sends {leader} what was chosen from #{first} on.",
-    "asks whether chosen": "{leader} asks {other} whether it has a chosen value for #{first}.",
-    "has nothing to send": "{other} has nothing to send {leader} for #{first}.",
-    "has only a snapshot": "{other} tells {leader} that it has #{first} only in a snapshot.",
     "when a leader asks": (
         "A leader asks when it is behind. It may also ask while it hears no working primary,"
         " to find out whether it is behind."
@@ -146,5 +138,4 @@ SENTENCES: Final = {
         "The cluster starts. Leaders: {leaders}. Acceptors: {acceptors}. A value is chosen when"
         " {needed} of them accept it."
     ),
-    "event": "{node} {what}.",
 }

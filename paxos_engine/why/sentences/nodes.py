@@ -9,6 +9,11 @@ SENTENCES: Final = {
     "leads": "{leader} has led under {number}[ since {t}].",
     "leads on": "{leader} has led[ since {t}], now under {number}.",
     "leads for long": "{leader} leads under {number}.",
+    "leads again": "{leader} was away, and still leads under {number}.",
+    "deposed": (
+        "{leader} still believes that it leads under {number}, but {other} took over under"
+        " {higher}[ at {t}]."
+    ),
     "missed": "Before that it had heard no other leader for a while.",
     "missed whom": "Before that it had received no heartbeat from {other} for {seconds}.",
     "was promised": "{leader} heard promises from {acceptors}: a quorum.",

@@ -49,6 +49,8 @@ SENTENCES: Final = {
     "on disk": "The vote is on its disk, so it counts.",
     "not on disk": "A power cut now would lose what is not on its disk yet.",
     "learns again": "A power cut now would lose what is not on its disk yet.",
+    "applies": "{node} takes {value} as the outcome.",
+    "restarts": "{node} restarts with what it has on its disk.",
     # --- phase 1 -------------------------------------------------------------------------
     "asks for promises": "{leader} asks for promises under {number}: it wants to propose a value.",
     "asked for promises": "{leader} asked for promises under {number}, and has finished phase 1.",

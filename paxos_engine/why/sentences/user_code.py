@@ -18,6 +18,7 @@ SENTENCES: Final = {
     "promise too late": "{acceptors} promised, but that reached {leader} after it had moved on.",
     "turned down": "{acceptors} refused {value} under {number}.",
     "refused": "{acceptor} answers {number} with a nack that names {promised} as promised.",
+    "then refused": "{nodes} then refused {number}, and named {promised} as promised.",
     "has refused": "It has refused {refused}, and named {promised} as promised.",
     "why refuse": "The built-in Paxos refuses lower numbers, so that its reports stay true.",
     "both are chosen": "A quorum has accepted it under one number, so it is chosen. So is {other}.",

@@ -110,7 +110,7 @@ CAUSES: Final = {
         " leader takes over after a while without heartbeats.",
         "{leader} is cut off, and nobody has taken over yet",
     ),
-    "goes on": ("It is under way, and a leader can get it chosen.", "under way"),
+    "goes on": ("It is under way, and a leader can answer it.", "under way"),
 }
 """Cause -> (full sentence, short form for the status line)."""
 

@@ -116,6 +116,8 @@ SENTENCES: Final = {
         "The side with {nodes} has {acceptors}: enough for a leader that is primary already, but"
         " $under_rules a new one needs {needed}."
     ),
+    "counts once": "$Under_rules the vote of an acceptor counts only once.",
+    "outgrown": "{nodes} {are} bound to {promised} by now, and $under_rules must refuse {number}.",
     # --- a pending command ---------------------------------------------------------------
     "few acceptors": (
         "Only {count} of {total} acceptors can answer. $Under_rules a leader needs {needed}."
@@ -136,7 +138,7 @@ SENTENCES: Final = {
         "{leader} leads, but reaches {count} of {total} acceptors. $Under_rules it needs {needed},"
         " and another leader takes over after a while."
     ),
-    "goes on": "It is under way. $Under_rules a leader can get it chosen.",
+    "goes on": "It is under way. $Under_rules a leader can answer it.",
     "help: wait": "$Under_rules you only have to wait.",
 }
 

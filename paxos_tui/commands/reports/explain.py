@@ -7,6 +7,7 @@ import json
 import re
 from collections import deque
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import dropwhile, islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -29,6 +30,8 @@ from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
+from paxos_engine.why.event import without_opening
+from paxos_engine.why.journeys import last_consequence, message_of
 from paxos_engine.why.reason import because
 from paxos_engine.why.sentences import breaches, unseen
 from paxos_tui.commands.shared import traces
@@ -37,6 +40,9 @@ from paxos_tui.wrapping import wrap
 
 EVIDENCE_ENTRIES: Final = 50_000
 """Maximum entries kept as evidence. The window stops sliding once the subject has appeared."""
+
+FATE_ENTRIES: Final = 20_000
+"""How far after the event in question the fate of its message is looked for."""
 
 _COMMAND: Final = re.compile(
     r"(?:(?P<ours>C\d+(?:-\w+)?)[#. ]+|(?P<other>.*\S) *# *)(?P<sequence>\d{1,20})", re.IGNORECASE
@@ -53,11 +59,6 @@ class Question(NamedTuple):
     command: tuple[str, int] | None = None
     event: int | None = None
     at: int | None = None
-
-    @property
-    def last(self) -> int | None:
-        """The `seq` of the last event to read, or None for all."""
-        return self.event if self.event is not None else self.at
 
     def matches(self, entry: Entry) -> bool:
         """Return whether `entry` concerns the instance or command in question."""
@@ -135,6 +136,12 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     view = ClusterView()
     files = traces.pin(paths)
     is_wrong = _names_a_wrong_rule(files)
+    place = ""
+    if question.event is not None:
+        last, place = _look_ahead(files, question.event)
+        if question.at is not None:  # the event itself is always part of the answer
+            last = min(last, max(question.at, question.event))
+        question = question._replace(at=last)
     with traces.read_with_progress(files) as recording:
         checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
@@ -145,29 +152,50 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         entries, reached = _read_window(view, read, question)
     name = traces.trace_name(paths)
     notes = [f"{name} {omission}." for omission in traces.omissions(recording, checker)]
-    if question.event is not None and (not entries or entries[-1].seq != question.event):
-        causes = "".join(f"; the file {omission}" for omission in recording.omissions)
-        raise click.ClickException(f"there is no event {question.event}{causes}")
     if recording.damage or (question.at is not None and reached < question.at):
         notes.append(f"This is the state after event {reached}. Later events were not seen.")
     if recording.damage:
         view.matrix.complete_from = NO_INSTANCE
     has_wrong_rule = bool(is_wrong or checker.violations or checker.departures.by_rule)
-    found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), question)
+    found = _explain(Evidence(view, entries, has_wrong_rule=has_wrong_rule), entries, question)
     is_doubtful = bool(checker.format_error or checker.unordered) and not checker.violations
     if is_doubtful and any(reason.kind in breaches.SENTENCES for reason in found.lines):
         found = Explanation(because("blame unseen"))
-    is_unseen = found.title.kind in unseen.SENTENCES or (
-        view.skipped > 0 and found.title.kind in ("not seen", "no answer seen")
+    kind = without_opening(found).title.kind
+    is_unseen = (kind in unseen.SENTENCES and kind != "events missing") or (
+        view.skipped > 0 and kind in ("not seen", "no answer seen")
     )
     is_unsure = bool(
         recording.damage or recording.slip or checker.format_error or checker.unordered
     )
-    place = recording.place if question.event is not None and recording.file else ""
     return Answer(found, notes, is_unseen or is_unsure, place)
 
 
-def _explain(evidence: Evidence, question: Question) -> Explanation:
+def _look_ahead(files: traces.Files, seq: int) -> tuple[int, str]:
+    """Find an event, and follow its message if it has one.
+
+    Returns:
+        The `seq` of the last event that the explanation needs, and where the event stands if the
+        trace has several files.
+
+    Raises:
+        ClickException: there is no such event.
+    """
+    with traces.read_with_progress(files) as recording:
+        entries = dropwhile(lambda entry: entry.seq < seq, recording.with_skips())
+        entry = next(entries, None)
+        if entry is None or entry.seq != seq:
+            causes = "".join(f"; the file {omission}" for omission in recording.omissions)
+            raise click.ClickException(f"there is no event {seq}{causes}")
+        place = recording.place if recording.file else ""
+        message = message_of(entry)
+        if not message:
+            return seq, place
+        ahead = [entry, *islice(entries, FATE_ENTRIES)]
+    return last_consequence(ahead, {message}, ahead[-1].seq), place
+
+
+def _explain(evidence: Evidence, entries: Sequence[Entry], question: Question) -> Explanation:
     view = evidence.view
     if question.node:
         question = question._replace(node=_spelled(question.node, {*view.nodes, *evidence.names}))
@@ -175,8 +203,9 @@ def _explain(evidence: Evidence, question: Question) -> Explanation:
         raise click.ClickException(
             f"there is no node {question.node}: choose from {', '.join(view.nodes)}"
         )
-    if question.event is not None and evidence.last is not None:
-        return explain_event(evidence, evidence.last)
+    if question.event is not None:
+        entry = next(entry for entry in reversed(entries) if entry.seq == question.event)
+        return explain_event(evidence, entry)
     if question.instance is not None:
         if question.node:
             return explain_cell(evidence, question.node, question.instance)
@@ -237,7 +266,7 @@ def _read_window(
     kept: deque[Entry] = deque(maxlen=EVIDENCE_ENTRIES)
     has_begun = False
     reached = 0
-    last = question.last
+    last = question.at
     for entry in entries:
         if last is not None and entry.seq > last:
             break

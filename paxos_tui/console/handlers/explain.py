@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
     Entry,
     Explanation,
+    Reason,
     explain_cell,
     explain_command,
     explain_event,
@@ -15,8 +16,16 @@ from paxos_engine import (
     explain_node,
 )
 from paxos_engine.ladder.rows import Row
-from paxos_engine.roles.events import Sent
 from paxos_engine.trace.view.holdings import Run
+from paxos_engine.why.event import (
+    explain_event_row,
+    explain_held,
+    explain_messages,
+    explain_move,
+    opened,
+    opening_of,
+    without_opening,
+)
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers.base import Handler, Ui
@@ -32,7 +41,7 @@ from paxos_tui.console.widgets.line_table import LineTable
 from paxos_tui.console.widgets.paragraphs import Paragraph
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.console.widgets.state_pane import StatePane
-from paxos_tui.folding.fold import IncidentFold
+from paxos_tui.folding.fold import IncidentFold, RowOrFold
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.picture.nodes.instances import describe_run
@@ -40,9 +49,15 @@ from paxos_tui.picture.parts import Part
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.rereading import Steps
+from paxos_tui.timeline.timeline import Timeline
+
+if TYPE_CHECKING:
+    from paxos_engine.lab import Choice, Pending
 
 MAX_LINES: Final = 12
 """Maximum number of sentences in the explanation of a violation."""
+
+TOO_OLD: Final = "This happened too long ago to be explained."
 
 
 class ExplainHandler(Handler):
@@ -78,7 +93,8 @@ class ExplainHandler(Handler):
         elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
             self._seek.read(self._instance(table.gap_at_cursor.first))
         elif isinstance(table, SingleMessagesPane) and table.message_at_cursor is not None:
-            self._seek.read(self._event(table.message_at_cursor.seq))
+            line = table.message_at_cursor
+            self._seek.read(self._event(line.seq, {line.message}))
         elif isinstance(table, ClientPane) and self.timeline.view.pending:
             self.wait()
         elif isinstance(table, DiskPane | HeartbeatPane | StatePane):
@@ -106,9 +122,9 @@ class ExplainHandler(Handler):
         oldest = next(iter(view.pending.values()))
         self._seek.read(self._command(oldest.client, oldest.sequence))
 
-    def message(self, ident: str) -> None:
-        """Explain why the message `ident` was sent."""
-        self._seek.read(self._message(ident))
+    def choice(self, choice: Choice, message: Pending | None) -> None:
+        """Explain the selected message of the lab's list, or its row if that has none."""
+        self._seek.read(self._choice(choice, message))
 
     # --- internals -----------------------------------------------------------------------
 
@@ -117,7 +133,7 @@ class ExplainHandler(Handler):
         timeline = self.timeline
         row = timeline.log.selected_line()
         if instance := self._seek.sought_instance:  # a row may cover many instances
-            self._seek.read(self._instance(instance))
+            self._seek.read(self._sought_instance(instance, row))
         elif row is None and (lab := as_lab(timeline)) and not lab.moves:
             self.dialogs.show_status("Press the . key to make the first move.")
         elif isinstance(row, IncidentFold) and row.incidents:  # one that a filter has found
@@ -133,7 +149,7 @@ class ExplainHandler(Handler):
                 )
             )
         else:
-            self._seek.read(self._event(row.sent or row.seq))
+            self._seek.read(self._log_row(row))
 
     def _pane_line(self, node: str) -> None:
         """Explain the line at the cursor in the pane of `node`."""
@@ -165,29 +181,41 @@ class ExplainHandler(Handler):
         evidence, _ = yield from self.timeline.evidence()
         self._show(explain_command(evidence, client, sequence))
 
-    def _message(self, ident: str) -> Steps[None]:
-        _, entries = yield from self.timeline.evidence()
-        sent = (e.seq for e in entries if isinstance(e.event, Sent) and e.event.message == ident)
-        yield from self._event(next(sent, -1))
+    def _choice(self, choice: Choice, message: Pending | None) -> Steps[None]:
+        self._show((yield from explain_choice(self.timeline, choice, message)))
+
+    def _log_row(self, row: Row) -> Steps[None]:
+        explanation = yield from explain_row(self.timeline, row)
+        if explanation is None:
+            self.dialogs.warn(TOO_OLD)
+        else:
+            self._show(explanation)
+
+    def _sought_instance(self, instance: int, row: RowOrFold | None) -> Steps[None]:
+        """Explain the row to which a jump has led, with the instance that the user asked for."""
+        of_row = (yield from explain_row(self.timeline, row)) if isinstance(row, Row) else None
+        yield from self._instance(instance, opening=opening_of(of_row) if of_row else ())
 
     def _violation(self, found: Entry, proof: Sequence[int]) -> Steps[None]:
         """Name the invariant, and explain the step that broke it."""
         evidence, entries = yield from self.timeline.evidence()
         title, *reasons = explain_event(evidence, found).lines
         if steps := [entry for entry in entries if entry.seq in proof]:
-            reasons += explain_event(evidence, steps[-1]).lines
+            reasons += without_opening(explain_event(evidence, steps[-1])).lines
         self._show(Explanation(title, tuple(reasons[: MAX_LINES - 1])))
 
-    def _event(self, seq: int) -> Steps[None]:
-        evidence, entries = yield from self.timeline.evidence()
+    def _event(self, seq: int, messages: Collection[str] = ()) -> Steps[None]:
+        evidence, entries = yield from self.timeline.evidence(messages=messages)
         entry = next((entry for entry in entries if entry.seq == seq), None)
         if entry is None:
-            self.dialogs.warn("This happened too long ago to be explained.")
+            self.dialogs.warn(TOO_OLD)
         else:
             self._show(explain_event(evidence, entry))
 
-    def _instance(self, instance: int, node: str = "") -> Steps[None]:
-        """Explain an instance, or its state on `node` if one is given."""
+    def _instance(
+        self, instance: int, node: str = "", opening: Sequence[Reason] = ()
+    ) -> Steps[None]:
+        """Explain an instance after `opening`, or its state on `node` if one is given."""
         evidence, _ = yield from self.timeline.evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
@@ -195,7 +223,8 @@ class ExplainHandler(Handler):
         facts = facts_of(evidence.view, instance, self.main.glyphs)
         # The details name commands and clients, which the textbook case does not have.
         details = [] if evidence.wording.is_textbook else [Paragraph(instance_details(facts))]
-        self._show(explain_instance(evidence, instance), *details)
+        explanation = explain_instance(evidence, instance)
+        self._show(opened(opening, explanation) if opening else explanation, *details)
 
     def _stretch(self, instances: range) -> None:
         self._show(self._explain_stretch(instances[0], instances[-1]))
@@ -216,6 +245,27 @@ class ExplainHandler(Handler):
         if keys and action != "nodes.toggle" and nodes and main.selected_node not in nodes:
             remedy = f"Select {nodes[0]} with n, and press {keys}."
         main.explain(explanation, more, remedy, headings or main.active)
+
+
+def explain_row(timeline: Timeline, row: Row) -> Steps[Explanation | None]:
+    """Explain a row of the log as of the cursor; None if its event is no longer available."""
+    idents = {message.ident for message in row.messages}
+    evidence, entries = yield from timeline.evidence(messages=idents)
+    if row.messages:
+        return explain_messages(evidence, row, timeline.revealed_seq)
+    entry = next((entry for entry in entries if entry.seq == row.seq), None)
+    return explain_event_row(evidence, row, entry) if entry is not None else None
+
+
+def explain_choice(
+    timeline: Timeline, choice: Choice, message: Pending | None
+) -> Steps[Explanation]:
+    """Explain a message of the lab's list, or a row that has none."""
+    evidence, _ = yield from timeline.evidence()
+    if message is not None:
+        return explain_held(evidence, message.envelope)
+    leader = choice.move().removeprefix("claim ") if choice.kind == "claim" else ""
+    return explain_move(evidence, choice.text, leader)
 
 
 def keys_for(remedy: Sequence[str]) -> str:

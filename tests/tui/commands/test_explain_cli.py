@@ -10,10 +10,14 @@ from msgspec.structs import replace
 
 from paxos_engine import Entry, Explanation, Reason
 from paxos_engine.trace.recording.json_codec import to_line
+from paxos_engine.why.sentences import openings
 from paxos_tui.commands.reports import explain
 from tests.bundled_scenarios import played
 from tests.recorded_traces import TRACES
 from tests.tui.command import call
+from tests.tui.driving import recorded
+from tests.why.oracle_contents import Run
+from tests.why.oracle_openings import Line, message_faults
 
 GAP = str(TRACES / "gap.jsonl")
 
@@ -29,7 +33,7 @@ GAP = str(TRACES / "gap.jsonl")
         (("--command", "c1#3"), "C1 has its answer to 'left open 2': 'ok', from #4"),
         (("--node", "c1"), "C1 is a client"),
         (("--node", "C1", "--instance", "4"), "C1 is a client"),
-        (("--event", "469"), "L1 asks for promises under 2.L1"),
+        (("--event", "469"), "L1 begins phase 1 under 2.L1, from #1 on."),
     ],
 )
 def test_each_question_has_its_answer(asked: tuple[str, ...], said: str) -> None:
@@ -157,3 +161,22 @@ def written(folder: Path, entries: list[Entry]) -> str:
     file = folder / "run.jsonl"
     file.write_bytes(b"".join(map(to_line, entries)))
     return str(file)
+
+
+@pytest.mark.parametrize("kind", ["sent", "delivered", "lost", "delayed", "duplicated"])
+def test_an_event_of_a_message_is_followed_to_the_end(kind: str) -> None:
+    entries = recorded("adversarial")
+    entry = [entry for entry in entries if entry.event.name == kind][5]
+    file = str(TRACES / "adversarial.jsonl")
+    report = json.loads(call("explain", file, "--event", str(entry.seq), "--json").stdout)
+    opening = [it for it in report["because"] if it["kind"] in openings.SENTENCES]
+    lines = [Line(it["text"], it["events"]) for it in opening]
+    assert list(message_faults(Run(entries), lines, [entry.seq], entries[-1].seq)) == []
+
+
+def test_at_limits_how_far_a_message_is_followed() -> None:
+    sent = next(entry for entry in recorded("gap") if entry.event.name == "sent")
+    asked = ("explain", GAP, "--event", str(sent.seq))
+    assert "It arrived" in call(*asked).stdout
+    assert "It is in flight." in call(*asked, "--at", str(sent.seq)).stdout
+    assert "It is in flight." in call(*asked, "--at", "0").stdout

@@ -72,12 +72,14 @@ class MoveHandler(LabHandler):
     def enter(self) -> None:
         """Switch to the selected branch, or explain what is selected."""
         main = self.main
-        message = self.timeline.choices.message
+        choices = self.timeline.choices
+        # Before the first move, Enter is more likely one too many from a lesson's pages.
+        has_choice = choices.message is not None or bool(self.timeline.moves)
         if main.active == "branches" and not main.why.has_focus:
             name = main.side.branches.branch_at_cursor
             self.change(lambda lab: lab.switch(name), lambda _: main.activate("ladder"))
-        elif main.is_ladder_active and self.timeline.follows and message is not None:
-            self._explain.message(message.envelope.id)
+        elif main.is_ladder_active and self.timeline.follows and has_choice and choices.choice:
+            self._explain.choice(choices.choice, choices.message)
         else:
             self._explain.here()
 

@@ -63,7 +63,9 @@ async def test_the_sentence_about_an_answer_leads_to_the_reply(seed):
         await asyncio.sleep(1)
         await console.press("less_than_sign")
         assert "has its answer" in await console.why("enter"), console.cursor_row()
-        await console.press("enter")
+        sentences = console.app.main.why.sentences
+        answer = next(at for at, text in enumerate(sentences) if "has its answer" in text)
+        await console.press(*["down"] * answer, "enter")
         assert "reply" in console.cursor_row(), painted(console)
         await console.press("down", "enter")
         assert "request" in console.cursor_row(), painted(console)

@@ -7,13 +7,14 @@ import re
 import pytest
 
 from paxos_engine import Lab
-from paxos_tui.console.handlers.explain import keys_for
+from paxos_tui.console.handlers.explain import explain_row, keys_for
 from paxos_tui.picture.legend import glyphs_in
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
+from paxos_tui.timeline import rereading
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
-from tests.tui.driving import open_trace
+from tests.tui.driving import finish, open_trace, timeline_of
 from tests.tui.lab_driving import open_lab
 
 
@@ -51,10 +52,12 @@ async def test_a_sentence_leads_to_its_event_while_the_explanation_stays() -> No
 async def test_the_row_of_an_answer_is_explained_as_it_is_once_the_client_has_it() -> None:
     async with open_trace("gap") as console:
         await console.go_up_to("replies #2 to #7")
-        assert (await console.why("enter")).startswith("C1 has its answer to ")
+        title, *rest = (await console.why("enter")).splitlines()
+        assert title.startswith("L2 sends replies to C1: ")
+        assert any(line.startswith("C1 has its answer to ") for line in rest)
         await console.press("escape")
         await console.go_up_to("reply #1 session 1")
-        assert (await console.why("enter")).startswith("C1 has had its session since #1.")
+        assert "C1 has had its session since #1." in await console.why("enter")
 
 
 async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
@@ -74,7 +77,7 @@ async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
             "gap",
             {
                 "e": "L1 has led under 2.L1",
-                "tab tab tab enter": "#7 holds 'left open 5'",
+                "tab tab tab enter": "A2 sends a vote to L2: 'left open 5' for #7",
                 "tab tab tab tab enter": "#",
                 "tab tab tab tab tab enter": "L1 has led under 2.L1",
                 "n e": "L2 failed at",
@@ -172,3 +175,25 @@ def test_the_legend_has_the_signs_of_the_row_and_no_others(
     drawn: str, glyphs: Glyphs, area: str, shown: list[str]
 ) -> None:
     assert [glyph for glyph, _ in glyphs_in(drawn, glyphs, area)] == shown
+
+
+async def test_enter_on_a_move_without_a_message_explains_that_move() -> None:
+    async with open_lab(Lab.single()) as console:
+        await console.keys(". down down")
+        title, background, *_ = (await console.why("enter")).splitlines()
+        assert title == "With this move, L2 starts phase 1; it wants Y."
+        assert background.startswith("L2 is a leader.")
+
+
+def test_a_row_that_is_older_than_the_evidence_still_knows_its_messages(monkeypatch) -> None:
+    monkeypatch.setattr(rereading, "EVIDENCE_ENTRIES", 5)
+    timeline = timeline_of("gap")
+    timeline.log.go_to_now()
+    timeline.finish_seek()
+    row = next(row for row in timeline.log.ladder().rows if row.what == "accept")
+    title, *rest = finish(explain_row(timeline, row)).lines
+    assert title.text.startswith("L2 sends an accept to A1, ")
+    assert [reason.text for reason in rest[:2]] == [
+        "Those to A1, A2, A3, A4 and A5 arrived.",
+        "The one to L1 was lost on a cut link.",
+    ]
