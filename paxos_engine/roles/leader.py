@@ -559,6 +559,7 @@ class PaxosLeader(Role):
     def _resume_claim(self, phase: PhaseOne, now: float, effects: Effects) -> None:
         """Prepare after a pause: the replies may have waited for the sync of a rival's promise."""
         phase.attempts = 0
+        phase.resumptions += 1
         phase.retransmit_at = self._pre_vote.listen(now)
 
     def _is_claim_weak(self, now: float) -> bool:
@@ -566,7 +567,14 @@ class PaxosLeader(Role):
         phase = self._phase_one
         if phase is None or phase.has_promise:
             return False
-        return phase.is_unanswered or self._pre_vote.is_listening(now)
+        return phase.is_unanswered or self._is_listening(phase, now)
+
+    def _is_listening(self, phase: PhaseOne, now: float) -> bool:
+        """Return whether the claim is in its first pause, which any heartbeat may end.
+
+        The prepares that follow it unseat the primary. If we gave way later, nobody would lead.
+        """
+        return phase.resumptions == 1 and self._pre_vote.is_listening(now)
 
     def _send_heartbeat(self, now: float, effects: Effects) -> None:
         """Send a regular heartbeat. Only such a one ends the count of a `QuorumProbe`."""

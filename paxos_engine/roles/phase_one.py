@@ -71,6 +71,7 @@ class PhaseOne:
         self.admits = admits
         self.disks = admits  # merged with the tables of all promises so far
         self.attempts = 0
+        self.resumptions = 0  # how often a repeated pre-vote has let this claim go on
         self.retransmit_at = 0.0
         self._page_timers = {name: self._make_page_timer(eager_bytes) for name in quorums.acceptors}
         self._quorums = quorums

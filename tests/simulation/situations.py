@@ -7,7 +7,7 @@ from collections.abc import Callable
 from statistics import mean
 from typing import NamedTuple
 
-from paxos_engine.faults.profiles import PROFILES
+from paxos_engine.faults.profiles import PROFILES, LinkFaults
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, BecamePrimary, Retried
 from paxos_engine.simulation.plan import LATENCY, PlannedFault, SimulationPlan
@@ -32,9 +32,10 @@ class Cost(NamedTuple):
 
 
 class Trial:
-    """A cluster that has answered some commands. A load submits one each `interval`."""
+    """A cluster that has answered some commands. Under load, clients submit each `interval`."""
 
     def __init__(self, config, latency, is_loaded, warm_up=0):
+        self.config = config
         self.interval = 0.1
         self.rng = random.Random(config.seed)
         self.primary = None
@@ -46,6 +47,9 @@ class Trial:
         self.world.run(1 + 20 * max(latency))
         self.answer(WARM_UP_COMMANDS)
         self.wait(warm_up + self.rng.uniform(0, config.timing.heartbeat_every))
+        self.reset_cost()
+
+    def reset_cost(self):
         self.waits.clear()
         self.takeovers = 0
         self.retries = 0
@@ -62,16 +66,38 @@ class Trial:
     def wait(self, seconds):
         end = self.world.now + seconds
         while self._is_loaded and self.world.now < end:
-            self.world.submit("C1", "incr n")
+            self.submit()
             self.world.run(min(end, self.world.now + self.interval))
         self.world.run(end)
 
+    def submit(self, count=1):
+        """Let each client submit `count` commands."""
+        for client in self.config.client_names * count:
+            self.world.submit(client, "incr n")
+
     def answer(self, count=1):
         """Submit `count` commands, and wait until they and all others are answered."""
-        for _ in range(count):
-            self.world.submit("C1", "incr n")
-        client = self.world.node("C1").role
-        assert self.world.run(self.world.now + TIME_LIMIT, lambda: not client.unanswered)
+        self.submit(count)
+        clients = [self.world.node(name).role for name in self.config.client_names]
+        deadline = self.world.now + TIME_LIMIT
+        assert self.world.run(deadline, lambda: not any(client.unanswered for client in clients))
+
+    def final_cost(self):
+        """Wait for all answers, and return the cost since `reset_cost`."""
+        self.answer(0)
+        return Cost(max(self.waits), mean(self.waits), self.takeovers, self.retries)
+
+    def slow_disks(self, seconds):
+        self.world.inject(PlannedFault(self.world.now, "slow disks", (), seconds))
+
+    def slow_links(self, node, delay):
+        """Add `delay` seconds to each direction of all links of `node`, which then lose nothing."""
+        config = self.config
+        faults = LinkFaults(delay=delay)
+        for peer in (*config.leader_names, *config.acceptor_names, *config.client_names):
+            if peer != node:
+                self.world.faults.set_link(node, peer, faults)
+                self.world.faults.set_link(peer, node, faults)
 
     def do(self, kind, *nodes):
         for node in nodes:
@@ -84,7 +110,7 @@ class Trial:
 
     def recovery(self, seconds=1):
         """Submit a command, so that an idle cluster has a wait too, and let time pass."""
-        self.world.submit("C1", "incr n")
+        self.submit()
         self.wait(seconds)
 
 
@@ -97,7 +123,7 @@ def failover(trial):
 
 
 def failover_with_slow_syncs(trial):
-    trial.world.inject(PlannedFault(trial.world.now, "slow disks", (), 2.0))
+    trial.slow_disks(2.0)
     trial.interval = 0.25  # a lighter load keeps this long run cheap
     trial.wait(trial.rng.uniform(3, 5))
     failover(trial)
@@ -176,8 +202,7 @@ class Situation(NamedTuple):
         trial = Trial(config, self.latency, is_loaded, self.warm_up)
         self.disturb(trial)
         trial.recovery()
-        trial.answer(0)
-        return Cost(max(trial.waits), mean(trial.waits), trial.takeovers, trial.retries)
+        return trial.final_cost()
 
     def costs(self, revision, is_loaded, seeds):
         configs = (ProtocolConfig(3, 3, seed=seed, revision=revision) for seed in seeds)

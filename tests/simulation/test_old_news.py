@@ -14,6 +14,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Answered, BecamePrimary, Prepared, Sent, Yielded
 from paxos_engine.roles.leading.election import RANK_STEP
 from paxos_engine.roles.messages import Prepare
+from paxos_engine.roles.revisions.selection import CURRENT_REVISION
 from paxos_engine.simulation.plan import LATENCY, PlannedCommand, PlannedFault, SimulationPlan
 from paxos_engine.simulation.trial import run_plan
 from paxos_engine.simulation.world import World
@@ -257,7 +258,7 @@ def test_leaders_that_could_choose_nothing_do_not_claim(strict) -> None:
 
 
 @pytest.mark.parametrize("old", [("L1", "A1", "C1"), ("L2", "L3", "A2", "A3"), ("A1", "A2", "A3")])
-@pytest.mark.parametrize("revision", [4, 5])
+@pytest.mark.parametrize("revision", range(4, CURRENT_REVISION))
 def test_earlier_nodes_work_with_the_others_through_loss_and_two_failovers(revision, old) -> None:
     today = ProtocolConfig(leaders=3, acceptors=3)
     earlier = replace(today, revision=revision)

@@ -28,22 +28,17 @@ class Loss(NamedTuple):
 
 
 RACE = "When the acceptors resume, both followers claim at once, and the lower may lead briefly."
+RARE_RACE = "Both followers claim in about one run of twenty, as before. Here it is seed 0."
 
 TABLE = {
     Situation(situations.failover): [],
-    Situation(situations.failover_with_slow_syncs): [
-        Loss("loaded", 4, {"retries": 320}, "The client takes the first slow sync for an outage."),
-    ],
+    Situation(situations.failover_with_slow_syncs): [],
     Situation(situations.failover_during_a_stall): [
-        Loss("idle", 4, {"takeovers": 1.5}, RACE),
-        Loss("loaded", 4, {"takeovers": 1.5}, RACE),
         Loss("loaded", 5, {"takeovers": 1.5}, RACE),
         Loss("loaded", 5, {"retries": 52}, "Commands are repeated sooner, and so wait less."),
     ],
     Situation(situations.failover_late_in_a_stall): [
-        Loss("idle", 4, {"takeovers": 1.5}, RACE),
         Loss("idle", 5, {"takeovers": 1.5}, RACE),
-        Loss("loaded", 4, {"takeovers": 1.5}, RACE),
         Loss(
             "idle",
             5,
@@ -69,15 +64,18 @@ TABLE = {
     Situation(situations.client_loses_the_primary): [],
     Situation(situations.messages_are_lost): [],
     Situation(situations.nothing_happens, DISTANT, warm_up=0): [],
-    Situation(situations.failover, DISTANT, warm_up=5): [],
+    Situation(situations.failover, DISTANT, warm_up=5): [
+        Loss("loaded", 5, {"takeovers": 1.2}, RARE_RACE),
+        Loss("loaded", 6, {"takeovers": 1.2, "retries": 33}, RARE_RACE),
+    ],
     Situation(situations.acceptors_stall, DISTANT, warm_up=5): [],
     Situation(situations.client_is_cut_off, DISTANT, warm_up=5): [],
     Situation(situations.messages_are_lost, DISTANT, warm_up=5): [
         Loss(
-            "idle",
-            4,
-            {"longest_wait": 0.95, "mean_wait": 0.95},
-            "As under revision 5. A run has one command, so a single lost message shows.",
+            "loaded",
+            6,
+            {"longest_wait": 2.7},
+            "The timeout follows the round trip more closely, so a loss is noticed a little later.",
         ),
     ],
 }

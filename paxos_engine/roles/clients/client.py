@@ -20,6 +20,7 @@ from paxos_engine.roles.clients.flow import (
     FlowControl,
     OutageFilter,
 )
+from paxos_engine.roles.clients.needless_retries import NeedlessRetryDetector
 from paxos_engine.roles.effects import Effects, Role
 from paxos_engine.roles.events import Answered, Event, Refused, Retried, SessionOpened, Submitted
 from paxos_engine.roles.messages import KINDS, Envelope, Redirect, Replies, Reply, Request
@@ -60,6 +61,7 @@ class Outstanding(Struct, gc=False):  # never part of a reference cycle
     order: int = 0  # its place among the first copies to the leader `sent_to`
     is_held: bool = False  # it has timed out, and waits for evidence of its loss
     was_held: bool = False  # now or earlier
+    first_sent_to: str = ""
 
 
 class PaxosClient(Role):
@@ -107,6 +109,7 @@ class PaxosClient(Role):
         self._ignores_outages = ignores_outages
         self.flow = FlowControl(retry_after, max_backoff, window, room)
         self._outages = OutageFilter(max_backoff)
+        self._needless_retries = NeedlessRetryDetector()
         # A probe also finds the next primary, so it must not wait on a guess of the bandwidth.
         self._losses = LossDetector(eager_bytes, early_probes=max(1, len(self.leaders) - 1))
         self._probe_count = 0
@@ -339,12 +342,17 @@ class PaxosClient(Role):
         self._replied_at[sender] = now
         pending = self._in_flight.pop(reply.sequence, None)
         if pending is None:
+            rtt = self._needless_retries.on_further_reply(reply.sequence, sender, now)
+            if rtt is not None:
+                self.flow.add_rtt_sample(rtt)
             self._on_duplicate_reply(sender, now)
             return
         self._follow(sender, now)
         self._in_flight_bytes -= pending.cost
         self.flow.on_reply(self._round_trip(pending, now), utf8_size(reply.result))
         self._note_answer(pending, now)
+        if pending.timeouts:
+            self._watch_retries(pending, sender, now)
         self._review_timers(pending, now)
         if pending.command.opens_session:
             self._session = reply.instance
@@ -354,9 +362,28 @@ class PaxosClient(Role):
             if reply.outcome == "unknown" and pending.command.session == self._session:
                 self._session = 0  # expired: queued commands will use a new session
 
+    @property
+    def _has_released_arguments(self) -> bool:
+        return not (self._asks_all_leaders and self._ignores_outages)
+
+    def _watch_retries(self, answered: Outstanding, sender: str, now: float) -> None:
+        """Count the further replies to a retried command, if they can show its RTT."""
+        if self._has_released_arguments or answered.acknowledged:
+            return
+        has_one_receiver = answered.first_sent_to == answered.sent_to == sender
+        if has_one_receiver and not self._outages.has_delayed(answered.first_sent):
+            self._needless_retries.on_first_reply(
+                answered.command.sequence,
+                sender,
+                now,
+                retries=answered.timeouts,
+                first_sent=answered.first_sent,
+                last_sent=answered.sent_at,
+            )
+
     def _review_timers(self, answered: Outstanding, now: float) -> None:
         """Let other commands time out sooner, if a reply shows that an outage is over."""
-        if not (self._asks_all_leaders and self._ignores_outages):
+        if self._has_released_arguments:
             return
         is_timely = now - answered.first_sent <= self.flow.timeout
         # The backoff stays for as long as the usual timeout may be too short for this network.
@@ -488,6 +515,7 @@ class PaxosClient(Role):
     def _send(self, pending: Outstanding, now: float, timeout: float, effects: Effects) -> None:
         if not pending.transmissions:
             pending.first_sent = now
+            pending.first_sent_to = self._primary
         if pending.sent_to != self._primary:
             self._sent_count += 1
             pending.order = self._sent_count

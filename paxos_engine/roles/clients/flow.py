@@ -156,6 +156,10 @@ class FlowControl:
         if rtt is not None:
             self._rtt.add_sample(rtt)
 
+    def add_rtt_sample(self, rtt: float) -> None:
+        """Count a round-trip time, in seconds, that was still ambiguous at its reply."""
+        self._rtt.add_sample(rtt)
+
     def on_congestion(self, sequence: int, newest: int) -> None:
         """Halve the window, unless the command was sent before the last halving.
 

@@ -17,6 +17,7 @@ from paxos_engine.roles.revisions import (
     revision3,
     revision4,
     revision5,
+    revision6,
 )
 
 T = TypeVar("T")
@@ -27,7 +28,7 @@ FIRST_REVISION: Final = 1
 LEGACY_SCENARIO_REVISION: Final = 3
 """That of a scenario file that names none. Up to version 1.0.0, all scenarios and labs ran it."""
 
-CURRENT_REVISION: Final = 6
+CURRENT_REVISION: Final = 7
 
 KEYWORDS: Final = {"polls_peers": 4, "final_veto": 4, "asks_all_leaders": 5, "strict_elections": 5}
 """The released arguments of `ProtocolConfig` that undo a change, and the revision that made it."""
@@ -64,6 +65,9 @@ BEHAVIOURS: Final = (
     EarlierBehaviour(PaxosLeader, revision5.Revision5Leader, last=5),
     EarlierBehaviour(PaxosClient, revision5.Revision5Client, last=5),
     EarlierBehaviour(LastHeartbeat, revision5.Revision5LastHeartbeat, last=5),
+    EarlierBehaviour(PaxosLeader, revision6.Revision6Leader, last=6),
+    EarlierBehaviour(PaxosClient, revision6.Revision6Client, last=6),
+    EarlierBehaviour(LastHeartbeat, revision6.Revision6LastHeartbeat, last=6),
 )
 """The oldest comes first, and overrides the others."""
 
