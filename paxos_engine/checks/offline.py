@@ -14,7 +14,7 @@ from paxos_engine.checks.design_choices import WEAKER_SERVICES
 from paxos_engine.checks.judgement import Departure, Judgement, Proof
 from paxos_engine.checks.linearizability import LINEARIZABLE, MAX_STEPS, ClientHistory, OtherMachine
 from paxos_engine.checks.linearization_search import NotDecided
-from paxos_engine.checks.recording_checker import ORDER_FREE_RULES, RecordingChecker
+from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.checks.voting.plain_form import judge_plain_log
 from paxos_engine.checks.voting.records import VOTING_RULES
 from paxos_engine.roles.events import Answered, Sent, Violation
@@ -111,7 +111,7 @@ def _add_coverage(judgement: Judgement, checker: RecordingChecker, recording: Re
     """Say in `judgement` which rules were checked, and what was not there to check."""
     header = recording.header
     if checker.unordered:
-        judgement.rules = tuple(rule for rule in checker.rules if rule in ORDER_FREE_RULES)
+        judgement.rules = checker.rules
         judgement.unordered = checker.unordered
         writers = recording.decoder.caveats.process_of
         judgement.silent_acceptors = tuple(name for name in header.acceptors if name not in writers)

@@ -26,7 +26,12 @@ from paxos_engine.checks.reports import PromiseReportCheck
 from paxos_engine.checks.restarts import RestartCheck
 from paxos_engine.checks.safety import MAX_VIOLATIONS, SafetyChecker
 from paxos_engine.checks.voting.full_form import TraceVoting
-from paxos_engine.checks.voting.records import ABSENCE_KINDS, DEPARTURE_KINDS, DISAGREEMENT_KINDS
+from paxos_engine.checks.voting.records import (
+    ABSENCE_KINDS,
+    DEPARTURE_KINDS,
+    DISAGREEMENT_KINDS,
+    VOTING_RULES,
+)
 from paxos_engine.roles.events import (
     Answered,
     Applied,
@@ -309,6 +314,8 @@ class RecordingChecker(SafetyChecker):
         if self._voting:
             self._voting.rules.is_ordered = False
         self.unordered = reason
+        kept = ORDER_FREE_RULES.union(VOTING_RULES if self._voting else ())
+        self.rules = tuple(rule for rule in self.rules if rule in kept)
         self.agreement.on_decided = lambda decided: None
         self._active = tuple(check for check in self._active if type(check) in ORDER_FREE_CHECKS)
         self._observers = self._dispatch_table()

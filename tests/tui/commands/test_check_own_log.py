@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
 
 from paxos_engine.trace.recording.loggers import DEFAULTS, MESSAGE_DEFAULTS
-from tests.checks.log_builder import HIGH, MID, Y, chosen
-from tests.trace.other_program import run, saved
+from paxos_tui.commands.replay import open_timeline
+from tests.checks.log_builder import HIGH, MID, Y, chosen, voted
+from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
 
 
@@ -95,6 +97,22 @@ def test_a_violation_names_the_departure_before_it(tmp_path):
     assert done.returncode == 1
     assert "Here, L1 proposes C1#2 'set k y' for #1 under 2.L1, but" in words(done)
     assert 'Probable cause: it departs from "a promise reports what was accepted"' in words(done)
+
+
+def test_the_console_agrees_on_files_without_messages(tmp_path):
+    def opened(log):
+        files = saved(tmp_path, by_process(log.sync("A3").lines))
+        index = open_timeline(list(map(Path, files))).cursor.index
+        while not index.at_end:
+            index.advance(100)
+        return index, words(call("check", *files))
+
+    index, said = opened(chosen().learn())
+    assert not index.unchecked
+    assert f"checks {index.rules} of 31 invariants" in said
+    index, said = opened(voted().learn())
+    assert "nothing is chosen there" in index.unchecked
+    assert index.unchecked in said
 
 
 def test_a_log_may_leave_out_every_field_that_has_a_default(tmp_path):
