@@ -47,13 +47,22 @@ VIOLATIONS = [
         started().promise("A2", HIGH, first=2, last=None).promise("A3", HIGH).propose(HIGH, Y),
     ),
     ("overrules chosen", chosen().learn(nodes=LEADERS[:2]).propose(HIGH, Y, voters="A3")),
+    (
+        "overrules choosable",
+        started().promise("A1", HIGH, vote(LOW)).promise("A2", HIGH).propose(HIGH, Y),
+    ),
+    ("overrules chosen", chosen().choose(TOP).propose(HIGH, Y)),
+    (
+        "overrules chosen",
+        started().propose(MID, voters="A2").learn().propose(MID, voters="A3").propose(HIGH, Y),
+    ),
     ("learned early", started().add("L1", "decided", instance=1, value=X).choose()),
 ]  # fmt: skip
 
 NO_PROOFS = [
     ("outside the range", Log().promise("A1", HIGH, last=1_000).choose(instance=1_001)),
     ("a lost promise", Log().promise("A1", HIGH, last=None).restart("A1", NONE).choose()),
-    ("lost records", Log().promise("A1", HIGH).restart("A1", NONE, mark=0).choose()),
+    ("lost records", Log().promise("A1", HIGH).restart("A1", None, mark=0).choose()),
     (
         "a wiped disk",
         Log().promise("A1", HIGH).add("A1", "crashed", kind="wipe", forgotten="").choose(),

@@ -67,10 +67,10 @@ class TraceVoting:
     def _observe_acceptor(self, entry: ev.Entry) -> None:
         event = entry.event
         if type(event) is ev.Promised or type(event) is ev.AcceptedValue:
+            if type(event) is ev.Promised:
+                self.rules.begin_promise(self._record(entry, event.number), *_range(event))
             if self._written.add(entry.node, event.mark, entry):
                 self._count(entry)
-            elif type(event) is ev.Promised:
-                self.rules.begin_promise(self._record(entry, event.number), *_range(event))
             return
         for written in self._written.observe(entry):
             self._count(written)

@@ -34,8 +34,8 @@ class InstanceState(Struct, array_like=True, gc=False):
 
     Attributes:
         promises: each acceptor's highest promise for this instance alone.
-        reached: the highest ballot that each acceptor has voted under, or has promised without
-            `promises` showing it, because the promise is lost or not yet durable.
+        reached: the highest ballot that each acceptor has voted under, or has begun to promise.
+            Unlike `promises`, it includes what is lost or not yet durable.
         highest: the highest ballot in `tallies`.
         highest_rival: the highest one with another value than that of `highest`.
         chosen: the lowest ballot with a quorum of votes.

@@ -78,12 +78,10 @@ class VotingRules:
             held = self._held(promise.node, instance, state)
             self._compare_ranks(held, promise)
             if held is None or held.ballot < promise.ballot:
-                if replaced := state.promises.get(promise.node):
-                    _reach(state, replaced)
                 state.promises[promise.node] = promise
 
     def begin_promise(self, promise: Record, first: float, last: float) -> None:
-        """Take a promise that is not durable yet. A leader may rely on it, but it does not bind."""
+        """Take a promise that a restart could still lose. A leader may rely on it even then."""
         acceptor = self._acceptors[promise.node]
         if last - first >= MAX_SHORT_RANGE:
             acceptor.reached.add(promise, first, math.inf)
