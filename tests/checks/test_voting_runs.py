@@ -88,6 +88,7 @@ def test_a_correct_run_is_not_violated_if_files_are_cut_or_missing(seeds):
             assert not judgement.violations, (seed, judgement.violations[0])
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize("harm", HARMS)
 @seeds(4, 150)
