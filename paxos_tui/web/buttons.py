@@ -76,8 +76,10 @@ def _text_field(app: PaxosApp) -> TextField | None:
 
 
 def _main_buttons(app: PaxosApp) -> list[Button]:
-    """Return as many of the footer's entries as fit. Quitting is too easy to hit among them."""
-    entries = [entry for entry in app.main.footer.entries if entry.action.name != "look.quit"]
+    """Return as many of the footer's entries as fit."""
+    # Quitting is too easy to hit among them, and the page always has a button for Escape.
+    left_out = ("look.quit", "look.back")
+    entries = [entry for entry in app.main.footer.entries if entry.action.name not in left_out]
     usual = [_footer_button(entry) for entry in entries if not entry.is_pinned]
     last = [_footer_button(entry) for entry in entries if entry.is_pinned]
     is_in_past = not (app.timeline.follows or app.timeline.is_recorded)

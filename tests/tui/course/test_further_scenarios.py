@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from paxos_engine.scenarios import perform
 from paxos_engine.scenarios.shipped import shipped_scenario
+from paxos_tui.console.screens.footer_actions import footer_actions
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.tui.command import call
 from tests.tui.driving import painted, timeline_of
 from tests.tui.lab_driving import open_lab
@@ -30,6 +33,19 @@ async def test_o_lists_the_scenarios_of_a_conclusion_and_escape_returns_to_it() 
         await console.until(lambda: console.app.timeline is session.timeline)
         assert session.is_finished
         await console.until(lambda: "esc lesson" not in painted(console))
+
+
+def test_a_scenario_offers_escape_only_if_that_leads_somewhere() -> None:
+    narrated = NarratedScenario(perform(shipped_scenario("S01")))
+    scenario = timeline_of(narrated)
+
+    def escape_labels(way_back):
+        entries = footer_actions(scenario, way_back=way_back)
+        return [entry.label for entry in entries if entry.key == "esc" and entry.is_pinned]
+
+    assert escape_labels(at_task("gap").timeline) == ["lesson"]
+    assert escape_labels(timeline_of(narrated)) == ["back"]
+    assert escape_labels(scenario) == []
 
 
 def test_the_course_names_only_scenarios_that_exist() -> None:
