@@ -141,6 +141,8 @@ class Row:
         totals: what had happened in the run before this row.
         has_adversary: whether the network loses, delays or duplicates its messages at random.
             It is false in a scenario and in the lab.
+        only_commands: the client and the sequence number of the commands to which a folded log
+            has narrowed a row of requests or replies; empty for a whole row.
     """
 
     seq: int
@@ -172,6 +174,7 @@ class Row:
     short: str = ""
     totals: Totals = field(default_factory=Totals, repr=False, compare=False)
     has_adversary: bool = False
+    only_commands: frozenset[tuple[str, int]] = frozenset()
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

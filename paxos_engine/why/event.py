@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from paxos_engine.ladder.rows import NOW, Row, RowMessage
+from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.why.background import background_of_event, background_of_message
@@ -20,6 +21,7 @@ from paxos_engine.why.opening.messages import (
     open_with_step,
 )
 from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.row_messages import journey_in_row
 from paxos_engine.why.sentences import openings
 from paxos_engine.why.unseen import qualified
 
@@ -65,7 +67,7 @@ def explain_messages(evidence: Evidence, row: Row, revealed_seq: int = NOW) -> E
     """
     now = evidence.last.seq if evidence.last is not None else NOW
     messages = list(row.until(now)) or row.messages[:1]
-    journeys = [_journey_in_row(evidence, message, now, revealed_seq) for message in messages]
+    journeys = [journey_in_row(evidence, row, message, revealed_seq) for message in messages]
     arrivals = [
         (journey, entry)
         for journey, message in zip(journeys, messages, strict=True)
@@ -77,12 +79,14 @@ def explain_messages(evidence: Evidence, row: Row, revealed_seq: int = NOW) -> E
     else:
         opening = list(open_with_sending(evidence, journeys))
     later = [
-        evidence.journeys.of(message.ident, message.sender, message.to, message.body)
+        journey_in_row(evidence, row, message, revealed_seq)
         for message in row.messages[len(messages) :]
         if message.seq <= revealed_seq
     ]
     opening += later_in_row(evidence, later, are_arrivals=bool(arrivals))
-    if row.messages[-1].seq < row.last_seq <= now:
+    if any(it.body is not message.body for it, message in zip(journeys, messages, strict=True)):
+        opening.append(because("row is narrowed"))
+    elif len(row.messages) >= MAX_MESSAGES_PER_ROW and row.messages[-1].seq < row.last_seq:
         opening.append(because("row is full"))
     return opened(opening, background_of_message(evidence, journeys[0]))
 
@@ -125,23 +129,6 @@ def without_opening(explanation: Explanation) -> Explanation:
     """Return the background alone, or the whole explanation if it has none."""
     lines = [line for line in explanation.lines if line.kind not in openings.SENTENCES]
     return Explanation(lines[0], tuple(lines[1:]), explanation.remedy) if lines else explanation
-
-
-def _journey_in_row(
-    evidence: Evidence, message: RowMessage, now: int, revealed_seq: int
-) -> Journey:
-    """Return the journey of a message. If it ends outside the evidence, the row knows how."""
-    journey = evidence.journeys.of(message.ident, message.sender, message.to, message.body)
-    fate = message.fate_at(max(now, revealed_seq))
-    if fate not in ("delivered", "lost"):
-        return journey
-    event: ev.Event = ev.Delivered(message.ident, message.sender)
-    if fate == "lost":
-        event = ev.Lost(message.ident, message.sender, message.why)
-    end = ev.Entry(message.end, message.ended, message.to, event)
-    if end.seq > now:
-        return journey._replace(later_end=end)
-    return journey if journey.sent or journey.steps else journey._replace(steps=[end])
 
 
 def _journey_of(evidence: Evidence, entry: ev.Entry) -> Journey | None:

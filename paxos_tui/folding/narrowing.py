@@ -71,7 +71,13 @@ def _narrow_request(row: Row, wanted: Container[CommandKey]) -> Row | None:
         return None
     if len(found) == row.count:
         return row
-    return replace(row, messages=messages, subject=_subject(*found.values()), count=len(found))
+    return replace(
+        row,
+        messages=messages,
+        subject=_subject(*found.values()),
+        count=len(found),
+        only_commands=frozenset(map(CommandKey.of, found.values())),
+    )
 
 
 def _narrow_to_proposals(row: Row, proposals: list[NotableProposal]) -> Row | None:
@@ -120,7 +126,13 @@ def _narrow_reply(row: Row, wanted: Container[CommandKey]) -> Row | None:
         return row
     # The row knows only the longest wait, which may be that of another command.
     return replace(
-        row, messages=messages, instances=instances, subject=found[0].result, count=count, seconds=0
+        row,
+        messages=messages,
+        instances=instances,
+        subject=found[0].result,
+        count=count,
+        seconds=0,
+        only_commands=frozenset(map(CommandKey.of, found)),
     )
 
 

@@ -57,7 +57,8 @@ def _answers(event: ev.Event, body: msg.Message) -> bool:
         case ev.Promised():
             return isinstance(body, msg.Prepare) and event.number == number
         case ev.AcceptedValue():
-            return isinstance(body, msg.Accept | msg.Accepts) and event.number == number
+            is_asked = isinstance(body, msg.Accept | msg.Accepts) and event.number == number
+            return is_asked and _is_about(body, event.instance)
         case ev.Rejected():
             return (
                 isinstance(body, msg.Prepare | msg.Accept | msg.Accepts) and event.number == number
@@ -70,12 +71,16 @@ def _answers(event: ev.Event, body: msg.Message) -> bool:
             commands = {(command.client, command.sequence) for command in commands_of(event.value)}
             return not commands.isdisjoint(requested_keys(body))
         case ev.Learned():
-            return any(low <= event.instance <= high for low, high in instances_of(body))
+            return _is_about(body, event.instance)
         case ev.Yielded():
             return event.number in (number, getattr(body, "promised", None))
         case ev.SnapshotMade(kind):
             return isinstance(body, msg.SnapshotChunk if kind == "installed" else msg.TakeSnapshot)
     return isinstance(body, _OTHER_CAUSES.get(type(event), ()))
+
+
+def _is_about(body: msg.Message, instance: int) -> bool:
+    return any(low <= instance <= high for low, high in instances_of(body))
 
 
 def _describe(evidence: Evidence, entries: Sequence[ev.Entry]) -> tuple[str, dict[str, Any]]:

@@ -17,6 +17,7 @@ SENTENCES: Final = {
     "sends later": "Later in this row, {senders} {send} {noun} to {receivers}: {contents}.",
     "reaches later": "Later in this row, {noun} from {senders} {reach} {receivers}: {contents}.",
     "other messages": "The row has {messages}.",
+    "row is narrowed": "The row leaves out the other commands that these messages carry.",
     "row is full": "The row stands for more messages than it has kept.",
     # --- what became of it ---------------------------------------------------------------
     "arrived": "{which} arrived[{after}].",

@@ -6,14 +6,17 @@ import re
 
 import pytest
 
-from paxos_engine import Lab
+from paxos_engine import ClusterConfig, Lab
 from paxos_tui.console.handlers.explain import explain_row, keys_for
+from paxos_tui.folding.narrowing import narrow
+from paxos_tui.folding.notable_commands import CommandKey
 from paxos_tui.picture.legend import glyphs_in
 from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs
 from paxos_tui.timeline import rereading
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
+from tests.runtime.driving import new_cluster
 from tests.tui.driving import finish, open_trace, timeline_of
 from tests.tui.lab_driving import open_lab
 
@@ -197,3 +200,27 @@ def test_a_row_that_is_older_than_the_evidence_still_knows_its_messages(monkeypa
         "Those to A1, A2, A3, A4 and A5 arrived.",
         "The one to L1 was lost on a cut link.",
     ]
+
+
+def test_a_narrowed_row_is_explained_without_the_commands_that_share_its_messages() -> None:
+    with new_cluster(ClusterConfig()) as cluster:
+        reader = cluster.trace.reader(limit=100_000)
+        cluster.submit("first").result()
+        values = [*["before"] * 20, "typed", *["after"] * 20]
+        for future in [cluster.submit(value) for value in values]:
+            future.result()
+        timeline = timeline_of(list(reader.drain(100_000)))
+    commands = timeline.cursor.index.milestones.commands
+    commands.expect_typed("typed")
+    timeline.log.go_to_now()
+    timeline.finish_seek()
+    (typed,) = (answer for answer in timeline.view.answers if answer.value == "typed")
+    wanted = {CommandKey(typed.client, typed.sequence)}
+    rows = [row for whole in timeline.log.ladder().rows if (row := narrow(whole, commands, wanted))]
+    assert {row.kind for row in rows} == {"request", "accept", "accepted", "reply"}
+    for row in rows:
+        said = " ".join(reason.text for reason in finish(explain_row(timeline, row)).lines)
+        assert "'typed'" in said
+        assert "'before'" not in said
+        assert "'after'" not in said
+        assert "leaves out the other commands" in said
