@@ -10,7 +10,8 @@ from typing import NamedTuple
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.events import Delivered, Entry
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
-from paxos_engine.scenarios.runner import Performance, inspect_nodes
+from paxos_engine.scenarios.performance import Performance
+from paxos_engine.scenarios.runner import inspect_nodes
 from paxos_engine.simulation.nodes import SimulatedNodes
 
 

@@ -14,6 +14,7 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.past import Past
 from paxos_engine.lab.acceptor_state import AcceptorState, acceptor_states
+from paxos_engine.lab.arguments import known_revision, new_origin
 from paxos_engine.lab.branches import Branch, Branches, branch_name
 from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
@@ -27,13 +28,12 @@ from paxos_engine.roles.events import Entry, Proposed, Sent, ValueChosen, Violat
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Envelope
-from paxos_engine.roles.revisions.selection import CURRENT_REVISION, FIRST_REVISION
 from paxos_engine.scenarios.actions import SwitchRules
 from paxos_engine.scenarios.expectations import Check, check_expectations
 from paxos_engine.scenarios.lab_world import missing_rules
 from paxos_engine.scenarios.model import DEFAULT_START, SINGLE_START, Expectations, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin, built_in_origin, past_origin, recording_origin
-from paxos_engine.scenarios.parser import MAX_NODES, ScenarioError, parse_scenario, read_scenario
+from paxos_engine.scenarios.parser import ScenarioError, parse_scenario, read_scenario
 from paxos_engine.scenarios.runner import MAX_ENTRIES, scenario_origin, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.scenarios.single import INSTANCE
@@ -71,7 +71,7 @@ class Lab:
         leaders: int = 2,
         revision: int | None = None,
     ) -> None:
-        self._begin(_built_in(DEFAULT_START, acceptors, leaders, revision), wrong_rule)
+        self._begin(new_origin(DEFAULT_START, acceptors, leaders, revision), wrong_rule)
 
     @classmethod
     def single(
@@ -83,7 +83,7 @@ class Lab:
         revision: int | None = None,
     ) -> Lab:
         """Return the textbook case: one instance, L1 wants X, L2 wants Y, and nothing is sent."""
-        return cls._at(_built_in(SINGLE_START, acceptors, leaders, revision), wrong_rule)
+        return cls._at(new_origin(SINGLE_START, acceptors, leaders, revision), wrong_rule)
 
     @classmethod
     def from_cluster(
@@ -161,7 +161,7 @@ class Lab:
             if not isinstance(scenario, Scenario):
                 scenario = shipped_scenario(str(scenario)) or read_scenario(scenario)
             if revision is not None:
-                scenario = scenario.with_revision(_known_revision(revision))
+                scenario = scenario.with_revision(known_revision(revision))
             return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
         except ScenarioError as error:
             raise LabError(str(error)) from error
@@ -589,20 +589,3 @@ def _load(file: str) -> RuleSet:
         return load_variant(file)
     except VariantError as error:
         raise LabError(str(error)) from error
-
-
-def _built_in(source: str, acceptors: int, leaders: int, revision: int | None) -> Origin:
-    for kind, count in (("acceptors", acceptors), ("leaders", leaders)):
-        if not 1 <= count <= MAX_NODES[kind]:
-            raise LabError(f"the lab has 1 to {MAX_NODES[kind]} {kind}, not {count}")
-    revision = CURRENT_REVISION if revision is None else _known_revision(revision)
-    timers = source == DEFAULT_START
-    start = Setup(acceptors, leaders, timers=timers, source=source, revision=revision)
-    return built_in_origin(start)
-
-
-def _known_revision(revision: int) -> int:
-    if type(revision) is not int or not FIRST_REVISION <= revision <= CURRENT_REVISION:
-        known = f"{FIRST_REVISION} to {CURRENT_REVISION}"
-        raise LabError(f"the protocol has the revisions {known}, not {revision!r}")
-    return revision

@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -23,7 +23,7 @@ from paxos_engine.roles.events import Entry, Header, Sent, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.revisions.selection import LEGACY_SCENARIO_REVISION
 from paxos_engine.scenarios.actions import MessageAction, SwitchRules
-from paxos_engine.scenarios.expectations import Check, check_expectations
+from paxos_engine.scenarios.expectations import check_expectations
 from paxos_engine.scenarios.lab_world import NEEDS_CODE, LabWorld, missing_rules
 from paxos_engine.scenarios.model import (
     BUILT_IN_STARTS,
@@ -38,6 +38,7 @@ from paxos_engine.scenarios.model import (
 from paxos_engine.scenarios.origins import Origin, built_in_origin, recording_origin
 from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
+from paxos_engine.scenarios.performance import Performance, Told, expectations_of, main_violation
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.shipped import is_shipped_file, shipped_edition
 from paxos_engine.scenarios.wrong_rules import rule_sets
@@ -56,104 +57,6 @@ MAX_SOURCE_DEPTH: Final = 50
 
 MAX_ENTRIES: Final = 100_000
 """Trace length at which a scenario is aborted as too long to follow."""
-
-
-@dataclass(frozen=True, slots=True)
-class Told:
-    """One line of narration, and its position in the trace.
-
-    Args:
-        seq: the entry after which the line is shown.
-        text: the line.
-        step: the step's number, from 1; 0 for an aside.
-        done: the `seq` of the last entry of the step's actions; equals `seq` without actions.
-    """
-
-    seq: int
-    text: str
-    step: int
-    done: int
-
-
-@dataclass(frozen=True, slots=True)
-class Performance:
-    """The result of playing a scenario.
-
-    Args:
-        scenario: the scenario.
-        wrong: whether it ran under its wrong rule.
-        entries: the complete trace, starting with the header.
-        begins: the `seq` of the last setup entry; the steps start after it.
-        narration: the lines of narration, in trace order.
-        violations: all safety violations, in order.
-        explanation: the lines that explain `violation`; empty if there is none.
-        stopped: why the scenario was aborted; empty if it ran to the end.
-        checks: the result of each expectation.
-        turns: the entry with all inputs of the nodes, which comes last in a recording.
-        wrong_rule: the last wrong rule that was in force, also by a move of the lab; or empty.
-    """
-
-    scenario: Scenario
-    wrong: bool
-    entries: tuple[Entry, ...]
-    begins: int
-    narration: tuple[Told, ...]
-    violations: tuple[Violation, ...]
-    explanation: tuple[str, ...]
-    stopped: str
-    checks: tuple[Check, ...]
-    turns: Entry | None = None
-    wrong_rule: str = ""
-
-    @property
-    def rules(self) -> RuleSet:
-        """The rules that `wrong_rule` names."""
-        return rule_sets(self.scenario.code)[self.wrong_rule]
-
-    @property
-    def recording(self) -> tuple[Entry, ...]:
-        """The entries plus the node inputs, which allow replaying and resuming at any point."""
-        return self.entries if self.turns is None else (*self.entries, self.turns)
-
-    @property
-    def good(self) -> bool:
-        """Whether everything went as expected."""
-        return not self.stopped and all(check.met for check in self.checks)
-
-    @property
-    def violation(self) -> Violation | None:
-        """The expected violation if it occurred, otherwise the first one, if any."""
-        return _main_violation(self.violations, _expected(self.scenario, self.wrong))
-
-    @property
-    def verdict(self) -> str:
-        """The result in one line."""
-        if self.stopped:
-            return self.stopped
-        unmet = [check for check in self.checks if not check.met]
-        if unmet:
-            return f"not as expected: {unmet[0]}"
-        found = self.violation
-        if found is None:
-            rules = len(SafetyChecker.INVARIANTS)
-            safe = f"safe: {rules} invariants and linearizability over {len(self.entries):,} events"
-            if self.rules.is_user_code:
-                safe = "safe: at most one value is chosen, and no other is learned"
-            elif self.rules.is_variant:
-                safe = f"no harm in {len(self.entries):,} events"
-            stuck = f"stuck ({self.stuck}), but " if self.stuck else ""
-            return f"as expected, {stuck}{safe}"
-        return f'as expected, broken: "{found.rule}": {found.text}'
-
-    @property
-    def stuck(self) -> str:
-        """Text naming the commands that the wrong rule leaves unanswered; empty if none."""
-        waiting = _expected(self.scenario, self.wrong).unanswered if self.wrong else ()
-        if not waiting:
-            return ""
-        *others, last = waiting
-        subject = f"{', '.join(others)} and {last} are" if others else f"{last} is"
-        return f"{subject} not answered"
 
 
 def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ()) -> Performance:
@@ -278,17 +181,6 @@ def _source_scenario(start: Setup, path: Path) -> Scenario | None:
     return source.with_revision(LEGACY_SCENARIO_REVISION) if is_shipped else source
 
 
-def _expected(scenario: Scenario, wrong: bool) -> Expectations:
-    return scenario.wrong if wrong and scenario.wrong is not None else scenario.right
-
-
-def _main_violation(violations: Iterable[Violation], expected: Expectations) -> Violation | None:
-    """Return the expected violation if it occurred, otherwise the first one, if any."""
-    found = list(violations)
-    named = [violation for violation in found if violation.rule == expected.violates]
-    return next(iter([*named, *found]), None)
-
-
 class _ScenarioRunner:
     inspect: Callable[[Entry, SimulatedNodes], None] | None = None
 
@@ -313,7 +205,7 @@ class _ScenarioRunner:
         self._has_wrong_rule = wrong and variant is None
         self._explains = explains
         self._under = "wrong" if wrong else "right"
-        self._expected = _expected(scenario, wrong)
+        self._expected = expectations_of(scenario, wrong)
         self._checker: SafetyChecker | None = None
         self._entries: list[Entry] = []
         self._messages: dict[str, Message] = {}
@@ -608,7 +500,7 @@ class _ScenarioRunner:
 
     def _explain_at_end(self, violations: tuple[Violation, ...]) -> tuple[str, ...]:
         """Explain a violation that was unexpected, or found only in the complete trace."""
-        found = _main_violation(violations, self._expected)
+        found = main_violation(violations, self._expected)
         return () if found is None else self._describe(found)
 
     def _explain(self, checker: SafetyChecker, entry: Entry) -> None:

@@ -18,7 +18,8 @@ from msgspec import Struct
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.scenarios.parser import ScenarioError
-from paxos_engine.scenarios.runner import Performance, perform
+from paxos_engine.scenarios.performance import Performance
+from paxos_engine.scenarios.runner import perform
 from paxos_engine.simulation.executors import Players
 from paxos_engine.trace.event_text import BodyLookup, tell
 from paxos_engine.variants.runs import Run

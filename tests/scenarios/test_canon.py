@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.scenarios.model import Scenario
-from paxos_engine.scenarios.runner import Performance, perform
+from paxos_engine.scenarios.performance import Performance
+from paxos_engine.scenarios.runner import perform
 from paxos_engine.scenarios.shipped import TOPICS, shipped_scenario
 from paxos_engine.scenarios.wrong_rules import WRONG_RULES
 from paxos_engine.trace.recording.json_codec import to_json

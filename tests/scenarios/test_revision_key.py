@@ -37,7 +37,8 @@ def takeovers(lab):
 
 def test_no_shipped_scenario_or_lesson_falls_behind():
     scenarios = [*shipped_scenarios(), *(lesson.scenario for lesson in read_course().lessons)]
-    assert [each.id for each in scenarios if each.start.revision != CURRENT_REVISION] == []
+    behind = [scenario.id for scenario in scenarios if scenario.start.revision != CURRENT_REVISION]
+    assert behind == []
 
 
 def test_no_search_falls_behind():

@@ -25,7 +25,8 @@ from paxos_engine.roles.events import (
 from paxos_engine.roles.messages import KINDS, Envelope
 from paxos_engine.scenarios import runner
 from paxos_engine.scenarios.parser import parse_scenario
-from paxos_engine.scenarios.runner import Performance, perform
+from paxos_engine.scenarios.performance import Performance
+from paxos_engine.scenarios.runner import perform
 
 HEAD = """
 id = "X1"
