@@ -18,6 +18,7 @@ from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.effects import Role
 from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
+from paxos_engine.roles.history.snapshot_backoff import SnapshotBackoff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leader_protocol import PaxosLeaderProtocol
 from paxos_engine.roles.leading.election import Election, PortElection
@@ -147,6 +148,7 @@ class ProtocolConfig(Parameters):
             protocol=rules.leader_protocol,
             phase_one=rules.phase_one,
         )
+        leader.learner.snapshot_backoff = self._in_revision(SnapshotBackoff)()
         leader.snapshot_tracker.write_off(written_off)
         if self.paired_clients:
             for rank, client in enumerate(self.client_names, 1):

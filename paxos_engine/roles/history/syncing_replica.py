@@ -30,6 +30,7 @@ from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.peer_poll import PeerPoll
 from paxos_engine.roles.history.replica import Replica
 from paxos_engine.roles.history.snapshot import Snapshot
+from paxos_engine.roles.history.snapshot_backoff import SnapshotBackoff
 from paxos_engine.roles.history.transfer import SnapshotFetch, TransferProgress
 from paxos_engine.roles.history.window import RequestWindow
 from paxos_engine.roles.messages import (
@@ -71,6 +72,7 @@ class SyncingReplica(Replica, ABC):
         self.peers = peers
         self.poll = PeerPoll(peers, config.timing)
         self.ask_at: float | None = None  # when the catch-up timer expires
+        self.snapshot_backoff = SnapshotBackoff()
         self._timing = config.timing
         self._window = config.fetch_window
         self._eager_bytes = config.eager_bytes
@@ -238,7 +240,7 @@ class SyncingReplica(Replica, ABC):
         No votes are needed: a peer sends only chosen values, which never change.
         """
         if reply.compacted > self.log.chosen_up_to:
-            if self._fetch is None:
+            if self._fetch is None and self.snapshot_backoff.allows(peer, now):
                 effects.send(peer, SnapshotRequest(0, 0))
             return []
         new: list[int] = []
@@ -303,6 +305,8 @@ class SyncingReplica(Replica, ABC):
             return None
         fetch = self._fetch
         if fetch is None:
+            if not self.snapshot_backoff.allows(peer, now):
+                return None  # a late copy of a chunk would start the transfer again
             fetch = SnapshotFetch(peer, incoming, self._window, self._timing)
             self._fetch = fetch
         elif peer != fetch.source:
@@ -325,7 +329,9 @@ class SyncingReplica(Replica, ABC):
         if not self.log.install(snapshot):
             reason = f"the snapshot of {snapshot.applied} cannot be read"
             effects.emit(Refused(message, peer, reason))
+            self.snapshot_backoff.on_failure(peer, now)
             return None
+        self.snapshot_backoff.reset()
         self._forget_votes_up_to(snapshot.applied)
         assert self.log.applied_up_to == snapshot.applied <= self.log.chosen_up_to
         self.ask_at = None

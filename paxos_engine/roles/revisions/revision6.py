@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from paxos_engine.roles.clients.client import Outstanding, PaxosClient
+from paxos_engine.roles.history.snapshot_backoff import SnapshotBackoff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.phase_one import PhaseOne
@@ -29,3 +30,10 @@ class Revision6Client(PaxosClient):
 
     def _watch_retries(self, answered: Outstanding, sender: str, now: float) -> None:
         """Watch nothing."""
+
+
+class NoSnapshotBackoff(SnapshotBackoff):
+    """Lets a leader fetch a snapshot again at once, after it could not load one."""
+
+    def on_failure(self, peer: str, now: float) -> None:
+        """Begin no wait."""

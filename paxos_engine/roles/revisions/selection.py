@@ -6,6 +6,7 @@ from functools import cache
 from typing import Any, Final, NamedTuple, TypeVar
 
 from paxos_engine.roles.clients.client import PaxosClient
+from paxos_engine.roles.history.snapshot_backoff import SnapshotBackoff
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.last_heartbeat import LastHeartbeat
 from paxos_engine.roles.network.resend import ALWAYS_EAGER
@@ -68,6 +69,7 @@ BEHAVIOURS: Final = (
     EarlierBehaviour(PaxosLeader, revision6.Revision6Leader, last=6),
     EarlierBehaviour(PaxosClient, revision6.Revision6Client, last=6),
     EarlierBehaviour(LastHeartbeat, revision6.Revision6LastHeartbeat, last=6),
+    EarlierBehaviour(SnapshotBackoff, revision6.NoSnapshotBackoff, last=6),
 )
 """The oldest comes first, and overrides the others."""
 
