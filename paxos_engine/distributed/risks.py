@@ -253,7 +253,7 @@ def _lack_of_progress(
         if node not in stalled:
             text = (
                 f"{node.name} has applied only {node.applied:,} of {required_instance:,} instances:"
-                " let it catch up before you stop another leader"
+                " stop no other leader until it has caught up"
             )
             yield Risk("behind", text, (node.name,), may_pass=True)
 
