@@ -455,17 +455,17 @@ class VariantJudge:
 
     def _report_unchosen_value(self) -> None:
         """Report the first run in which a leader has learned a value that was not chosen."""
-        run = self._warned_in.get(LEARNED_IS_CHOSEN)
-        if run is None and (runs := self.report.tally.leads.get(LEARNED_IS_CHOSEN)):
+        report = self.report
+        if run := self._warned_in.get(LEARNED_IS_CHOSEN):
+            text = report.harmless_warnings[LEARNED_IS_CHOSEN].text
+        elif runs := report.tally.leads.get(LEARNED_IS_CHOSEN):
             run = SeedRun(self._request, runs.seeds[0])
-        for entries in run.traces(self.report.variant) if run else ():
-            for warning in check_entries(entries).leads:
-                if warning.rule == LEARNED_IS_CHOSEN:
-                    file = self._save_trace(entries)
-                    self.report.finding = Finding(
-                        INCONCLUSIVE, warning.rule, warning.text, file=file
-                    )
-                    return
+            text = runs.text
+        else:
+            return
+        trace = next(filter(_learns_unchosen_value, run.traces(report.variant)), None)
+        file = self._save_trace(trace) if trace else ""
+        report.finding = Finding(INCONCLUSIVE, LEARNED_IS_CHOSEN, text, file=file)
 
     def _compare_runs(self, workers: Players, stop: StopSignal) -> None:
         """Play the runs again beside the built-in rules, until the variant acts differently."""
@@ -503,6 +503,10 @@ class VariantJudge:
         for steps in self._search_steps:
             report.effect = report.effect or steps.effect()
         report.is_compared = True
+
+
+def _learns_unchosen_value(trace: Sequence[Entry]) -> bool:
+    return any(warning.rule == LEARNED_IS_CHOSEN for warning in check_entries(trace).leads)
 
 
 def _script_steps(result: ScriptResult) -> list[str]:
