@@ -65,7 +65,8 @@ class PageFiller:
         self._add_newest_incident(reserve=0 if has_command else max(0, earlier_lines - 1))
 
         if has_command and self._shows_network(self._drawn[0]):
-            self._add_sentences(2, Price.ALL_FOLDS)
+            is_only_one_earlier = len(self._starts) == 2  # "1 earlier incident" would say little
+            self._add_sentences(2, Price.REQUIRED_FOLDS if is_only_one_earlier else Price.ALL_FOLDS)
             self._add_causes_of(self._drawn[0])
             self._add_sentences(earlier_lines, Price.ALL_FOLDS)
         else:
@@ -220,7 +221,7 @@ class PageFiller:
         own = set(command.others)
         for at in range(command.steps[0], end)[: 2 * max(EXCERPT_LINES, page.room)]:
             line = lines[at]
-            if page.spare < 0:
+            if page.spare <= 0:
                 return
             if at in own:
                 page.add_more_of(command, [at], Price.ALL_FOLDS)
