@@ -44,11 +44,15 @@ class Run:
         self.staged = 0  # the commands that G has submitted, which the log treats as typed
         self.landmarks = []  # the time, and words of the row
         self.voters = defaultdict(set)  # by instance and number
+        self.fault_times = []
         self.quorum = 0
         self._replies = defaultdict(list)  # commands, by the id of the message
         self._plan = None
 
     def read(self, entry):
+        is_first_election = type(entry.event) is ev.BecamePrimary and not self.landmarks
+        if type(entry.event) in (*LANDMARKS, ev.FaultsChanged) and not is_first_election:
+            self.fault_times.append(entry.t)
         match event := entry.event:
             case ev.Header():
                 self.quorum = event.quorum[1]
@@ -142,7 +146,6 @@ class Screen:
             yield from self._torn(command)
             yield from self._without_quorum(command)
         yield from self._told_too_late()
-        yield from self._newest_is_folded()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
                 yield f"two numbers stand side by side: {line.text}"
@@ -219,6 +222,11 @@ class Screen:
     def _told_too_late(self):
         times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}
         for line, end in self._spans():
+            names_fault = re.search("▸ .*(down|paused|cut off|network)", line.text)
+            if names_fault and not any(
+                line.earliest <= t <= line.latest for t in self.run.fault_times
+            ):
+                yield f"4: no fault has the time of: {line.text}"
             inside = [value for value, t in times.items() if line.earliest <= t <= end]
             named = re.search(r"contains '(.*?)'(?: and (\d+) more)?", line.text)
             if line.is_sentence and named and TYPED.fullmatch(named[1]) and named[1] not in inside:
@@ -227,8 +235,8 @@ class Screen:
             if line.is_sentence and count and int(count[1]) > len(inside) + self.run.staged:
                 yield f"4: only {len(inside)} commands are from the time of: {line.text}"
 
-    def _newest_is_folded(self):
-        """A log that folded everything would be true too. So a command stays until a fault."""
+    def folded_newest_command(self):
+        """Yield a sentence if the newest command is folded, although no fault has followed it."""
         for command in list(self.run.commands.values())[-1:]:
             t = command.requested_at
             faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 import re
+from typing import NamedTuple
 
 import pytest
 
@@ -28,63 +29,64 @@ SHAPES = [
 
 KEYS = "ssssssssss12345aaaAprrrwxhGv"
 
-PAUSES = (0.05, 0.1, 0.15, 0.2, 0.4, 1.0)
-"""The longest waits before the looks after a key. The early ones see a command under way."""
+SOAK_SEEDS = range(105, 147)
+"""Each shape twice at each size. Together they paint over 5,000 screens."""
 
-SOAK_SEEDS = range(100, 184)
-"""With about 60 folded screens each, these make over 5,000."""
+
+class Frame(NamedTuple):
+    """The painted log, the line with the nodes' names, and the last event that they show."""
+
+    texts: list[str]
+    names: str
+    seq: int
 
 
 @pytest.fixture
-def painted_at(monkeypatch):
-    """Return a list whose only item is the last event that the message log has been painted for."""
-    seqs = [0]
+def frames(monkeypatch):
+    """Return a list that gets each new frame of a folded log that shows the present."""
+    painted = []
     show = LadderPane.show
 
     def recording_show(pane, timeline, columns):
         show(pane, timeline, columns)
-        seqs[0] = timeline.seq if timeline.is_flowing else 0
+        texts = lines_of(pane)[1:]
+        is_new = not painted or texts != painted[-1].texts
+        if is_new and timeline.follows and timeline.log.is_folded:
+            painted.append(Frame(texts, lines_of(pane.screen.picture.heads)[0], timeline.seq))
 
     monkeypatch.setattr(LadderPane, "show", recording_show)
-    return seqs
+    return painted
 
 
-async def folded_screens(seed, keys, painted_at):
-    """Press keys, and yield a `Screen` whenever a look at the present finds a new folded log."""
+async def press_keys(seed, keys):
+    """Press keys in a console whose size and cluster depend on `seed`. Return the trace."""
     rng = random.Random(seed)
-    shape = SHAPES[seed % len(SHAPES)]
-    cluster = new_cluster(ClusterConfig(seed=seed, **shape))
+    cluster = new_cluster(ClusterConfig(seed=seed, **SHAPES[seed % len(SHAPES)]))
     reader = cluster.trace.reader(limit=1_000_000)
-    run = Run()
-    read_count = 0
-    last_texts = []
     app = new_console(cluster)
     async with app.run_test(size=SIZES[seed % len(SIZES)]) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
         for step, key in enumerate(keys):
             await (console.submit(f"set k{step} 1") if key == "s" else console.press(key))
-            for pause in PAUSES:
-                await asyncio.sleep(rng.uniform(pause / 2, pause))
-                if not app.timeline.is_flowing:  # G goes to the past
-                    await console.press("end")
-                is_new = painted_at[0] >= read_count and console.ladder() != last_texts
-                if not (is_new and app.timeline.log.is_folded):
-                    continue
-                last_texts = console.ladder()
-                for entry in reader.drain(painted_at[0] + 1 - read_count):
-                    run.read(entry)
-                    read_count += 1
-                yield Screen(lines_of(app.main.picture.heads)[0], last_texts, run)
+            await asyncio.sleep(rng.uniform(0.3, 2))
+            if not app.timeline.follows:  # G goes to the past
+                await console.press("end")
+    return list(reader.drain(1_000_000))
 
 
-async def check_keys(seed, keys, painted_at):
-    """Check each screen, and return them all as text."""
-    texts = []
-    async for screen in folded_screens(seed, keys, painted_at):
-        texts.append("\n".join(line.text for line in screen.lines))
-        assert not list(screen.faults()), f"keys {keys}\n{texts[-1]}"
-    return texts
+def check(frames, entries):
+    """Compare each frame with the events up to it."""
+    run = Run()
+    read_count = 0
+    for frame in frames:
+        for entry in entries[read_count : frame.seq + 1]:
+            run.read(entry)
+        read_count = frame.seq + 1
+        screen = Screen(frame.names, frame.texts, run)
+        # A log that folded everything would be true too.
+        faults = [*screen.faults(), *screen.folded_newest_command()]
+        assert not faults, "\n".join(text.rstrip() for text in frame.texts)
 
 
 def random_keys(seed, count):
@@ -98,20 +100,23 @@ def random_keys(seed, count):
 @pytest.mark.parametrize(
     ("seed", "count"),
     [
-        (0, 4),
-        *(pytest.param(seed, 12, marks=pytest.mark.slow) for seed in range(1, 8)),
-        *(pytest.param(seed, 20, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
+        *(pytest.param(seed, 12, marks=pytest.mark.slow) for seed in range(7)),
+        *(pytest.param(seed, 24, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
     ],
 )
-async def test_the_log_is_true_after_random_keys(seed, count, painted_at, record_property):
-    screens = await check_keys(seed, random_keys(seed, count), painted_at)
-    record_property("screens", len(screens))
-    assert len(screens) >= count
+async def test_the_log_is_true_after_random_keys(seed, count, frames):
+    keys = random_keys(seed, count)
+    entries = await press_keys(seed, keys)
+    print(f"keys {keys}: {len(frames)} screens")
+    assert len(frames) >= count
+    check(frames, entries)
 
 
 @pytest.mark.slow
-async def test_the_first_keys_of_the_readme_leave_the_command_on_a_small_screen(painted_at):
-    screens = await check_keys(0, "s1a" + "h" * 6, painted_at)
-    for screen in screens:
+async def test_the_first_keys_of_the_readme_leave_the_command_on_a_small_screen(frames):
+    entries = await press_keys(0, "s1a" + "h" * 12)  # h has nothing to heal
+    check(frames, entries)
+    assert len(frames) > 5
+    for screen in ("\n".join(frame.texts) for frame in frames):
         assert re.search(r"(?s)request set k0 1.*reply #2 ok.*A1 (is down|fails)", screen), screen
         assert not re.search("who is primary|last heard|quorum", screen), screen

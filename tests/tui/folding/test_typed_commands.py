@@ -13,8 +13,15 @@ from paxos_engine.roles.messages import Promise
 from paxos_tui.folding.fold import Fold
 from tests.tui.driving import timeline_of
 from tests.tui.folding.log_oracle import Run, Screen
-from tests.tui.folding.runs import indexed, page
-from tests.tui.folding.typed_runs import SMALL_HEIGHT, drawn, election_run, typed_run
+from tests.tui.folding.runs import growing, indexed, page
+from tests.tui.folding.typed_runs import (
+    NAMES,
+    SMALL_HEIGHT,
+    drawn,
+    election_run,
+    random_typed_run,
+    typed_run,
+)
 
 TWO_DOWN = ("A1", "A2")
 
@@ -122,10 +129,24 @@ def test_a_command_is_drawn_whole_or_not_at_all_after_the_outline_was_thinned(mo
     run = Run()
     for entry in entries:
         run.read(entry)
-    names = "        C1   L1   L2   A1   A2   A3   A4   A5"
     texts = drawn(page(timeline, 1_000), timeline.seq)
     assert f"request {commands[-1].value}" in "".join(texts)
-    assert not list(Screen(names, texts, run).faults()), "\n".join(texts)
+    assert not list(Screen(NAMES, texts, run).faults()), "\n".join(texts)
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("seed", range(8))
+def test_the_four_statements_hold_at_every_height(seed):
+    entries = random_typed_run(seed)
+    run = Run()
+    read_count = 0
+    for timeline in growing(entries, len(entries) // 6):
+        for entry in entries[read_count : timeline.seq + 1]:
+            run.read(entry)
+        read_count = timeline.seq + 1
+        for height in range(2, 16) if timeline.log.is_folded else ():
+            texts = drawn(page(timeline, height), timeline.seq)
+            assert not list(Screen(NAMES, texts, run).faults()), "\n".join(texts)
 
 
 def test_no_fold_repeats_that_the_command_was_chosen():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from functools import cache
 from typing import NamedTuple
 
@@ -13,6 +14,9 @@ from paxos_tui.picture.parts import GLYPHS, text_of
 from tests.runtime.driving import new_cluster, primaries, until
 
 NODES = ["C1", "L1", "L2", "A1", "A2", "A3", "A4", "A5"]
+
+NAMES = "        C1   L1   L2   A1   A2   A3   A4   A5"
+"""The line above the log at 80 columns."""
 
 SMALL_HEIGHT = 11
 """The lines of the message log at 80x24."""
@@ -49,6 +53,26 @@ def typed_run(count, profile="hostile", down=(), load=0, pause=1.0, mode="multi"
             entries += reader.drain(1_000_000)
             commands.append(Typed(value, instance, len(entries)))
     return entries, commands
+
+
+def random_typed_run(seed):
+    """Return the trace of typed commands among random failures, mostly on a hostile network."""
+    rng = random.Random(seed)
+    cluster = new_cluster(ClusterConfig(seed=seed))
+    reader = cluster.trace.reader(limit=1_000_000)
+    with cluster:
+        until(lambda: primaries(cluster))
+        for number in range(9):
+            cluster.runner.sleep(rng.uniform(0.4, 0.9))
+            if number == 1:
+                cluster.faults.set_profile("hostile")
+            elif number % 2:
+                name = rng.choice(["L2", "A1", "A2", "A3"])
+                (cluster.recover if cluster.is_failed(name) else cluster.fail)(name)
+            else:
+                cluster.submit(f"set k{number} 1")
+        cluster.runner.sleep(1)
+        return list(reader.drain(1_000_000))
 
 
 def election_run(seed, then):
