@@ -195,6 +195,6 @@ async def test_of_a_large_cluster_those_who_take_part_have_columns_and_every_vot
             for row in rows(console)[0]
         )
         votes = [row for row in console.app.timeline.log.ladder().rows if row.what == "accepted"]
-        assert "30 of 30" in [part.text for part in row_label(votes[-1], 30)]
+        assert "by 30 of 30" in [part.text for part in row_label(votes[-1], 30)]
         await console.press("N")
         assert "▸A30" in console.screen()
