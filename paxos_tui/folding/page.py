@@ -127,10 +127,10 @@ class Page:
     ) -> bool:
         """Draw the steps of commands with the votes of their quorums, and begin `sentences`.
 
-        With `may_count_votes`, folds count those votes instead. They do so for only one instance
+        With `may_count_votes`, folds count those votes instead. They do so for only one command
         of a page, or their counts would be ambiguous.
         """
-        counts_votes = may_count_votes and not self._counted_votes
+        counts_votes = may_count_votes and len(commands) == 1 and not self._counted_votes
         votes = commands[0].quorum if counts_votes else {}
         rows = {
             command.key: [*command.steps, *(() if counts_votes else command.quorum)]

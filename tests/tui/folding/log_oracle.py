@@ -194,7 +194,7 @@ class Screen:
             drawn["reply"] = replies
         is_visible = (
             self._requests(command)
-            or self._saying(rf" {command.value[:-2]}\b")
+            or self._saying(rf"  accept .* {command.value[:-2]}\b")
             or self._saying(r"CHOSEN\]", command.chosen)
             or self._saying(r" repl(y|ies)\b", command.replies)
         )
@@ -237,8 +237,12 @@ class Screen:
 
     def folded_newest_command(self):
         """Yield a sentence if the newest command is folded, although no fault has followed it."""
-        for command in list(self.run.commands.values())[-1:]:
-            t = command.requested_at
-            faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]
-            if t and t > max(faults, default=0) and not self._has_request(command):
-                yield f"the newest command, '{command.value}', is folded"
+        commands = list(self.run.commands.values())
+        if not commands or not commands[-1].requested_at:
+            return
+        *older, newest = commands
+        t = newest.requested_at
+        faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]
+        is_alone = all(command.requested_at != t for command in older)  # a batch may not fit
+        if is_alone and t > max(faults, default=0) and not self._has_request(newest):
+            yield f"the newest command, '{newest.value}', is folded"
