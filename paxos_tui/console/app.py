@@ -24,7 +24,6 @@ from paxos_tui.console.actions import (
     CHANGING_GROUPS,
     FAULT_GROUPS,
     LAB_GROUPS,
-    ON_SELECTED_NODE,
     QUIT_BINDING,
     REDRAW_BINDING,
     Group,
@@ -379,7 +378,7 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         if self.submit is not None:
             self.submit.submit_typed()  # keys take effect in the order in which they were typed
         group, method = resolve(name)
-        self.main.has_used_selection |= name in ON_SELECTED_NODE
+        self.main.note_action(name)
         if ignored := self._alt_keys.refusal(name):
             self.dialogs.warn(ignored)
         elif self.timeline.takes_moves and group in self.handlers.in_lab:

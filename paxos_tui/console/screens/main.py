@@ -12,6 +12,7 @@ from textual.screen import Screen
 from textual.widgets import Input, Static
 
 from paxos_engine import ClusterView, Explanation
+from paxos_tui.console.actions import ON_SELECTED_NODE
 from paxos_tui.console.containers.lab import LabPanes
 from paxos_tui.console.containers.lesson import LessonPanes
 from paxos_tui.console.containers.picture import LOWEST, Picture
@@ -77,7 +78,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.status_message = status_message
         self._way_back = way_back
         self.selected_node = "L1"
-        self.has_used_selection = False  # until then, its mark would only distract from the star
+        self._has_used_selection = False  # until then, its mark would only distract from the star
         self.ready = False
         self.glyphs = glyphs
         self.spec = ViewSpec()
@@ -190,7 +191,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def _marked_node(self) -> str:
         """The selected node, if a key, a pane or a lesson uses it; otherwise empty."""
         has_pane = self.side.is_on_screen and self.side.front in ("nodes", "node")
-        is_used = self.has_used_selection or has_pane or self.spec.marks_selection
+        is_used = self._has_used_selection or has_pane or self.spec.marks_selection
         return self.selected_node if is_used or self.selected_node != "L1" else ""
 
     def _update_selection(self, view: ClusterView, lesson: LessonTimeline | None) -> None:
@@ -269,10 +270,16 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self._timeline is not None and self.is_fully_mounted:
             self.show(self._timeline, self._notes)
 
+    def note_action(self, name: str) -> None:
+        """Mark the selected node from now on, if the action `name` concerns it."""
+        if name in ON_SELECTED_NODE and not self._has_used_selection:
+            self._has_used_selection = True
+            self.redraw()
+
     def select_node(self, node: str) -> None:
         """Select `node` and show it in the node pane."""
         self.selected_node = node
-        self.has_used_selection = True
+        self._has_used_selection = True
         self.side.node_table.focus_on(node)
         self.redraw()
 
