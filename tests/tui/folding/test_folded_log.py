@@ -52,7 +52,8 @@ def calm_takeover_at_end():
 
 def labels(lines):
     rows = [line for line in lines if isinstance(line, Row)]
-    return [" ".join(part.text for part in row_label(row)) for row in rows]
+    texts = (" ".join(part.text for part in row_label(row)) for row in rows)
+    return [text.partition(" promised by")[0] for text in texts]  # that depends on the delays
 
 
 def summaries(lines):
