@@ -31,6 +31,7 @@ class Assessment(NamedTuple):
         needless_at: the first move of a kind that the solution does without, or 0.
         aside: the aside that applies.
         aside_at: the move that triggered it.
+        setback_at: the move since which one setback or another has applied, or 0.
         has_choices: whether the list of moves has anything to do.
         has_violation: whether the checker has seen a rule broken.
     """
@@ -42,6 +43,7 @@ class Assessment(NamedTuple):
     needless_at: int = 0
     aside: Aside | None = None
     aside_at: int = 0
+    setback_at: int = 0
     has_choices: bool = True
     has_violation: bool = False
 
@@ -98,6 +100,7 @@ class TaskAdvisor:
         unmet = len(lesson.unmet(lab))
         loss = before.loss or describe_dead_end(lesson.puzzle.goal, lab)
         aside, aside_at = lesson.latest_aside_with_move(lab)
+        is_setback = aside is not None and aside.setback
         return Assessment(
             unmet,
             progress_at=move if unmet < before.unmet else before.progress_at,
@@ -106,6 +109,7 @@ class TaskAdvisor:
             needless_at=before.needless_at or (move if is_needless(lesson, lab.moves[-1]) else 0),
             aside=aside,
             aside_at=aside_at,
+            setback_at=(before.setback_at or aside_at) if is_setback else 0,
             has_choices=bool(lab.choices()),
             has_violation=bool(lab.violations),
         )
@@ -128,9 +132,10 @@ def _way_out(assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None
         return Paragraph(f"{warning} {assessment.loss} {_undo_advice(lost_at, moves)}", "fault")
     if assessment.needless_at == len(moves) > 0:
         return Paragraph("The task does not need that move. Backspace takes it back.", "primary")
-    if assessment.aside is not None and assessment.aside.setback:
-        setback = f"The setback came with {_name_move(assessment.aside_at, moves)}"
-        return Paragraph(f"{setback} {_undo_advice(assessment.aside_at, moves)}", "primary")
+    if setback_at := assessment.setback_at:
+        subject = "The setback" if setback_at == assessment.aside_at else "The first setback"
+        setback = f"{subject} came with {_name_move(setback_at, moves)}"
+        return Paragraph(f"{setback} {_undo_advice(setback_at, moves)}", "primary")
     is_slow = len(moves) - assessment.progress_at >= MAX_MOVES_WITHOUT_PROGRESS
     if is_slow or not assessment.has_choices:
         offers = f"H gives a hint, Backspace takes a move back, and {RESTART}"

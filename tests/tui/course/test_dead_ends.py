@@ -124,6 +124,7 @@ def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds
             assert len(lab.moves) == int(found["number"]) - 1, seed
             assert WARNING not in said(session), seed
             assert not session.lesson.is_out_of_reach(lab), seed
+            assert WARNING in text or "setback" not in said(session), seed
             lab.do(named)
             assert session.lesson.is_out_of_reach(lab) == (WARNING in text), seed
         else:
@@ -135,6 +136,14 @@ def test_a_setback_names_its_move_too():
     for key in ">>.":
         press(session, key)
     assert "The setback came with move 2: deliver promise" in said(session)
+    assert "Press Backspace 2 times" in said(session)
+
+
+def test_setbacks_in_a_row_are_undone_together():
+    session = at_task("highest")
+    for key in "..":
+        press(session, key)
+    assert "The first setback came with move 1: deliver promise" in said(session)
     assert "Press Backspace 2 times" in said(session)
 
 
