@@ -188,7 +188,7 @@ class Reading:
         yield (
             r"arrived (twice|(\d+) times): .*duplicated.*",
             "duplicate",
-            lambda it, found: len(self.steps(it, ev.Delivered)) == int(found[2] or 2),
+            lambda it, found: len(self.steps(it, ev.Delivered)) == int(found[2] or 2) > 1,
         )
         yield (
             rf"had arrived before: .*duplicate(?: after {SECONDS})?",

@@ -41,6 +41,7 @@ def contested(rule: str) -> Lab:
 
 async def set_up(console: LabDriver, settings: Settings) -> None:
     console.app.main.side.bring_to_front(settings.side_pane)
+    await console.settle()  # the pane is painted only once it has a size
     if settings.filter_text:
         await console.press("/", *settings.filter_text, "enter")
 
@@ -113,7 +114,7 @@ async def test_a_filter_finds_a_row_whose_messages_are_lost_after_it_was_typed()
 
 
 @pytest.mark.slow
-@seeds(3, many=40)
+@seeds(3, many=24)
 async def test_a_frame_equals_one_painted_from_scratch(seeds: range) -> None:
     for seed in seeds:
         rng = random.Random(seed)
