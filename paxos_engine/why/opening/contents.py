@@ -54,7 +54,9 @@ def contents_text(evidence: Evidence, journeys: Sequence[Journey]) -> str:
             return values_text(command for request in requests for command in request.commands)
         case msg.Reply() | msg.Replies():
             replies = dict.fromkeys(reply for it in journeys for reply in replies_in(it.body))
-            return some_of([_reply_text(reply) for reply in replies])
+            has_one_client = len({reply.client for reply in replies}) == 1
+            owners = ["" if has_one_client else f" of {reply.client}" for reply in replies]
+            return some_of([_reply_text(it) + of for it, of in zip(replies, owners, strict=True)])
     return _other_contents(body)
 
 
