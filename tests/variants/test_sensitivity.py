@@ -6,12 +6,15 @@ import json
 
 import pytest
 
+from paxos_engine import Lab
 from paxos_engine.scenarios import WRONG_RULES
 from tests.tui.command import call
 from tests.variant_files import write_wrong_rule
 from tests.variants.samples import (
     SAFE,
     UNSAFE,
+    CommitsByHeartbeat,
+    CountsReportsAsVotes,
     CountsVotesAcrossNumbers,
     ReportsAtMost32Votes,
     write_sample,
@@ -19,7 +22,12 @@ from tests.variants.samples import (
 
 pytestmark = pytest.mark.real_time
 
-NOT_FOUND = {CountsVotesAcrossNumbers: "inconclusive", ReportsAtMost32Votes: "not checked"}
+NOT_FOUND = {
+    CommitsByHeartbeat: "no harm found",
+    CountsReportsAsVotes: "stuck",
+    CountsVotesAcrossNumbers: "inconclusive",
+    ReportsAtMost32Votes: "not checked",
+}
 """The unsafe variants for which the default search has no counterexample."""
 
 
@@ -64,6 +72,14 @@ def test_a_scenario_gives_the_verdict_and_its_counterexample(rule, verdict, tmp_
 def test_an_unsafe_variant_gets_the_documented_verdict(sample, tmp_path):
     _, report = judge(write_sample(tmp_path, sample), tmp_path)
     assert report["verdict"] == NOT_FOUND.get(sample, "unsafe")
+
+
+def test_the_variant_that_the_search_misses_is_unsafe(tmp_path):
+    lab = Lab(write_sample(tmp_path, CommitsByHeartbeat), leaders=3)
+    lab.do("deliver accept L1->L3", "hold heartbeat L2->*", "claim L2")
+    lab.do("deliver prepare L2->A2,A3", "deliver promise A2,A3->L2", "submit Y at L2")
+    lab.do("deliver accept L2->A2,A3,L1", "deliver accepted A2,A3->L1", "wait 0.21 s")
+    assert lab.violations[0].kind == "learned another"
 
 
 @pytest.mark.parametrize(
