@@ -151,7 +151,7 @@ class Mine(RIGHT.leader_protocol):
             return Command("C1", 99, "invented")
         return super().value_to_propose(own)
 
-class OwnClient(RIGHT.client):  # rules out the chains of takeovers, which need no workers
+class OwnClient(RIGHT.client):  # rules out the long chains, which need no workers
     def tick(self, now):
         return super().tick(now)
 
@@ -176,7 +176,9 @@ def test_a_variant_and_its_edits_reach_workers_that_lack_it(workers: str, tmp_pa
     assert there["finding"] == here["finding"]
 
     helper.write_text("def is_honest(): return True")
-    assert judge(tmp_path, "--scheduler", workers).returncode == 0
+    honest = json.loads(judge(tmp_path, "--scheduler", workers).stdout)
+    assert (honest["verdict"], honest["runs"]) == ("not checked", 3)  # it now changes nothing
+    assert honest["short_takeovers"]["branches"]
 
     helper.write_text("import threading\nlock = threading.Lock()\ndef is_honest(): return lock")
     refused = judge(tmp_path, "--scheduler", workers)
