@@ -4,14 +4,18 @@ A compressed trace is a sequence of blocks, each a self-contained gzip member or
 checksum. Flushed data is therefore readable while the file grows. A flipped bit loses its block and
 all later ones, but never yields a wrong value. Standard tools (`zcat`, `zstdcat`) read the blocks
 as one file.
+
+Text in UTF-16 or UTF-32, as PowerShell writes it, is read as if it were in UTF-8.
 """
 
 from __future__ import annotations
 
+import codecs
 import gzip
 import io
 import zlib
 from collections.abc import Callable, Iterator
+from itertools import chain
 from pathlib import Path
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
@@ -33,6 +37,8 @@ MAX_LINE_BYTES: Final = 256 << 20
 GZIP_MAGIC: Final = b"\x1f\x8b"
 ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
 """The magic bytes at the start of each compressed block."""
+
+WIDE_ENCODINGS: Final = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
 
 Compress: TypeAlias = Callable[[bytes], bytes]
 
@@ -120,10 +126,51 @@ def file_chunks(file: Path | PinnedFile, start: int = 0) -> Iterator[FileChunk]:
         OSError: the file cannot be read.
     """
     if isinstance(file, PinnedFile):
-        yield from _chunks(_ByteSource(file.reader(start), start), file.path)
+        chunks = _chunks(_ByteSource(file.reader(start), start), file.path)
+        yield from chunks if start else _in_utf8(chunks)
     else:
         with file.open("rb", buffering=0) as raw:
-            yield from _chunks(_ByteSource(raw.read), file)
+            yield from _in_utf8(_chunks(_ByteSource(raw.read), file))
+
+
+def _in_utf8(chunks: Iterator[FileChunk]) -> Iterator[FileChunk]:
+    """Yield the chunks of a whole file. Once converted, it can be read only from its start."""
+    first = next(chunks, None)
+    if first is None:
+        return
+    chunks = chain([first], chunks)
+    encoding = _wide_encoding(first.data)
+    if not encoding:
+        yield from chunks
+        return
+    decoder = codecs.getincrementaldecoder(encoding)()
+    start = first.start
+    try:
+        for chunk in chunks:
+            text = decoder.decode(chunk.data)
+            if _has_other_encoding(chunk.data, text):
+                raise DamagedFile(f"only a part of it is in {encoding.upper()}")
+            yield FileChunk(start, text.encode())
+            start = None
+        decoder.decode(b"", final=True)
+    except UnicodeDecodeError as error:
+        raise DamagedFile(f"the rest is not valid {encoding.upper()}") from error
+
+
+def _wide_encoding(head: bytes) -> str:
+    """Return the wide encoding in which `head` begins with a byte-order mark or ASCII, or ""."""
+    for encoding in WIDE_ENCODINGS:
+        text = head[:8].decode(encoding, "replace")
+        is_ascii = text.isascii() and "".join(text.split()).isprintable()
+        if text and (text.startswith("\ufeff") or is_ascii):
+            return encoding
+    return ""
+
+
+def _has_other_encoding(data: bytes, text: str) -> bool:
+    """Return whether `data` has events that `text` has lost, as when `cat` has joined files."""
+    swapped = "event".encode("utf-16-le").decode("utf-16-be")
+    return b'"event"' in data.lower() or swapped in text
 
 
 class _ByteSource:
