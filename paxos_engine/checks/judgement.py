@@ -50,6 +50,8 @@ class PlainSummary:
     Attributes:
         acceptors: how many were assumed. The header lists those that have written a line.
         unknown_events: how often each unknown event occurs, by its name.
+        has_instances: False if no line has one, so that the log was taken for a single decree.
+        quorum_advice: names another quorum, if that may explain a doubt or a departure.
         table: the promises, votes and decisions in the instance of the violation or the doubt. Its
             first row names the nodes. It has no rows if nothing was found.
         legend: the values that are too long for the table, by their names there.
@@ -60,6 +62,8 @@ class PlainSummary:
     votes: int
     decisions: int
     unknown_events: dict[str, int]
+    has_instances: bool = True
+    quorum_advice: str = ""
     table: list[list[str]] = field(default_factory=list)
     legend: dict[str, str] = field(default_factory=dict)
 

@@ -13,30 +13,10 @@ from paxos_engine.checks.voting import instances, plain_form
 from paxos_engine.checks.voting.plain_form import ClusterSizeError
 from paxos_engine.trace.recording.plain_lines import is_plain_log
 from tests.checks.foreign_logs import judged_plain, outcome
+from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised
 from tests.checks.voting_runs import Run, plain_files
 from tests.trace.other_program import HEADER, encoded
 from tests.work_budget import seeds
-
-
-def promised(nodes, ballot, instance=0):
-    return [{"node": n, "event": "promised", "instance": instance, "ballot": ballot} for n in nodes]
-
-
-def accepted(nodes, ballot, value="x", instance=0):
-    vote = {"event": "accepted", "instance": instance, "ballot": ballot, "value": value}
-    return [{"node": node, **vote} for node in nodes]
-
-
-def decided(nodes, value="x", instance=0):
-    return [{"node": n, "event": "decided", "instance": instance, "value": value} for n in nodes]
-
-
-def chosen(ballot=1, value="x"):
-    return promised("ab", ballot) + accepted("ab", ballot, value) + decided("a", value)
-
-
-def overruled(low=1, high=2, old="x", new="y"):
-    return chosen(low, old) + promised("bc", high) + accepted("c", high, new)
 
 
 def kinds(judgement):
@@ -102,8 +82,8 @@ NOT_CHECKED = [
     ("'instance' is 'k'", accepted("c", 1, instance="k")),
     ("lacks 'node', which", [{"event": "accepted"}]),
     ("; accepted lacks 'value'", [{"event": "accepted"}]),
-    ("line 6: each event should be one", [*chosen(), b"{'event': 'accepted'}\n"]),
-    ("line 6: each event should be one", [*chosen(), {"fields": accepted("c", 2, "y")[0]}]),
+    ("line 6: this is not JSON: each event should be one", [*chosen(), b"{'event': 'accepted'}\n"]),
+    ("line 6: the event is wrapped in another", [*chosen(), {"fields": accepted("c", 2, "y")[0]}]),
     ("line 6: this is the header", [*chosen(), *encoded([HEADER])]),
     ("line 6: this is no text in UTF-8", [*chosen(), json.dumps(chosen()[0]).encode("utf-16")]),
     ("damaged at line 6: it ends in the middle", [*chosen(), b'{"node": "c", "ev']),

@@ -13,8 +13,8 @@ from typing import Final
 from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
 from paxos_engine.roles.events import Violation
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED, PlainLine
-from paxos_engine.trace.recording.plain_log import Place, PlainLog
+from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED, Place, PlainLine
+from paxos_engine.trace.recording.plain_log import PlainLog
 
 SINGLE_DECREE: Final = 0
 """The instance of all lines in a log that names none."""

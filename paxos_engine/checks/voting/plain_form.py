@@ -1,30 +1,25 @@
 """Judges a plain log by the voting rules. Only the order of each node's own lines counts.
 
 The log is read up to three times: to count its acceptors, to apply the rules, and to collect the
-lines that the report shows.
+lines that the report shows. If its lines can be understood in several ways, each costs more passes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from typing import Final
 
 from paxos_engine.checks.departures import doubt_text
 from paxos_engine.checks.judgement import Departure, Judgement, PlainSummary
-from paxos_engine.checks.safety import MAX_VIOLATIONS
-from paxos_engine.checks.voting.plain_evidence import SINGLE_DECREE, PlainEvidence
-from paxos_engine.checks.voting.records import (
-    DEPARTURE_KINDS,
-    DISAGREEMENT_KINDS,
-    VOTING_RULES,
-    Finding,
-    Record,
-)
+from paxos_engine.checks.voting.plain_evidence import PlainEvidence
+from paxos_engine.checks.voting.plain_readings import Reading, Readings
+from paxos_engine.checks.voting.records import ABSENCE_KINDS, DEPARTURE_KINDS, VOTING_RULES, Finding
 from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, NO_OP, PROMISED
+from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED
 from paxos_engine.trace.recording.plain_log import PlainLog
 from paxos_engine.trace.wording import counted
 
@@ -67,6 +62,7 @@ def judge_plain_log(
     """
     log = PlainLog(files, progress)
     acceptors = acceptors or max(MIN_ACCEPTORS, len(log.acceptors))
+    is_quorum_given = phase2 is not None
     phase2 = phase2 or acceptors // 2 + 1
     if len(log.acceptors) > MAX_ACCEPTORS:
         raise ClusterSizeError(f"over {MAX_ACCEPTORS:,} nodes promise or vote: give each one name")
@@ -77,22 +73,19 @@ def judge_plain_log(
         )
     if phase2 > acceptors:
         raise ClusterSizeError(f"a quorum of {phase2:,} needs more than {acceptors:,} acceptors")
-    rules = VotingRules(acceptors, phase2, hash(NO_OP))
-    rules.is_ordered = False
     judgement = _judgement_of(log, acceptors, phase2)
-    violations: list[Finding] = []
-    for finding in _findings(log, rules):
-        if len(violations) < MAX_VIOLATIONS:
-            violations.append(finding)
-        else:
-            judgement.omitted_violations += 1
-        if len(violations) == 1:
-            judgement.chosen_before_violation = rules.chosen
-    judgement.agreed = rules.chosen
-    if violations:
-        _add_violations(judgement, log, violations)
+    reading, ambiguity = Readings(log, acceptors, phase2).certain()
+    judgement.agreed = reading.rules.chosen
+    judgement.why_unchecked = judgement.why_unchecked or ambiguity
+    if reading.violations:
+        _add_violations(judgement, log, reading)
     elif not judgement.why_unchecked:
-        _add_open_findings(judgement, log, rules.open_findings(), votes_only=votes_only)
+        found = _open_findings(reading.rules.open_findings())
+        if not is_quorum_given:
+            assert judgement.plain is not None
+            advice = _quorum_advice(reading.rules, found, phase2)
+            judgement.plain = replace(judgement.plain, quorum_advice=advice)
+        _add_open_findings(judgement, log, found, votes_only=votes_only)
     return judgement
 
 
@@ -103,7 +96,12 @@ def _judgement_of(log: PlainLog, acceptors: int, phase2: int) -> Judgement:
     header = Header(names, (), quorum, "multi", 0, {}, level=TraceLevel.PROTOCOL.value)
     counts = log.counts
     summary = PlainSummary(
-        acceptors, counts[PROMISED], counts[ACCEPTED], counts[DECIDED], dict(log.unknown_events)
+        acceptors,
+        counts[PROMISED],
+        counts[ACCEPTED],
+        counts[DECIDED],
+        dict(log.unknown_events),
+        log.has_instances,
     )
     judgement = Judgement(header, VOTING_RULES, counts.total(), plain=summary)
     judgement.left_out = log.left_out
@@ -119,56 +117,60 @@ def _judgement_of(log: PlainLog, acceptors: int, phase2: int) -> Judgement:
     return judgement
 
 
-def _findings(log: PlainLog, rules: VotingRules) -> Iterator[Finding]:
-    """Feed the log to the rules, and yield each violation that its lines prove."""
-    for place, line in log:
-        record = Record(line.node, place.position, line.ballot, hash(line.value))
-        instance = SINGLE_DECREE if line.instance is None else line.instance
-        if line.event == ACCEPTED:
-            rules.vote(instance, record)
-        elif line.event == DECIDED:
-            rules.decide(instance, record)
-        elif line.instance is None:
-            rules.promise(record)
-        else:
-            rules.promise(record, instance, instance)
-        for finding in rules.findings:
-            if not log.format_error or finding.kind in DISAGREEMENT_KINDS:
-                yield finding
-        rules.findings.clear()
-
-
-def _add_violations(judgement: Judgement, log: PlainLog, findings: list[Finding]) -> None:
-    first, *others = findings
+def _add_violations(judgement: Judgement, log: PlainLog, reading: Reading) -> None:
+    judgement.omitted_violations = reading.omitted
+    judgement.chosen_before_violation = reading.chosen_before_violation
+    first, *others = reading.violations
     evidence = PlainEvidence(log, [first])
     judgement.violations = [evidence.violation(first)]
     judgement.violations += [Violation(it.rule, it.evidence, kind=it.kind) for it in others]
     _show(judgement, evidence, first)
 
 
-def _add_open_findings(
-    judgement: Judgement, log: PlainLog, findings: Iterable[Finding], *, votes_only: bool
-) -> None:
-    """Add the first doubt, and the first departure from each rule before it."""
-    doubt = None
+def _open_findings(findings: Iterable[Finding]) -> list[Finding]:
+    """Return the first doubt if there is one, and the first departure from each rule before it."""
     departures: dict[str, Finding] = {}
     for finding in findings:
         if finding.kind not in DEPARTURE_KINDS:
-            doubt = finding
-            break
+            return [finding, *departures.values()]
         departures.setdefault(finding.rule, finding)
-    cited = [finding for finding in (doubt, *departures.values()) if finding]
-    if not cited:
+    return list(departures.values())
+
+
+def _quorum_advice(rules: VotingRules, found: list[Finding], phase2: int) -> str:
+    """Return which other quorum than the assumed majority may explain a finding, or ""."""
+    kinds = [finding.kind for finding in found if finding.kind in ABSENCE_KINDS and finding.votes]
+    if not kinds:
+        return ""
+    if kinds[0] == "overrules choosable":
+        return f"a majority is only a guess. If a value needs over {phase2:,} votes, give --phase2"
+    votes = rules.votes_behind_decisions()
+    return (
+        f"a majority is only a guess. If your design chooses a value with {counted(votes, 'vote')},"
+        f" give --phase2 {votes}"
+    )
+
+
+def _add_open_findings(
+    judgement: Judgement, log: PlainLog, found: list[Finding], *, votes_only: bool
+) -> None:
+    if not found:
         return
-    evidence = PlainEvidence(log, cited)
-    if doubt:
+    evidence = PlainEvidence(log, found)
+    departures = [finding for finding in found if finding.kind in DEPARTURE_KINDS]
+    if len(departures) < len(found):
+        doubt = found[0]
         text = evidence.violation(doubt).text
         if doubt.kind == "overrules choosable" and not log.counts[PROMISED]:
             judgement.why_unchecked = f"{text}. To rule that out, log the promises too"
+        elif judgement.plain and judgement.plain.quorum_advice:
+            judgement.why_unchecked = (
+                f"{text}. That is a bug, unless the quorum (--phase2) is wrong or lines are missing"
+            )
         else:
             judgement.why_unchecked = doubt_text(text)
         _show(judgement, evidence, doubt)
-    shown = [Departure(evidence.violation(it), evidence.proof(it)) for it in departures.values()]
+    shown = [Departure(evidence.violation(it), evidence.proof(it)) for it in departures]
     judgement.add_departures(shown, votes_only=votes_only)
 
 

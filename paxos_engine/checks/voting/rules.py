@@ -154,6 +154,16 @@ class VotingRules:
         highest = state.tallies.get(state.highest)
         return highest is not None and len(state.votes_for(highest.first.value)) >= self._quorum
 
+    def votes_behind_decisions(self) -> int:
+        """Return the largest quorum that every decision with any vote has had; 0 if none has."""
+        fewest = 0
+        for _, state in self.instances:
+            if decision := state.decision:
+                tallies = (it for it in state.tallies.values() if it.first.value == decision.value)
+                if votes := max((len(tally.votes) for tally in tallies), default=0):
+                    fewest = min(fewest or votes, votes)
+        return fewest
+
     def _states(self, first: float, last: float) -> Iterator[tuple[int, InstanceState]]:
         for instance in range(int(first), int(last) + 1):
             if (state := self.instances.open(instance)) is not None:

@@ -12,17 +12,21 @@ from __future__ import annotations
 import json
 import math
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from itertools import islice
 from typing import Any, Final, NamedTuple, TypeAlias
 
-import msgspec
-
+from paxos_engine.trace.recording.embedded_json import UNREADABLE, Embedded, embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile
-from paxos_engine.trace.recording.forms import Form, quoted
-from paxos_engine.trace.recording.json_codec import TraceFormatError, parse_json
+from paxos_engine.trace.recording.forms import MAX_NAME_LENGTH, Form, intended_name, quoted, synonym
+from paxos_engine.trace.recording.json_codec import (
+    EVENTS_BY_NAME,
+    MESSAGES_BY_KIND,
+    TraceFormatError,
+)
+from paxos_engine.trace.recording.line_decoder import place_text
 from paxos_engine.trace.recording.loggers import canonical_json
 
 BallotParts: TypeAlias = tuple[int | float | str, ...]
@@ -63,12 +67,35 @@ _FORMS: Final = {
     "value": Form("any JSON", '"x"'),
 }
 
-_KNOWN_EVENT: Final = re.compile(
-    rb"""["']event\\?["']\s*:\s*\\?["'](%b)\b""" % "|".join(EVENTS).encode(), re.IGNORECASE
+_EXAMPLE: Final = '{"node": 0, "event": "promised", "instance": 0, "ballot": 7}'
+
+_EVENT_NAMES: Final = tuple(EVENTS)
+_FULL_FORM_NAMES: Final = (*EVENTS_BY_NAME, *MESSAGES_BY_KIND)
+
+# These find a field even where it is no JSON, or is nested in the logger's own object.
+_QUOTED_EVENT: Final = rb"""["']event\\?["']\s*:\s*\\?["'](%b)\b"""
+_KNOWN_EVENT: Final = re.compile(_QUOTED_EVENT % "|".join(EVENTS).encode(), re.IGNORECASE)
+_HEADER: Final = re.compile(_QUOTED_EVENT % b"header", re.IGNORECASE)
+_SEQ: Final = re.compile(rb"""["']seq\\?["']\s*:""", re.IGNORECASE)
+_BARE_EVENT: Final = re.compile(
+    rb"""\bevent\s*[:=]\s*["']?(%b)\b""" % "|".join(EVENTS).encode(), re.IGNORECASE
 )
+_BARE_CONTENT: Final = re.compile(rb"\b(ballot|value)\s*[:=]", re.IGNORECASE)
+
 _INTEGER: Final = re.compile(r"-?[0-9]{1,100}")
 _TEXT_BALLOT: Final = re.compile(r"[\s(\[{<]*(-?[0-9]{1,100})((?:\W+\w+)*)\W*")
 _MAX_BALLOT_LENGTH: Final = 1_000
+
+
+class Place(NamedTuple):
+    """Where a line stands. `file` is empty if there is only one; `position` counts through all."""
+
+    file: str
+    line: int
+    position: int
+
+    def __str__(self) -> str:
+        return place_text(self.file, self.line)
 
 
 class PlainLine(NamedTuple):
@@ -79,52 +106,156 @@ class PlainLine(NamedTuple):
         instance: None if the line has none.
         ballot: empty for a decision.
         value: as JSON text, which is the same for equal values; empty for a promise.
-        written_ballot: the ballot as the line has it.
+        raw: all fields as the line has them, with keys in lower case.
     """
 
     event: str
+    raw: Mapping[str, Any]
     node: str
     instance: int | None
     ballot: BallotParts = ()
     value: str = ""
-    written_ballot: Any = None
+
+    @property
+    def written_ballot(self) -> Any:
+        """The ballot as the line has it."""
+        return self.raw.get("ballot")
 
 
 class OtherLine(NamedTuple):
-    """A line with an unknown `event`, or with none."""
+    """A line with an unknown `event`, or with none.
+
+    Attributes:
+        lookalike: the promise, vote or decision that it would be, to judge by its fields alone.
+    """
 
     event: str = ""
+    lookalike: PlainLine | None = None
+
+
+class _NotJson(ValueError):
+    """A value holds NaN or Infinity."""
 
 
 def is_plain_log(lines: Iterable[bytes]) -> bool:
-    """Return whether a file has no header, and an event that has a `ballot` or lacks a `seq`."""
+    """Return whether a file has no header, and an event that has a `ballot` or lacks a `seq`.
+
+    A malformed event counts too, so that its author gets the advice for a plain log.
+    """
     is_plain = False
-    objects = map(_object_in, islice(lines, MAX_LINES_BEFORE_EVENT))
-    events = (raw for raw in objects if "event" in raw)
+    events = filter(_is_event, islice(lines, MAX_LINES_BEFORE_EVENT))
     with suppress(DamagedFile):
-        for raw in islice(events, MAX_EVENTS_BEFORE_HEADER):
-            if str(raw["event"]).lower() == "header":
+        for line in islice(events, MAX_EVENTS_BEFORE_HEADER):
+            if _HEADER.search(line):
                 return False
-            is_plain |= "ballot" in raw or "seq" not in raw
+            is_plain |= not _SEQ.search(line) or "ballot" in _main_object(embedded_objects(line))
     return is_plain
 
 
+def _is_event(line: bytes) -> bool:
+    if _HEADER.search(line):
+        return True
+    try:
+        read = read_plain_line(line)
+    except TraceFormatError:
+        return bool(_KNOWN_EVENT.search(line)) or not embedded_objects(line).fault
+    return bool(read.event) or (isinstance(read, OtherLine) and read.lookalike is not None)
+
+
 def read_plain_line(line: bytes) -> PlainLine | OtherLine:
-    """Decode a line, ignoring the fields that a logger has added.
+    """Decode a line, ignoring the fields and the text that a logger has added.
 
     Raises:
         TraceFormatError: it is a malformed promise, vote or decision. The text has all its faults.
     """
-    raw = _object_in(line)
+    found = embedded_objects(line)
+    raw = _main_object(found)
     name = raw.get("event")
-    if type(name) is not str:
-        if _KNOWN_EVENT.search(line) or (not raw and line.startswith(b'{"') and _is_torn(line)):
-            example = '{"node": 0, "event": "promised", "instance": 0, "ballot": 7}'
-            raise TraceFormatError(f"each event should be one JSON object, such as {example}")
-        return OtherLine()
+    name = name if type(name) is str else ""
     event = EVENTS.get(name.lower())
+    is_usual = event and len(found.objects) == 1 and not found.fault
+    if not is_usual and (fault := _layout_fault(line, found, name)):
+        raise TraceFormatError(f"{fault}: each event should be one JSON object, such as {_EXAMPLE}")
     if event is None:
-        return OtherLine(name)
+        return OtherLine(name, _lookalike(raw, name))
+    read = _plain_line(event, raw)
+    if found.encoding_fault and UNREADABLE in f"{read.node}{read.written_ballot}{read.value}":
+        raise TraceFormatError(f"{found.encoding_fault}: write the log in UTF-8")
+    return read
+
+
+def _main_object(found: Embedded) -> dict[str, Any]:
+    """Return the object with the event, or else the largest; empty if the line has none."""
+    if len(found.objects) == 1:
+        return found.objects[0]
+    return max(found.objects, key=lambda raw: ("event" in raw, len(raw)), default={})
+
+
+def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
+    """Return why a promise, vote or decision in a line cannot be read; empty if none is lost."""
+    if found.is_cut:
+        return found.fault
+    if name and not found.fault and sum("event" in raw for raw in found.objects) == 1:
+        return ""
+    if not _KNOWN_EVENT.search(line):
+        is_bare = _BARE_EVENT.search(line) and _BARE_CONTENT.search(line)
+        return "this is not JSON" if is_bare else ""
+    if found.fault:
+        return found.fault
+    if name:
+        return "the line has several events"
+    if found.objects:
+        return "the event is wrapped in another object"
+    return "this is not JSON" if b"{" in line else "the object is spread over several lines"
+
+
+def _lookalike(raw: dict[str, Any], name: str) -> PlainLine | None:
+    """Return what a line without a known event would be by its fields, if anything.
+
+    Raises:
+        TraceFormatError: it also has the name of that event, misspelt or under another key.
+    """
+    if not raw.keys() & {"instance", "ballot", "value"}:
+        return None
+    meant = _intended_event(name)
+    if "to" in raw or "from" in raw:  # a message, unless it is a vote that names its leader
+        if not meant or name.lower() in MESSAGES_BY_KIND:
+            return None
+    elif meant:
+        advice = f'write "{meant}", or give a message a "to" or "from"'
+        raise TraceFormatError(f"{quoted(name)} is no known event: {advice}")
+    elif intended_name(name, _FULL_FORM_NAMES):
+        return None
+    elif not name:
+        _refuse_other_key(raw)
+    try:
+        return _plain_line(_event_by_fields(raw), raw)
+    except TraceFormatError:
+        return None
+
+
+def _refuse_other_key(raw: dict[str, Any]) -> None:
+    """Raise `TraceFormatError` if another key than `event` has the name of an event."""
+    for key, content in raw.items():
+        if type(content) is str and key not in _FORMS and (meant := _intended_event(content)):
+            raise TraceFormatError(
+                f'{quoted(key)} seems to name the event: write "event": "{meant}"'
+            )
+
+
+def _event_by_fields(raw: dict[str, Any]) -> str:
+    if "value" not in raw:
+        return PROMISED
+    return ACCEPTED if "ballot" in raw else DECIDED
+
+
+def _intended_event(name: str) -> str:
+    """Return the event that `name` resembles, or ""."""
+    word = name.rpartition(".")[2][:MAX_NAME_LENGTH]  # enums print as Event.Accept
+    return EVENTS.get(intended_name(word, _EVENT_NAMES) or synonym(word), "")
+
+
+def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
     fields: dict[str, Any] = {"instance": None}
     faults = []
     for key in _FIELDS[event]:
@@ -132,12 +263,14 @@ def read_plain_line(line: bytes) -> PlainLine | OtherLine:
             fields[key] = _READERS[key](raw[key])
         except KeyError:
             if key != "instance":
-                faults.append(f"{name} lacks {key!r}, which should be {_FORMS[key].of(key)}")
+                faults.append(f"{event} lacks {key!r}, which should be {_FORMS[key].of(key)}")
+        except _NotJson:
+            faults.append(f"{key!r} has NaN or Infinity, which JSON lacks: write it as text")
         except (ValueError, RecursionError):
             faults.append(f"{key!r} is {_brief(raw[key])}, but should be {_FORMS[key].of(key)}")
     if faults:
         raise TraceFormatError("; ".join(faults))
-    return PlainLine(event, written_ballot=raw.get("ballot"), **fields)
+    return PlainLine(event, raw, **fields)
 
 
 def _brief(raw: Any) -> str:
@@ -145,27 +278,6 @@ def _brief(raw: Any) -> str:
         return "null" if raw is None else quoted(raw)
     except RecursionError:
         return "nested too deeply"
-
-
-def _is_torn(line: bytes) -> bool:
-    return not line.rstrip().endswith(b"}")
-
-
-def _object_in(line: bytes) -> dict[str, Any]:
-    """Return the JSON object in a line, also after a logger's prefix; empty if there is none."""
-    start = line.find(b"{")
-    if start < 0:
-        return {}
-    try:
-        raw: dict[str, Any] = msgspec.json.decode(line[start:])
-    except (ValueError, RecursionError):
-        try:  # the standard library also reads huge numbers and halves of surrogate pairs
-            raw = parse_json(line[start:])
-        except TraceFormatError:
-            return {}
-    if "event" in raw and "node" in raw:
-        return raw
-    return {key.lower(): content for key, content in raw.items()}  # Go writes "Event"
 
 
 def _node(raw: Any) -> str:
@@ -215,7 +327,15 @@ def _number(raw: Any) -> int | float:
 def _value(raw: Any) -> str:
     if type(raw) is int:
         return str(raw)
-    return json.dumps(raw, ensure_ascii=False) if type(raw) is str else canonical_json(raw)
+    if type(raw) is str:
+        return json.dumps(raw, ensure_ascii=False)
+    text = canonical_json(raw)
+    if "NaN" in text or "Infinity" in text:
+        try:
+            json.dumps(raw, allow_nan=False)
+        except ValueError:
+            raise _NotJson from None
+    return text
 
 
 _READERS: Final[dict[str, Callable[[Any], Any]]] = {

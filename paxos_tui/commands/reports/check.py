@@ -34,10 +34,16 @@ MAX_OTHER_RULES: Final = 5
 PIPED_WIDTH: Final = 100
 INDENT: Final = " " * 11
 
+SINGLE_DECREE: Final = 'no line has an "instance", so this is taken for a single decree'
 ON_PURPOSE: Final = "That is a bug, unless your design does so on purpose."
 NO_HARM: Final = (
     "This did no harm in this run. It is a bug, unless your design does so on purpose: then"
     " --votes-only makes it a warning."
+)
+NO_HARM_OR_OTHER_QUORUM: Final = (
+    "If the quorum above is wrong, correct it with --phase2 and check again. Otherwise, this is a"
+    " bug that did no harm in this run. If your design does so on purpose, --votes-only makes it a"
+    " warning."
 )
 
 
@@ -127,7 +133,13 @@ def _plain_overview(judgement: Judgement, plain: PlainSummary) -> Iterator[str]:
         yield from _labelled("skipped", f"unknown events: {', '.join(skipped)}")
     if judgement.other_lines:
         yield f"skipped    {counted(judgement.other_lines, 'line')} of other output"
-    yield f"instances  {judgement.agreed:,} with a chosen value"
+    if plain.has_instances or not plain.votes:
+        yield f"instances  {judgement.agreed:,} with a chosen value"
+    else:
+        chosen = "a value" if judgement.agreed else "no value"
+        yield from _labelled("instances", f"{SINGLE_DECREE}, in which {chosen} is chosen")
+    if plain.quorum_advice:
+        yield from _labelled("quorum", plain.quorum_advice)
 
 
 def _checks(judgement: Judgement) -> str:
@@ -184,6 +196,8 @@ def _verdict(judgement: Judgement) -> Iterator[str]:
             yield "verdict    safe"
         case "not checked" if judgement.only_departs:
             yield from _departs(judgement.departures)
+            doubts_quorum = judgement.plain and judgement.plain.quorum_advice
+            yield from _paragraph(NO_HARM_OR_OTHER_QUORUM if doubts_quorum else NO_HARM)
         case "not checked":
             yield from _labelled("verdict", f"not checked: {judgement.why_unchecked}")
             yield from _proof_lines(judgement.proof)
@@ -221,7 +235,6 @@ def _departs(departures: list[Departure]) -> Iterator[str]:
     for other in others:
         yield from _paragraph(f"Also, {departure_text(other.violation)}.")
         yield from _proof_lines(other.proof)
-    yield from _paragraph(NO_HARM)
 
 
 def _rule_and_case(violation: Violation) -> Iterator[str]:

@@ -10,6 +10,7 @@ import pytest
 from paxos_engine.trace.recording.loggers import DEFAULTS, MESSAGE_DEFAULTS
 from paxos_tui.commands.replay import open_timeline
 from tests.checks.log_builder import HIGH, MID, Y, chosen, voted
+from tests.checks.plain_logs import accepted, decided, promised
 from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
 
@@ -31,6 +32,31 @@ def test_the_report_says_what_it_has_read_and_assumed(tmp_path):
     assert done.returncode == 0
     assert "3 acceptors (1 without a line), and a quorum of 2" in words(done)
     assert "0 promises, 2 votes and 0 decisions skipped unknown events: 'gc' (1)" in words(done)
+
+
+def test_the_report_says_that_it_has_assumed_a_single_decree(tmp_path):
+    done = call("check", plain_log(tmp_path, (0, 1, "x"), (1, 1, "y")))
+    assert 'no line has an "instance", so this is taken for a single decree' in words(done)
+
+
+@pytest.mark.parametrize("later", [[], accepted("cd", 2)], ids=["doubt", "departure"])
+def test_a_decision_on_a_smaller_quorum_names_the_option(later, tmp_path):
+    lines = promised("abcde", 1) + accepted("ab", 1) + decided("a") + later
+    log = tmp_path / "log.jsonl"
+    log.write_text("\n".join(map(json.dumps, lines)))
+    overview, verdict = words(call("check", str(log))).split("verdict")
+    assert "chooses a value with 2 votes, give --phase2 2" in overview
+    assert "--phase2" in verdict
+    assert call("check", str(log), "--phase2", "2").returncode == 0
+    assert "only a guess" not in words(call("check", str(log), "--phase2", "3"))
+
+
+def test_the_full_form_is_read_in_utf_16_too(tmp_path):
+    (log,) = saved(tmp_path, {"full.jsonl": run()})
+    commands = [("check", log), ("explain", log, "--instance", "1"), ("replay", log, "--ladder")]
+    clean = [call(*command).stdout for command in commands]
+    Path(log).write_text(Path(log).read_text(), encoding="utf-16")
+    assert [call(*command).stdout for command in commands] == clean
 
 
 def test_options_correct_the_size_of_the_cluster(tmp_path):

@@ -1,0 +1,244 @@
+"""Applies the voting rules to a plain log, in each way in which it can be understood.
+
+A log is safe or violated only if these open questions make no difference:
+
+- In which order did a node write its files?
+- Is a skipped line with the right fields a promise, vote or decision under another name?
+- In a log without instances, does another field hold them?
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from paxos_engine.checks.safety import MAX_VIOLATIONS
+from paxos_engine.checks.voting.plain_evidence import SINGLE_DECREE
+from paxos_engine.checks.voting.records import DISAGREEMENT_KINDS, Finding, Record
+from paxos_engine.checks.voting.rules import VotingRules
+from paxos_engine.trace.recording.forms import quoted
+from paxos_engine.trace.recording.plain_lines import (
+    ACCEPTED,
+    DECIDED,
+    NO_OP,
+    PROMISED,
+    Place,
+    PlainLine,
+)
+from paxos_engine.trace.recording.plain_log import PlainLog
+
+_NOUNS: Final = {PROMISED: "promise", ACCEPTED: "vote", DECIDED: "decision"}
+
+
+@dataclass(slots=True)
+class Reading:
+    """The rules after one pass over a log, and what they have found.
+
+    Attributes:
+        violations: the first `MAX_VIOLATIONS`.
+        omitted: the number of the others.
+    """
+
+    rules: VotingRules
+    violations: list[Finding] = field(default_factory=list)
+    omitted: int = 0
+    chosen_before_violation: int = 0
+
+
+class Readings:
+    """The ways to understand one log.
+
+    Args:
+        log: the log.
+        acceptors: how many there are.
+        phase2: how many votes choose a value.
+    """
+
+    def __init__(self, log: PlainLog, acceptors: int, phase2: int) -> None:
+        self._log = log
+        self._acceptors = acceptors
+        self._phase2 = phase2
+        self._split_nodes: dict[str, list[str]] = {}  # the acceptors with several files
+        for node, files in log.acceptors.items():
+            all_files = sorted({*files, *log.deciders.get(node, ())})
+            if len(all_files) > 1:
+                self._split_nodes[node] = all_files
+
+    def certain(self) -> tuple[Reading, str]:
+        """Return a reading with only certain violations, and why the log cannot be safe, or ""."""
+        reading = self._read()
+        doubt = self._doubt_about_order(reading)
+        if self._split_nodes and reading.violations:
+            reading = replace(self._read(is_lenient=True), rules=reading.rules)
+        if not doubt or reading.violations:
+            doubt = self._doubt_about_instances(reading) or self._doubt_about_lookalikes(reading)
+            if doubt:
+                reading.violations.clear()
+        return reading, doubt
+
+    def _read(self, *, is_lenient: bool = False, with_lookalikes: bool = False) -> Reading:
+        """Feed the log to new rules.
+
+        Args:
+            is_lenient: whether to excuse what some order of a node's files could excuse.
+            with_lookalikes: whether skipped lines count as what their fields suggest.
+        """
+        rules = VotingRules(self._acceptors, self._phase2, hash(NO_OP))
+        rules.is_ordered = False
+        reading = Reading(rules)
+        current_file: dict[str, str] = {}
+        for place, line, is_known in self._lines(is_lenient=is_lenient):
+            if not (is_known or with_lookalikes):
+                continue
+            node = line.node
+            if node in self._split_nodes:
+                if is_lenient and current_file.get(node) != place.file:
+                    current_file[node] = place.file
+                    rules.restart(Record(node, place.position))  # no other file's promise binds it
+                elif not is_lenient and line.event == DECIDED:
+                    is_with_votes = place.file in self._log.acceptors[node]
+                    node = node if is_with_votes else f"{node}\n"  # then it excuses no vote
+            self._feed(rules, line, Record(node, place.position, line.ballot, hash(line.value)))
+            if rules.findings:
+                self._collect(reading)
+        return reading
+
+    def _lines(self, *, is_lenient: bool) -> Iterator[tuple[Place, PlainLine, bool]]:
+        """Yield the lines. A lenient reading begins with the decisions that may excuse votes."""
+        if not is_lenient:
+            yield from self._log.with_lookalikes()
+            return
+        for wants_early in (True, False):
+            for place, line, is_known in self._log.with_lookalikes():
+                is_early = line.event == DECIDED and line.node in self._split_nodes
+                if is_early == wants_early:
+                    yield place, line, is_known
+
+    def _feed(self, rules: VotingRules, line: PlainLine, record: Record) -> None:
+        instance = SINGLE_DECREE if line.instance is None else line.instance
+        if line.event == DECIDED:
+            rules.decide(instance, record)
+        elif line.event == PROMISED and line.instance is None:
+            rules.promise(record)
+        elif line.event == PROMISED:
+            rules.promise(record, instance, instance)
+        elif line.node in self._log.acceptors or len(self._log.acceptors) < self._acceptors:
+            rules.vote(instance, record)
+        else:  # a lookalike of a node that cannot be an acceptor
+            rules.propose(instance, record)
+
+    def _collect(self, reading: Reading) -> None:
+        """Move the findings of the rules into the reading."""
+        for finding in reading.rules.findings:
+            if self._log.format_error and finding.kind not in DISAGREEMENT_KINDS:
+                continue
+            if not reading.violations:
+                reading.chosen_before_violation = reading.rules.chosen
+            if len(reading.violations) < MAX_VIOLATIONS:
+                reading.violations.append(finding)
+            else:
+                reading.omitted += 1
+        reading.rules.findings.clear()
+
+    def _doubt_about_order(self, strict: Reading) -> str:
+        """Name a node whose files could hide a violation, or could have caused one."""
+        suspects = [node for node in self._split_nodes if len(self._log.acceptors[node]) > 1]
+        if strict.violations:
+            suspects += self._split_nodes
+        if not suspects:
+            return ""
+        node = min(suspects)
+        first, second, *_ = self._split_nodes[node]
+        return (
+            f"node {quoted(node)} has lines in both {first} and {second}, and their order is"
+            " unknown. Give each node's lines in one file, in the order in which it wrote them:"
+            " for example, join rotated files with cat, the oldest first"
+        )
+
+    def _doubt_about_lookalikes(self, reading: Reading) -> str:
+        """Name a skipped line, if the verdict is another once such lines count."""
+        if not self._log.has_lookalikes:
+            return ""
+        is_lenient = bool(self._split_nodes and reading.violations)
+        other = self._read(is_lenient=is_lenient, with_lookalikes=True)
+        if bool(other.violations) == bool(reading.violations):
+            return ""
+        finding = (other.violations or reading.violations)[0]
+
+        def relevance(item: tuple[Place, PlainLine]) -> tuple[bool, bool, bool]:
+            place, line = item
+            is_same_node = line.node == finding.record.node
+            is_same_instance = line.instance in (None, finding.instance)
+            return place.position in finding.evidence, is_same_instance, is_same_node
+
+        lines = self._log.with_lookalikes()
+        place, line = max(((at, it) for at, it, is_known in lines if not is_known), key=relevance)
+        name = line.raw.get("event")
+        subject = quoted(name) if type(name) is str else 'this line without an "event"'
+        return (
+            f"{place}: {subject} has the fields of a {_NOUNS[line.event]}, and the verdict depends"
+            f' on whether it is one. If so, write "event": "{line.event}". If not, leave such lines'
+            ' out, or give a message a "to" or "from"'
+        )
+
+    def _doubt_about_instances(self, reading: Reading) -> str:
+        """Name a field that may be the instance, if the first violation would then be none."""
+        if self._log.has_instances or not reading.violations:
+            return ""
+        evidence = reading.violations[0].evidence
+        cited = [line for place, line in self._log if place.position in evidence]
+        keys = _varying_integers(cited)
+        for key in _instance_keys((line for _, line in self._log), keys):
+            return (
+                f"as a single decree, the log breaks a rule, but {quoted(key)} may be the instance."
+                ' If so, call it "instance". If not, write "instance": 0 in every line'
+            )
+        return ""
+
+
+def _varying_integers(lines: list[PlainLine]) -> list[str]:
+    """Return the added fields that hold integers, and differ among `lines`."""
+    contents = defaultdict(set)
+    for line in lines:
+        for key, content in line.raw.items():
+            if key not in ("node", "ballot", "value") and _is_integer(content):
+                contents[key].add(content)
+    return [key for key, seen in contents.items() if len(seen) > 1]
+
+
+def _is_integer(content: object) -> bool:
+    return type(content) is int or (type(content) is str and content.isdecimal())
+
+
+def _instance_keys(lines: Iterable[PlainLine], keys: list[str]) -> list[str]:
+    """Return those of `keys` that behave like an instance, unlike a logger's clock or counter.
+
+    Every vote and decision has an instance, it does not follow from the event, and nodes that name
+    the same value mostly name the same instance.
+    """
+    remaining = set(keys)
+    by_event: dict[tuple[str, str], object] = {}
+    varies = set()
+    values = set()
+    first_nodes: dict[tuple[str, object, int], str] = {}
+    agreement: Counter[str] = Counter()
+    for line in lines:
+        if not remaining:
+            break
+        if line.event == PROMISED:
+            continue
+        remaining = {key for key in remaining if _is_integer(line.raw.get(key))}
+        value = hash(line.value)
+        for key in remaining:
+            content = line.raw[key]
+            if by_event.setdefault((key, line.event), content) != content:
+                varies.add(key)
+            if (key, content, value) in first_nodes:
+                agreement[key] += first_nodes[key, content, value] != line.node
+            else:
+                first_nodes[key, content, value] = line.node
+                agreement[key] -= value in values
+        values.add(value)
+    return [key for key in keys if key in remaining & varies and agreement[key] >= 0]
