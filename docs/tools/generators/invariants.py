@@ -43,4 +43,5 @@ def warnings() -> str:
 
 
 def _item(rule: Invariant) -> str:
-    return bullet(f"**{rule.name}:** {rule.sentence} ({rule.source})")
+    source = rule.source.replace('"Paxos Made Simple", ', "§")  # the page names it once
+    return bullet(f"**{rule.name}:** {rule.sentence} ({source})")
