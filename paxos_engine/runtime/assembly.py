@@ -144,6 +144,7 @@ class Assembly:
         try:
             for running in self.running.values():
                 running.begin()
+            self.disks.guard_restored(self.histories.log(name) for name in self.leaders)
             self.disks.record_machine()
             self.histories.on_restored()
             self.new_disks.begin()

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
 from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
-from paxos_engine.runtime.machine_check import MachineFactory
+from paxos_engine.runtime.machine_check import MachineFactory, restore_doubt
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE, takeover_warning
 from paxos_engine.storage.memory import MemoryDisk
@@ -76,6 +78,22 @@ class Disks:
             return
         if self._data.recorded_machine == KEY_VALUE_STORE:
             warn_caller(takeover_warning(self._data.path, self._machine.name))
+
+    def guard_restored(self, logs: Iterable[ReplicatedLog]) -> None:
+        """Copy the data directory and warn, if a leader seems to have lost its stored state.
+
+        Raises:
+            StorageError: the copy cannot be made.
+        """
+        log = next((log for log in logs if log.restore_in_doubt), None)
+        if self._data is None or log is None or log.snapshot is None:
+            return
+        doubt = restore_doubt(log)
+        try:
+            copy = self._data.keep_copy(f"before-restore-{log.snapshot.applied}")
+        except OSError as error:
+            raise StorageError(f"{doubt}, and no copy can be kept: {error}") from error
+        warn_caller(f"{doubt}. {copy} is a copy of the data directory, for a corrected class")
 
     def record_machine(self) -> None:
         """Record the machine in the data directory. Raises StorageError if its disk hangs."""

@@ -9,6 +9,7 @@ from typing import Final
 
 from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.history.log import ReplicatedLog
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 
@@ -62,6 +63,17 @@ def machine_mistakes(machine: StateMachine) -> list[str]:
         for method, problem in problems.items()
         if problem
     ]
+
+
+def restore_doubt(log: ReplicatedLog) -> str:
+    """Return a warning if `log` seems to have lost the state of its stored snapshot, or ""."""
+    if not log.restore_in_doubt or log.snapshot is None:
+        return ""
+    return (
+        f"{type(log.machine).__name__}.restore() seems to have had no effect on the machine."
+        f" Unless the state was empty at instance {log.snapshot.applied}, the next snapshot"
+        " erases it"
+    )
 
 
 def _call_problem(machine: StateMachine, name: str) -> str:

@@ -19,6 +19,7 @@ from paxos_engine.storage.device import (
     lock_directory,
     make_directory,
     unlock_directory,
+    write_atomically,
 )
 from paxos_engine.storage.disk import (
     EMPTY_NOTE,
@@ -171,6 +172,26 @@ class DataDir:
         """
         if self._machine not in (self.recorded_machine, machine_record.KEY_VALUE_STORE):
             self._write_machine()
+
+    def keep_copy(self, name: str) -> Path:
+        """Return a durable copy of the directory in its folder `name`, made now or earlier.
+
+        Call it while no node runs. Raises OSError.
+        """
+        usable = [node for node in self._nodes if node not in self.broken]
+        files = [file for node in usable for file in log_files(self.path / node)]
+        files += filter(Path.exists, (self.path / NAME, self.path / machine_record.NAME))
+        copy = self.path / name
+        if copy.exists():
+            return copy
+        unfinished = self.path / f"{name}.new"
+        for file in files:
+            target = unfinished / file.relative_to(self.path)
+            make_directory(target.parent, self._device)
+            write_atomically(target, file.read_bytes(), self._device)
+        self._device.rename(unfinished, copy)
+        self._device.sync_directory(self.path)
+        return copy
 
     def reserve_number(self, node: str, at_least: int = FIRST_DISK) -> int:
         """Return a new disk number for `node`, once it is durable. Its present log is then void.

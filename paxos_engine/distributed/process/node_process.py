@@ -62,6 +62,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.machine_check import restore_doubt
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.process import relax_collector
 from paxos_engine.storage.device import SystemDevice
@@ -268,6 +269,8 @@ class NodeProcess:
             self._events.flush()
             store.mark_announced()
         node.restore(store.note, is_first=True)
+        if isinstance(role, PaxosLeader) and (doubt := restore_doubt(role.log)):
+            logging.getLogger("paxos_engine.distributed").warning("%s", doubt)
         if node.error is None and isinstance(role, PaxosAcceptor | PaxosLeader):
             store.check_number(state, role.disks)
             guard.role_table = lambda: role.disks

@@ -23,6 +23,7 @@ from paxos_engine.roles.history.machine import (
     dump_store,
     error_text,
 )
+from paxos_engine.roles.history.restore_check import restore_machine
 from paxos_engine.roles.history.snapshot import MAX_SNAPSHOT_BYTES, Snapshot, SnapshotBody
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
@@ -74,6 +75,7 @@ class ReplicatedLog:
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
+        self.restore_in_doubt = False  # whether the last `install` seems to have lost the state
         self.size_error: StateMachineError | None = None  # set while the state is too large
         self._out_of_order: dict[int, Chosen] = {}
         self._highest = 0
@@ -199,12 +201,13 @@ class ReplicatedLog:
             return False
         machine = self._new_machine()
         try:
-            machine.restore(snapshot.machine)
+            took_effect = restore_machine(machine, snapshot.machine)
             sessions = snapshot.sessions
         except Exception as error:
             self.restore_error = _machine_error("restore()", snapshot.applied, error)
             return False
         self.machine = machine
+        self.restore_in_doubt = not took_effect
         self._sessions = sessions
         self._digest = bytes.fromhex(snapshot.state)
         self.snapshot = snapshot

@@ -1,0 +1,166 @@
+"""A `restore` without effect loses no data, and a correct one always runs."""
+
+import itertools
+import json
+import random
+
+import pytest
+
+from paxos_engine import ClusterConfig, StateMachineError
+from paxos_engine.roles.history.restore_check import restore_machine
+from tests.runtime.driving import new_cluster
+from tests.runtime.mistakes import warns_once
+
+stamps = itertools.count()
+
+
+class Notes:
+    """A correct machine."""
+
+    def __init__(self):
+        self.notes = []
+
+    def apply(self, value):
+        if value != "list":
+            self.notes.append(value)
+        return " ".join(self.notes)
+
+    def snapshot(self):
+        return json.dumps(self.notes).encode()
+
+    def restore(self, snapshot):
+        self.notes = json.loads(snapshot)
+
+
+class Returns(Notes):
+    """Returns the state instead of assigning it."""
+
+    def restore(self, snapshot):
+        return json.loads(snapshot)
+
+
+class MakesAnother(Notes):
+    """Restores into a machine that nobody gets."""
+
+    @classmethod
+    def restore(cls, snapshot):
+        machine = cls()
+        machine.notes = json.loads(snapshot)
+        return machine
+
+
+class Ignores(Notes):
+    """Drops the state."""
+
+    def restore(self, snapshot):
+        json.loads(snapshot)
+
+
+class Misspells(Notes):
+    """Assigns the wrong attribute."""
+
+    def restore(self, snapshot):
+        self.note = json.loads(snapshot)
+
+
+class Stamped(Notes):
+    """No two snapshots have the same bytes."""
+
+    def snapshot(self):
+        return super().snapshot() + b" " * next(stamps)
+
+
+class StampedReturns(Stamped, Returns):
+    """Its snapshots cannot show that `restore` did nothing."""
+
+
+class Migrates(Notes):
+    """Also reads the format of `Notes`."""
+
+    def snapshot(self):
+        return json.dumps({"notes": self.notes}).encode()
+
+    def restore(self, snapshot):
+        state = json.loads(snapshot)
+        self.notes = state if isinstance(state, list) else state["notes"]
+
+
+class InPlace(Notes):
+    """Fills its list, and returns something harmless."""
+
+    def restore(self, snapshot):
+        self.notes.extend(json.loads(snapshot))
+        return len(self.notes)
+
+
+class Slotted:
+    """Has no `__dict__`."""
+
+    __slots__ = ("notes",)
+    __init__ = Notes.__init__
+    apply = Notes.apply
+    snapshot = Notes.snapshot
+    restore = Notes.restore
+
+
+def run(machine, data_dir, *commands):
+    config = ClusterConfig(acceptors=1, machine=machine, data_dir=data_dir, snapshot_every=1)
+    with new_cluster(config) as cluster:
+        results = [cluster.submit(command).result().result for command in commands]
+    assert (cluster.violation, cluster.failures) == (None, ())
+    return results[-1]
+
+
+@pytest.mark.parametrize(
+    ("machine", "mistake"), [(Returns, "returns a value"), (MakesAnother, "is a classmethod")]
+)
+def test_a_restore_that_cannot_take_effect_is_refused(tmp_path, machine, mistake):
+    run(machine, tmp_path, "a", "b")
+    with pytest.raises(StateMachineError, match=f"{mistake}.*assign the state to self"):
+        run(machine, tmp_path, "list")
+    assert run(Notes, tmp_path, "list") == "a b"
+
+
+@pytest.mark.parametrize("machine", [Ignores, Misspells, StampedReturns])
+def test_a_restore_in_doubt_leaves_a_copy_for_the_corrected_class(tmp_path, machine):
+    run(machine, tmp_path, "a", "b")
+    with warns_once("no effect.*before-restore-"):
+        run(machine, tmp_path, "list")
+    (copy,) = tmp_path.glob("before-restore-*")
+    assert run(Notes, copy, "list") == "a b"
+
+
+def test_an_empty_state_in_an_old_format_still_opens(tmp_path):
+    class MigratesInPlace(Migrates):
+        def restore(self, snapshot):
+            self.notes.extend(json.loads(snapshot))
+            return len(self.notes)
+
+    run(Notes, tmp_path, "list")
+    with warns_once("Unless the state was empty"):
+        assert run(MigratesInPlace, tmp_path, "a") == "a"
+
+
+@pytest.mark.parametrize("kind", [Notes, Stamped, Migrates, InPlace, Slotted])
+def test_a_correct_restore_is_not_doubted(kind):
+    rng = random.Random(1)
+    for _ in range(50):
+        source = rng.choice([Notes, kind])()
+        for _ in range(rng.randrange(3)):
+            source.apply(str(rng.random()))
+        machine = kind()
+        assert restore_machine(machine, source.snapshot())
+        assert machine.notes == source.notes
+
+
+@pytest.mark.parametrize("kind", [Notes, InPlace])
+def test_the_check_takes_no_snapshot_of_the_restored_state(kind):
+    sizes = []
+
+    class Watched(kind):
+        def snapshot(self):
+            sizes.append(len(self.notes))
+            return super().snapshot()
+
+    assert restore_machine(Watched(), b'["a"]')
+    assert not any(sizes)
