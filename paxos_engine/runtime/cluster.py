@@ -21,6 +21,7 @@ from paxos_engine.runtime.assembly import Assembly
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.node import RunningNode
+from paxos_engine.runtime.option_names import errors_for_caller
 from paxos_engine.runtime.subscription import (
     ChosenCommand,
     FromInstance,
@@ -68,7 +69,8 @@ class Cluster:
         if not isinstance(self.config, ClusterConfig):
             raise TypeError(f"config is {config!r:.60}: give one such as ClusterConfig(leaders=3)")
         self.runner = runner
-        parts = Assembly(self.config, clock or runner.clock, runner)
+        with errors_for_caller(self.config):
+            parts = Assembly(self.config, clock or runner.clock, runner)
         self._parts = parts
         self.leaders = parts.leaders
         self.acceptors = parts.acceptors

@@ -14,6 +14,8 @@ from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
 from paxos_engine.runtime.machine_check import MachineFactory, restore_doubt
+from paxos_engine.runtime.option_names import for_caller
+from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.disk import Disk, StorageError
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE, takeover_warning
 from paxos_engine.storage.memory import MemoryDisk
@@ -64,6 +66,8 @@ class Disks:
             )
             self._data = call.run(open_data, discard=DataDir.close)
             self._disks.update(self._data.disks)
+            for name, problem in self._data.broken.items():
+                self._disks[name] = BrokenDisk(for_caller(config, problem))
         for name in config.written_off:
             if not self._disks[name].refusal:
                 self.close()
