@@ -305,12 +305,19 @@ class AcceptorTracker(InvariantCheck):
             state.inherited = state.inherited or (first and event.mark > 0)
             self.has_inherited = self.has_inherited or state.inherited
             state.restart(event.mark, event.promised)
+            if first and state.inherited and event.promised is not None:
+                # A promise that was also made before this trace reports them without an event.
+                for report in event.newest:
+                    self._note_inherited(report)
 
     def _inherit(self, state: TrackedAcceptor, event: Promised, seq: int) -> None:
         for report in event.reported:
             if state.inherit(report, seq):
-                self.inherited_up_to = max(self.inherited_up_to, report.instance)
-                self._inherited.update(map(command_digest, commands_of(report.value)))
+                self._note_inherited(report)
+
+    def _note_inherited(self, report: AcceptedReport) -> None:
+        self.inherited_up_to = max(self.inherited_up_to, report.instance)
+        self._inherited.update(map(command_digest, commands_of(report.value)))
 
 
 def command_digest(command: Command) -> int:
