@@ -213,7 +213,10 @@ class Assembly:
     def _after_leader_turn(self, name: str) -> None:
         self.new_disks.after_turn(name)
         self.histories.notify(name)
-        self.failures.check_leader(self.histories.leader(name))
+        leader = self.histories.leader(name)
+        self.failures.check_leader(leader)
+        if self._config.allow_empty_disk:  # otherwise a leader without its disk counts as lost
+            self.new_disks.check_history(leader)
 
     def _flush_submissions(self, now: float) -> Effects:
         node = self.running[CLIENT].node

@@ -143,6 +143,20 @@ class Failures:
             if self._lost.get(name) == _JOINING:
                 del self._lost[name]
 
+    def history_lost(self, last: int) -> None:
+        """Fail the cluster, because no leader holds the compacted instances up to `last`."""
+        message = (
+            f"no leader has the history up to #{last}, and the acceptors have compacted it: no"
+            " command can be answered any more"
+        )
+        with self._lock:
+            if self.fatal is not None:
+                return
+            self.fatal = lambda: _cluster_failed(None, message)
+            self.messages += (message,)
+        _log.error("%s", message)
+        self._on_fatal()
+
     def why_no_admission(self, without: str = "") -> str:
         """Return why the nodes that are left, `without` one, can admit no disk; or ""."""
         config = self._config

@@ -31,7 +31,7 @@ class HistoryCopies:
         """Note that the disk of a node is gone, or has failed."""
         self._held.pop(name, None)
 
-    def missing_without(self, leader: str) -> int:
+    def missing_without(self, leader: str = "") -> int:
         """Return the last compacted instance if no leader but `leader` holds it, or else 0."""
         needed = max(self._compacted.copy().values(), default=0)
         others = (held for name, held in self._held.copy().items() if name != leader)

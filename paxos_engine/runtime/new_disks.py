@@ -80,6 +80,12 @@ class NewDisks:
         if last := self._copies.last_copy_on(name):
             raise ValueError(f"{name} has the only copy of the history up to #{last}")
 
+    def check_history(self, leader: PaxosLeader) -> None:
+        """Fail the cluster if `leader` waits for compacted history that no leader holds."""
+        is_waiting = leader.history_needed > leader.log.chosen_up_to
+        if is_waiting and (last := self._copies.missing_without()):
+            self._failures.history_lost(last)
+
     def give(self, name: str) -> Future[None]:
         """Start a node with a new disk; see `Cluster.new_disk`."""
         running = self._nodes[name]

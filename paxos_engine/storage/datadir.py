@@ -28,6 +28,7 @@ from paxos_engine.storage.disk import (
     InUse,
     StorageError,
     empty_disk_records,
+    without_new_disk,
 )
 from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks
@@ -391,8 +392,10 @@ class DataDir:
             problem = (
                 f"{acceptors} of {len(self._acceptors)} acceptors and {leaders} of"
                 f" {len(self._leaders)} leaders can be used, and {needed} and 1 are needed: "
-                + "; ".join(unusable.values())
+                + "; ".join(map(without_new_disk, unusable.values()))
             )
+            if not leaders:
+                problem += ". Only a leader's disk holds the history that has been compacted"
             raise StorageError(self._with_saved_memory(problem, problems))
 
     def _with_saved_memory(self, problem: str, nodes: Iterable[str]) -> str:

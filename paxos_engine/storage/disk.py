@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final, Literal, NamedTuple, Protocol
@@ -12,6 +13,16 @@ from paxos_engine.roles.new_disks.disks import FIRST_DISK
 
 EMPTY_NOTE: Final = "UNSAFE: an empty disk under a known id, by --allow-empty-disk"
 """The trace warning for a node that restarts empty and may have forgotten its votes."""
+
+_NEW_DISK_ADVICE: Final = re.compile(
+    r", (or )?give \w+ a new disk|(?<=; )give the node a new disk, or "
+    r"|leave it down or give it a new disk: "
+)
+
+
+def without_new_disk(problem: str) -> str:
+    """Return a node's `problem` without the remedy that only a running cluster can offer."""
+    return _NEW_DISK_ADVICE.sub("", problem)
 
 
 def empty_disk_records(node: str, number: int) -> list[Record]:
