@@ -35,7 +35,18 @@ from tests.trace.verdicts import agreed_verdict, simulated
 from tests.work_budget import one_in
 
 DOCUMENT = (Path(__file__).parents[2] / "docs/reference/trace-format.md").read_text("utf-8")
-RECORDING = re.findall(r"```json\n(.*?)```", DOCUMENT, re.DOTALL)[0]
+GUIDE = (Path(__file__).parents[2] / "docs/guide/check.md").read_text("utf-8")
+
+
+def with_defaults(recording: str) -> str:
+    """Fill in what the document's table says that a program may leave out."""
+    rows = re.findall(r'^\| `(\w+)` \| `(".*)` \|$', DOCUMENT, re.MULTILINE)
+    defaults = {event: json.loads(f"{{{fields}}}") for event, fields in rows}
+    events = map(json.loads, recording.splitlines())
+    return "".join(f"{json.dumps(defaults.get(e['event'], {}) | e)}\n" for e in events)
+
+
+RECORDING = with_defaults(re.findall(r"```json\n(.*?)```", GUIDE, re.DOTALL)[1])
 STRANGER = Path(__file__).parent / "reference_checker.py"
 DISK_RULES = STRANGER.with_name("reference_disks.py")
 TRACES = (Path(__file__).parents[1] / "tui" / "traces").glob("*.jsonl")
