@@ -129,7 +129,7 @@ def test_brief_splits_that_only_opened_a_gap_are_told_with_it() -> None:
             2.31, acceptor, ev.Synced(1, 1, 1)
         )
     assert told(run.add(2.5, "L2", ev.Failed()).leads(3, "L1").entries) == [
-        "L2 was cut off for 10 ms",
+        "L2 was cut off for a moment",
         "L2 is down: L1 took over in 0.5 s; with L2 cut off before: a gap at #1",
     ]
 
