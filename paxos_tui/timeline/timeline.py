@@ -495,7 +495,8 @@ class LiveTimeline(Timeline):
         cluster = self._local_cluster
         if cluster is None:
             return []
-        failed = (name for name in cluster.nodes if cluster.status(name) == "failed")
+        down = filter(cluster.is_failed, cluster.nodes)  # `status` warns of "up" before the start
+        failed = (name for name in down if cluster.status(name) == "failed")
         notes = [f"{name} waits: {why}" for name in failed if (why := cluster.why_down(name))]
         return [visible(note, full=True) for note in notes[:1]]
 
