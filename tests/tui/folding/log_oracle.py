@@ -45,6 +45,7 @@ class Run:
         self.landmarks = []  # the time, and words of the row
         self.voters = defaultdict(set)  # by instance and number
         self.fault_times = []
+        self.any_voters = defaultdict(set)  # by instance, under any number
         self.quorum = 0
         self._replies = defaultdict(list)  # commands, by the id of the message
         self._plan = None
@@ -101,6 +102,9 @@ class Run:
                         self._replies[entry.event.message].append(command)
 
     def _read_vote(self, acceptor, vote):
+        for low, high in vote.intervals:
+            for instance in range(low, high + 1):
+                self.any_voters[instance].add(acceptor)
         for command in self.commands.values():
             for instance, number in command.proposals:
                 is_about = any(low <= instance <= high for low, high in vote.intervals)
@@ -214,9 +218,8 @@ class Screen:
             counted = sum(map(int, re.findall(r"(\d+) votes?\b", folds)))
             if len(drawn) + counted < self.run.quorum:
                 yield f"3: #{instance} is chosen by {sorted(drawn)} and {counted} folded votes"
-            voters = [names for (at, _), names in self.run.voters.items() if at == instance]
             is_own_row = all(line.instances == {instance} for line in votes)
-            if is_own_row and not drawn <= set().union(*voters):
+            if is_own_row and not drawn <= self.run.any_voters[instance]:
                 yield f"3: not all of {sorted(drawn)} have voted in #{instance}"
 
     def _told_too_late(self):
