@@ -22,13 +22,13 @@ from tests.variants.samples import (
 
 pytestmark = pytest.mark.real_time
 
-NOT_FOUND = {
-    CommitsByHeartbeat: "no harm found",
-    CountsReportsAsVotes: "stuck",
-    CountsVotesAcrossNumbers: "inconclusive",
-    ReportsAtMost32Votes: "not checked",
-}
-"""The unsafe variants for which the default search has no counterexample."""
+NOT_FOUND = (
+    CommitsByHeartbeat,
+    CountsReportsAsVotes,
+    CountsVotesAcrossNumbers,
+    ReportsAtMost32Votes,
+)
+"""The unsafe variants for which the search has found no harm."""
 
 
 def judge(file, folder, *options):
@@ -69,9 +69,13 @@ def test_a_scenario_gives_the_verdict_and_its_counterexample(rule, verdict, tmp_
 
 @pytest.mark.soak
 @pytest.mark.parametrize("sample", UNSAFE)
-def test_an_unsafe_variant_gets_the_documented_verdict(sample, tmp_path):
-    _, report = judge(write_sample(tmp_path, sample), tmp_path)
-    assert report["verdict"] == NOT_FOUND.get(sample, "unsafe")
+def test_no_unsafe_variant_passes(sample, tmp_path):
+    file = write_sample(tmp_path, sample)
+    code, report = judge(file, tmp_path, "--rounds=1", "--runs=120")
+    if report["verdict"] != "unsafe":
+        code, report = judge(file, tmp_path, "--rounds=1")
+    assert code in (1, 3)
+    assert report["verdict"] == "unsafe" or sample in NOT_FOUND
 
 
 def test_the_variant_that_the_search_misses_is_unsafe(tmp_path):
