@@ -2,28 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final
 
-from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.trace.milestones import instance_of
-from paxos_engine.trace.view.reachability import (
-    Reachability,
-    primary_quorum,
-    takeover_quorum,
-    votes_needed,
-)
+from paxos_engine.trace.view.reachability import votes_needed
 from paxos_engine.trace.violation_text import textbook_text
-from paxos_engine.trace.wording import counted
 from paxos_engine.why.admission import explain_step
 from paxos_engine.why.command import explain_command
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.instance import explain_instance
 from paxos_engine.why.journeys import Journey
+from paxos_engine.why.network import explain_network
 from paxos_engine.why.node import explain_node, missed_heartbeats
-from paxos_engine.why.reason import Explanation, Reason, because
+from paxos_engine.why.opening.phrases import command_text
+from paxos_engine.why.reason import Explanation, because
 from paxos_engine.why.sentences import textbook
 from paxos_engine.why.takeover import explain_nack, explain_takeover, was_primary_at
 
@@ -78,11 +73,8 @@ def _of_event(evidence: Evidence, entry: ev.Entry) -> Explanation | None:
             needed = votes_needed(evidence.view)
             fields = {"acceptors": acceptors, "leaders": leaders, "needed": needed}
             return Explanation(because("begins", [entry], **fields))
-        case ev.FaultsChanged(plan, reason):
-            title = because("network", [entry], reason=reason)
-            return Explanation(
-                title, tuple(_partition_quorums(evidence, FaultRules.from_trace(plan)))
-            )
+        case ev.FaultsChanged() as change:
+            return explain_network(evidence, entry, change)
         case ev.Violation(rule, shown, text) as violation:
             if evidence.wording.is_textbook:
                 rule = textbook.RULES.get(rule, rule)
@@ -149,7 +141,10 @@ def _of_several(evidence: Evidence, intervals: Sequence[tuple[int, int]]) -> Exp
 def _redirect(
     evidence: Evidence, entry: ev.Entry, command: tuple[str, int], primary: str | None
 ) -> Explanation:
-    """Explain why a leader redirects a client."""
+    """Explain why a leader has redirected a client, and whether the client still waits.
+
+    The evidence may reach beyond the sending, so the leader's present state is no reason for it.
+    """
     led = was_primary_at(evidence, entry)
     if primary not in (None, entry.node):
         kind = "redirect"
@@ -157,36 +152,9 @@ def _redirect(
         kind = "no leader known"
     else:
         kind = "in hand" if primary else "cannot take it"
-    title = because(kind, [entry], leader=entry.node, client=command[0], other=primary)
-    is_unchanged = led == evidence.view.nodes[entry.node].is_primary
-    return Explanation(title, explain_node(evidence, entry.node).lines if is_unchanged else ())
-
-
-def _partition_quorums(evidence: Evidence, rules: FaultRules) -> Iterator[Reason]:
-    """State for each side of a partition whether it has a quorum and a leader."""
-    view = evidence.view
-    acceptors = {node.name for node in view.acceptors}
-    leaders = {node.name for node in view.leaders}
-    to_choose = primary_quorum(view)
-    to_take_over = takeover_quorum(view)
-    if not rules.groups:
-        cuts = len(rules.cuts)
-        yield because("links are cut", count=cuts) if cuts else because("no partition")
-        return
-    able = {node.name for node in Reachability(view).able_leaders()}
-    for side in rules.sides([node.name for node in (*view.leaders, *view.acceptors)]):
-        count = len(acceptors.intersection(side))
-        if count < to_choose:
-            kind = "cannot choose"
-            needed = to_choose
-        elif leaders.isdisjoint(side):
-            kind = "no leader there"
-            needed = to_choose
-        else:
-            kind = "cannot elect" if count < to_take_over else "can choose"
-            needed = to_take_over
-        can_work = any(name in able for name in side)
-        if kind == "can choose" and rules == view.fault_rules and not can_work:
-            continue  # it has enough nodes, but too many of them are down or cut off
-        votes = counted(count, "acceptor")
-        yield because(kind, nodes=tuple(side), acceptors=votes, needed=needed)
+    client, sequence = command
+    fields = {"client": client, "sequence": sequence, "command": command_text(sequence)}
+    title = because(kind, [entry], leader=entry.node, other=primary, **fields)
+    for answer, _ in evidence.of_command(client, sequence, ev.Answered):
+        return Explanation(title, (because("waits no more", [answer], t=answer.t, **fields),))
+    return Explanation(title)

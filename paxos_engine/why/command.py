@@ -153,11 +153,18 @@ def _lifecycle(
     applied = _applied(evidence, client, sequence)
     first = next((found for found in applied if _had_effect(found[1])), None)
     if first is not None:
-        entry, event = first
+        _, event = first
         fields = {"instance": event.instance, "result": _result(event.result)}
         if event.command is not None and not in_short:
             yield from why_found(evidence, event.instance, event.command)
-        yield because("applied", [entry], leader=entry.node, **fields)
+        alike = [
+            entry
+            for entry, other in applied
+            if _had_effect(other)
+            if (other.instance, other.result) == (event.instance, event.result)
+        ]
+        leaders = tuple(sorted({entry.node for entry in alike}))
+        yield because("applied", alike, leaders=leaders, **fields)
     wrong = [reason for found in applied if (reason := applied_wrongly(evidence, *found))]
     wrong += [
         reason

@@ -30,6 +30,7 @@ class Journey(NamedTuple):
         sent: its `Sent` entry; None if that is not among the entries.
         steps: its `NETWORK_EVENTS`, in order.
         later_end: its delivery or loss after the last of the entries, if a row shows that.
+        is_late: whether the log shows it as late, that is, overtaken. A delay alone is not that.
     """
 
     ident: str
@@ -39,6 +40,7 @@ class Journey(NamedTuple):
     sent: ev.Entry | None
     steps: Sequence[ev.Entry]
     later_end: ev.Entry | None = None
+    is_late: bool = False
 
     def steps_of(self, kind: type[ev.Event]) -> list[ev.Entry]:
         """Return the steps that are events of type `kind`."""

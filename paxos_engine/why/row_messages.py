@@ -18,6 +18,7 @@ def journey_in_row(evidence: Evidence, row: Row, message: RowMessage, revealed_s
     """
     body = _shown_part(row, message.body)
     journey = evidence.journeys.of(message.ident, message.sender, message.to, body)
+    journey = journey._replace(is_late=message.late)
     if (sent := journey.sent) is not None:
         journey = journey._replace(sent=replace(sent, event=replace(sent.event, body=body)))
     now = evidence.last.seq if evidence.last is not None else NOW

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterable
 from typing import TypeVar
+
+import pytest
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import (
@@ -124,7 +128,9 @@ def _applied(moment: TracePrefix, given: SentenceFields) -> bool:
         for entry, event in applied(moment, given)
         if event.duplicate_of is None and not event.expired
     ]
-    return (given["leader"], given["instance"], given["result"]) in done
+    leaders = {node for node, *outcome in done if outcome == [given["instance"], given["result"]]}
+    named = set(given["leaders"])
+    return named == leaders if moment.is_whole else bool(named) and named <= leaders
 
 
 @confirms("answer is missing")
@@ -313,6 +319,11 @@ def _in_hand(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and True in led_then(moment, given)
 
 
+@confirms("waits no more")
+def _waits_no_more(moment: TracePrefix, given: SentenceFields) -> bool:
+    return given["t"] in [entry.t for entry, _ in command_events(moment, given, ev.Answered)]
+
+
 # --- the network, and everything else --------------------------------------------------------
 
 
@@ -321,15 +332,48 @@ def _network(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["reason"] in [event.reason for _, event in moment.all(ev.FaultsChanged)]
 
 
+@confirms("link faults", "no link faults")
+def _link_faults(moment: TracePrefix, given: SentenceFields) -> bool:
+    said = " ".join(given.get("faults", ()))
+    shares = {verb: float(share) for verb, share in re.findall(r"(\w+) ([\d.]+)%", said)}
+    stated = (shares.get("loses", 0), shares.get("duplicates", 0), "delays" in said)
+    links = [Counter(plan.get("everywhere")) for plan in plans_of(moment, given)]
+    return any(
+        stated[:2] == pytest.approx((100 * link["loss"], 100 * link["duplicate"]), rel=1e-5)
+        and stated[2] == bool(link["delay"] or link["reorder"])
+        for link in links
+    )
+
+
+@confirms("own link faults")
+def _own_link_faults(moment: TracePrefix, given: SentenceFields) -> bool:
+    counts = [len(plan.get("links") or ()) for plan in plans_of(moment, given)]
+    return int(given["links"].split()[0]) in counts
+
+
+@confirms("bandwidth is limited")
+def _narrow_links(moment: TracePrefix, given: SentenceFields) -> bool:
+    return any(plan.get("bandwidth") for plan in plans_of(moment, given))
+
+
+@confirms("disks are slow")
+def _slow_disks(moment: TracePrefix, given: SentenceFields) -> bool:
+    nodes = (*moment.header.leaders, *moment.header.acceptors)
+    return set(given["nodes"]) in [
+        {node for node in nodes if plan.get("disk_delays", {}).get(node, plan.get("disk_delay"))}
+        for plan in plans_of(moment, given)
+    ]
+
+
 @confirms("no partition")
 def _no_partition(moment: TracePrefix, given: SentenceFields) -> bool:
-    plans = [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
+    plans = plans_of(moment, given)
     return any(not plan.get("groups") and not plan.get("cuts") for plan in plans)
 
 
 @confirms("links are cut")
 def _links_are_cut(moment: TracePrefix, given: SentenceFields) -> bool:
-    plans = [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
+    plans = plans_of(moment, given)
     cuts = [len(plan.get("cuts") or ()) for plan in plans if not plan.get("groups")]
     return given["count"] in cuts
 
@@ -373,6 +417,11 @@ def _begins(moment: TracePrefix, given: SentenceFields) -> bool:
 
 
 # --- what several of them ask ----------------------------------------------------------------
+
+
+def plans_of(moment: TracePrefix, given: SentenceFields) -> list[dict]:
+    """Return the fault plans of the changes that have the given reason."""
+    return [e.plan for _, e in moment.all(ev.FaultsChanged) if e.reason == given["reason"]]
 
 
 def command_events(

@@ -98,9 +98,11 @@ class Reading:
         group: the `Sent` entries of those messages.
         deliveries: the deliveries that are selected, or None if the sending is.
         now: the last event that the user has seen.
+        late: the ids of the messages that the selected row draws with the mark for "late".
     """
 
-    def __init__(self, run: Run, group, deliveries, now: int) -> None:
+    def __init__(self, run: Run, group, deliveries, now: int, late: Collection[str] = ()) -> None:
+        self.late = late
         self.run = run
         self.group = group
         self.now = now
@@ -201,7 +203,8 @@ class Reading:
             lambda it, _: self.steps(it, ev.Duplicated),
         )
         yield (
-            rf"\w+ in flight, and will (arrive|be lost)(?: after {SECONDS})?(?P<why>.*)",
+            rf"\w+ in flight, and will (arrive|be lost)(?P<late> late,?)?"
+            rf"(?: after {SECONDS})?(?P<why>.*)",
             "flying",
             self._will_end,
         )
@@ -228,7 +231,7 @@ class Reading:
         )
         yield r"repeats? (some of )?what was sent before(.*)", "repeat", self._repeats
         yield (
-            r"replaces? what was lost",
+            r"follows? an earlier attempt that was lost",
             "",
             lambda it, _: any(
                 self.steps(old, ev.Lost) and not self.steps(old, ev.Delivered)
@@ -240,12 +243,15 @@ class Reading:
         first = next(iter(self.steps(sent, ev.Delivered)), None)
         if first is None or not _is_within(first.t - sent.t, found):
             return False
+        if not self._agrees_on_late(sent, found):
+            return False
         delays = [e for e in self.steps(sent, ev.Delayed) if e.seq < first.seq]
         if found["why"]:
             return any(_is_delay(e.event, found["why"]) for e in delays)
-        if found["late"]:
-            return first.t - sent.t > 0.1
         return not delays or bool(self.steps(sent, ev.Duplicated))
+
+    def _agrees_on_late(self, sent: ev.Entry, found: re.Match) -> bool:
+        return bool(found["late"]) == (sent.event.message in self.late)
 
     def _not_arrived(self, sent: ev.Entry, found: re.Match) -> bool:
         why = found["why"] or ""
@@ -265,6 +271,8 @@ class Reading:
         arrivals = later.steps(sent, ev.Delivered)
         if found[1] == "be lost":
             return self._is_flying(sent) and later._lost(sent, found)
+        if not self._agrees_on_late(sent, found):
+            return False
         return (
             self._is_flying(sent) and bool(arrivals) and _is_within(arrivals[0].t - sent.t, found)
         )
@@ -386,11 +394,16 @@ def _statement(text: str) -> re.Match | None:
 
 
 def message_faults(
-    run: Run, opening: Sequence[Line], selected: Collection[int], now: int
+    run: Run,
+    opening: Sequence[Line],
+    selected: Collection[int],
+    now: int,
+    late: Collection[str] = (),
 ) -> Iterator[str]:
     """Yield what is wrong with an opening about some messages.
 
     `selected` has the events that the user has asked about, and `now` is the last one on show.
+    `late` has the ids of the messages that the selected row marks as late.
     """
     if not opening or not _statement(opening[0].text) or min(selected) not in opening[0].events:
         yield "it does not begin with what is selected"
@@ -405,7 +418,7 @@ def message_faults(
             cited = [run.at[seq] for seq in line.events]
             group = list({e.event.message: run.sent[e.event.message] for e in cited}.values())
             is_arrival = isinstance(cited[0].event, ev.Delivered)
-            readings.append(Reading(run, group, cited if is_arrival else None, now))
+            readings.append(Reading(run, group, cited if is_arrival else None, now, late))
             covered.update(line.events)
             if not _is_stated(run, found, cited, group):
                 yield line.text

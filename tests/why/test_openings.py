@@ -82,7 +82,8 @@ class Examiner:
             now = timeline.seq
             seqs = [message.seq for message in row.until(now)] or [row.seq]
             found = finish(explain_row(timeline, row))
-            self._judge(found, trace, [trace.at[seq] for seq in seqs], now)
+            late = {message.ident for message in row.messages if message.late}
+            self._judge(found, trace, [trace.at[seq] for seq in seqs], now, late)
 
     def _events(self, entries: Sequence[Entry], is_textbook: bool) -> None:
         trace = Run(entries, is_textbook=is_textbook)
@@ -107,13 +108,17 @@ class Examiner:
         for alike in by_kind.values():
             yield from self._rng.sample(alike, min(PER_KIND, len(alike)))
 
-    def _judge(self, found: Explanation, trace: Run, selected: Sequence[Entry], now: int) -> None:
+    def _judge(
+        self, found: Explanation, trace: Run, selected: Sequence[Entry], now: int, late=()
+    ) -> None:
         self.asked += 1
         opening = opening_of(found)
         assert list(found.lines[: len(opening)]) == opening, "the background comes last"
         lines = [Line(reason.text, reason.events) for reason in opening or found.lines]
         if isinstance(selected[0].event, OF_MESSAGES):
-            faults = list(message_faults(trace, lines, [entry.seq for entry in selected], now))
+            faults = list(
+                message_faults(trace, lines, [entry.seq for entry in selected], now, late)
+            )
         else:
             faults = list(event_faults(trace, lines, selected[0]))
         wording = found.title.wording

@@ -263,7 +263,7 @@ def test_a_vote_for_one_of_two_chosen_values_names_the_other() -> None:
 
 def test_a_command_that_is_chosen_twice_counts_once() -> None:
     text = text_of(explain_command(evidence_of(played("S09")), "C1", 1))
-    assert "L1 applied it in #3, with the result '1'." in text or "L2 applied it in #3" in text
+    assert " applied it in #3, with the result '1'." in text
     assert "It was also chosen in #4, but had no effect there: it is applied only once." in text
 
 
@@ -353,7 +353,7 @@ def test_a_leader_that_has_a_command_in_hand_says_so() -> None:
     assert text.splitlines()[:3] == [
         "L1 sends a redirect to C1: for command 1, the leader to ask is L1.",
         "It is in flight.",
-        "L1 is already working on the command. C1 only has to wait.",
+        "When it sent this, L1 was already working on command 1.",
     ]
 
 

@@ -140,7 +140,10 @@ L2_ASKS = ("claim L2", "deliver prepare L2->*")
     [
         ("lose promise A1->L2", "A1 promised, but that was lost: L2 heard nothing of it."),
         ("deliver accepted A1->L1", "A1 promised, but that has not reached L2 yet."),
-        ("deliver promise A1->L2", "A1 promised, but that reached L2 too late: it plays no part."),
+        (
+            "deliver promise A1->L2",
+            "A1 promised, but that reached L2 after it had moved on: it plays no part.",
+        ),
     ],
 )
 def test_a_report_that_the_leader_has_not_heard_binds_it_to_nothing(move: str, fate: str) -> None:

@@ -16,6 +16,7 @@ from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.journeys import Journey
 from paxos_engine.why.opening.phrases import (
     MAX_LISTED,
+    command_text,
     instances_text,
     names_text,
     range_text,
@@ -155,7 +156,7 @@ def _value_behind(
 
 
 def _reply_text(reply: msg.Reply) -> str:
-    command = f"command {reply.sequence}" if reply.sequence else "the request for a session"
+    command = command_text(reply.sequence)
     if reply.outcome != "chosen":
         return f"an unknown outcome for {command}"
     result = quoted(reply.result) if reply.result else "an empty result"
@@ -166,8 +167,7 @@ def _other_contents(body: msg.Message) -> str:
     """Return the contents of a message about leading, history or a new disk."""
     match body:
         case msg.Redirect(_, sequence, primary):
-            command = f"command {sequence}" if sequence else "the request for a session"
-            return f"for {command}, the leader to ask is {primary or 'unknown'}"
+            return f"for {command_text(sequence)}, the leader to ask is {primary or 'unknown'}"
         case msg.Heartbeat(number, leads=True):
             return f"it leads under {number}"
         case msg.Heartbeat(number):

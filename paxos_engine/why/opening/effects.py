@@ -105,7 +105,7 @@ def _describe(evidence: Evidence, entries: Sequence[ev.Entry]) -> tuple[str, dic
         case ev.SnapshotMade(kind, applied):
             verb = "installed" if kind == "installed" else "took"
             return "then had a snapshot", {"verb": verb, "last": applied}
-    return "then answered", {}
+    return "then answered", {"answers": "this answer" if len(entries) == 1 else "these answers"}
 
 
 def _value_fields(entries: Sequence[ev.Entry]) -> dict[str, Any]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS
 from paxos_engine.ladder.messages import HEARTBEAT_TYPES
 from paxos_engine.roles import events as ev
 from paxos_engine.trace.wording import counted
@@ -56,7 +55,7 @@ def fate_of(evidence: Evidence, journey: Journey) -> Iterator[Fact]:
 
 
 def fate_of_arrival(evidence: Evidence, journey: Journey, arrival: ev.Entry) -> Iterator[Fact]:
-    """Yield how one copy of a message has arrived: as a duplicate, late, or as usual."""
+    """Yield how one copy of a message has arrived: as a duplicate, delayed, or as usual."""
     earlier = [found for found in journey.arrivals if found.seq < arrival.seq]
     if earlier:
         seconds = _seconds(evidence, earlier[0], arrival)
@@ -72,6 +71,7 @@ def fate_of_arrival(evidence: Evidence, journey: Journey, arrival: ev.Entry) -> 
 
 
 def _first_arrival(evidence: Evidence, journey: Journey, arrival: ev.Entry) -> Fact:
+    kind = "arrived late" if journey.is_late else "arrived"
     seconds = _seconds(evidence, journey.sent, arrival)
     for entry in journey.steps:
         event = entry.event
@@ -79,15 +79,14 @@ def _first_arrival(evidence: Evidence, journey: Journey, arrival: ev.Entry) -> F
             # Of two copies, the one that was not delayed may have come first.
             has_waited = seconds is not None and seconds + ROUNDING_SECONDS >= event.seconds
             if has_waited or not journey.steps_of(ev.Duplicated):
-                return Fact(journey, "arrived late", [entry, arrival], _delay_text(event), seconds)
-    is_slow = seconds is not None and seconds >= SLOW_REPLY_SECONDS
-    return Fact(journey, "arrived late" if is_slow else "arrived", [arrival], seconds=seconds)
+                return Fact(journey, kind, [entry, arrival], _delay_text(event), seconds)
+    return Fact(journey, kind, [arrival], seconds=seconds)
 
 
 def _not_arrived(evidence: Evidence, journey: Journey) -> Fact:
     if (end := journey.later_end) is not None and isinstance(end.event, ev.Delivered):
         arrival = _first_arrival(evidence, journey, end)
-        return arrival._replace(kind="will arrive")
+        return arrival._replace(kind="will arrive late" if journey.is_late else "will arrive")
     if end is not None and not journey.steps_of(ev.Duplicated):  # else a copy may still arrive
         return Fact(journey, "will be lost", [end], _loss_text(end))
     if journey.sent is None or not evidence.shows_all_since(journey.sent):

@@ -36,6 +36,11 @@ def range_text(first: int, last: int | None) -> str:
     return f"from #{first} on" if last is None else f"for {instances_text([(first, last)])}"
 
 
+def command_text(sequence: int) -> str:
+    """Return the words for a client's command by its number, where 0 asks for a session."""
+    return f"command {sequence}" if sequence else "the request for a session"
+
+
 def values_text(values: Iterable[Value]) -> str:
     """Return the distinct values, in order."""
     return some_of([value_label(value) for value in dict.fromkeys(values)])

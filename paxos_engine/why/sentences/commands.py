@@ -28,8 +28,8 @@ SENTENCES: Final = {
     ),
     "wants": "{leader} wants {value} to be chosen.",
     "submitted": "It was submitted[ at {t}].",
-    "asked again": "{client} had no answer yet, and retried {times}.",
-    "applied": "{leader} applied it[ in #{instance}], with the result {result}.",
+    "asked again": "While waiting, {client} retried {times}.",
+    "applied": "{leaders} applied it[ in #{instance}], with the result {result}.",
     "answer is missing": "The answer has not reached {client} yet.",
     "applied once": (
         "It was also chosen in #{again}, but had no effect[ there]: it is applied only once."
@@ -66,7 +66,7 @@ SENTENCES: Final = {
     "promise lost": "{acceptors} promised, but that was lost: {leader} heard nothing of it.",
     "promise under way": "{acceptors} promised, but that has not reached {leader} yet.",
     "promise too late": (
-        "{acceptors} promised, but that reached {leader} too late: it plays no part."
+        "{acceptors} promised, but that reached {leader} after it had moved on: it plays no part."
     ),
     "promised": "{acceptors} promised, which is a quorum.",
     "promised by few": "{acceptors} promised: {count} of the {needed} that it needs.",
@@ -107,12 +107,11 @@ SENTENCES: Final = {
     ),
     "voted higher": "It has accepted a proposal under {promised}, which also counts as a promise.",
     "asks higher": "Once a nack reaches {other}, it asks again under a higher number.",
-    "redirect": (
-        "{leader} does not lead. It redirects {client} to {other}, which it believes is primary."
-    ),
-    "in hand": "{leader} is already working on the command. {client} only has to wait.",
-    "cannot take it": "{leader} leads, but cannot take the command now. {client} has to ask again.",
-    "no leader known": "{leader} does not lead, and knows of no primary. {client} has to wait.",
+    "redirect": "When it sent this, {leader} did not lead, and took {other} for the primary.",
+    "in hand": "When it sent this, {leader} was already working on {command}.",
+    "cannot take it": "When it sent this, {leader} led, but could not take {command}.",
+    "no leader known": "When it sent this, {leader} did not lead, and had no primary to name.",
+    "waits no more": "{client} stopped waiting for {command}[ at {t}].",
     "gives way": (
         "Once a nack reaches {other}, it stops, and asks again under a higher number only if nobody"
         " leads."
@@ -121,6 +120,11 @@ SENTENCES: Final = {
     "nack under way": "This nack has not reached {other} yet.",
     # --- the network, and everything else ------------------------------------------------
     "network": "The network changed: {reason}.",
+    "link faults": "The network {faults}.",
+    "no link faults": "The network does not lose, duplicate or delay messages at random.",
+    "own link faults": "Faults are set separately for {links}.",
+    "bandwidth is limited": "The bandwidth is limited: {limit}.",
+    "disks are slow": "The disk is slow on {nodes}.",
     "no partition": "There is no partition, and no link is cut.",
     "links are cut": "There is no partition, but the network cuts {count} of its links.",
     "can choose": "The side with {nodes} has {acceptors}, enough to choose values.",

@@ -13,8 +13,14 @@ SENTENCES: Final = {
         "{leader} believes that #{instance} holds {value}, and {other} that it holds {another}."
         " Agreement is broken."
     ),
-    "voted on": "#{instance} is open: {value} has {count} of the {needed} votes that it needs.",
-    "proposed only": "#{instance} is open: {leader} has proposed {value}, which has no vote yet.",
+    "voted on": (
+        "#{instance} is open: under {number}, {value} has {count} of the {needed} votes that it"
+        " needs."
+    ),
+    "proposed only": (
+        "#{instance} is open: {leader} has proposed {value} under {number}, and has no vote under"
+        " that number yet."
+    ),
     "untouched": "#{instance} is empty: nobody has proposed anything for it yet.",
     "gap": "#{instance} is a gap: later instances are chosen, but nothing was proposed for it.",
     "too old": "#{instance} was decided before the earliest event that is available here.",

@@ -144,7 +144,7 @@ def _round_line(row: int, choice: Choice, selected: int | None, columns: Columns
         parts += [Part("…" if len(names) > count else "", "dim"), Part(after, "strong")]
     else:
         parts.append(Part(" wait" if choice.kind == "wait" else " start", "strong"))
-    parts += _label(choice.text, "new" if choice.is_new else "", parts, columns)
+    parts += _label(choice.text, "just sent" if choice.is_new else "", parts, columns)
     return _Line(row, parts, targets, selected is not None)
 
 
