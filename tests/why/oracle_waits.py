@@ -197,10 +197,22 @@ def _unreliable(moment: TracePrefix, given: SentenceFields) -> bool:
 
 @confirms("network totals")
 def _network_totals(moment: TracePrefix, given: SentenceFields) -> bool:
-    kinds = {"delays": ev.Delayed, "duplicates": ev.Duplicated, "losses": ev.Lost}
-    return all(
-        given[name].startswith(f"{len(moment.all(kind)):,} ") for name, kind in kinds.items()
-    )
+    goes_down = (ev.Failed, ev.Paused, ev.Crashed)
+    kinds = (*goes_down, ev.Recovered, ev.Resumed, ev.Restarted, ev.Lost)
+    steps = [found for kind in kinds for found in moment.all(kind)]
+    is_down = {}
+    losses = 0
+    for entry, event in sorted(steps, key=lambda found: found[0].seq):
+        if not isinstance(event, ev.Lost):
+            is_down[entry.node] = isinstance(event, goes_down)
+        elif event.reason not in ("failed", "paused", "crashed", "broken"):
+            losses += not is_down.get(entry.node)
+    counts = {
+        "delays": len(moment.all(ev.Delayed)),
+        "duplicates": len(moment.all(ev.Duplicated)),
+        "losses": losses,
+    }
+    return all(given[name].startswith(f"{count:,} ") for name, count in counts.items())
 
 
 @confirms("slow network")
