@@ -153,8 +153,7 @@ def _redirect(
     else:
         kind = "in hand" if primary else "cannot take it"
     client, sequence = command
-    fields = {"client": client, "sequence": sequence, "command": command_text(sequence)}
+    fields = {"client": client, "command": command_text(sequence)}
     title = because(kind, [entry], leader=entry.node, other=primary, **fields)
-    for answer, _ in evidence.of_command(client, sequence, ev.Answered):
-        return Explanation(title, (because("waits no more", [answer], t=answer.t, **fields),))
-    return Explanation(title)
+    outcome = explain_command(evidence, client, sequence).title
+    return Explanation(title, () if outcome.kind == "not seen" else (outcome,))

@@ -319,11 +319,6 @@ def _in_hand(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["other"] in (given["leader"], None) and True in led_then(moment, given)
 
 
-@confirms("waits no more")
-def _waits_no_more(moment: TracePrefix, given: SentenceFields) -> bool:
-    return given["t"] in [entry.t for entry, _ in command_events(moment, given, ev.Answered)]
-
-
 # --- the network, and everything else --------------------------------------------------------
 
 

@@ -41,13 +41,14 @@ def test_a_damaged_fault_plan_is_not_called_harmless() -> None:
 @pytest.mark.parametrize("primary", [None, "L1", "L2"])
 def test_a_redirect_after_the_answer_keeps_nobody_waiting(primary: str | None) -> None:
     lines = last_explained(
+        ("C1", ev.Submitted("C1", 1, Command("C1", 1, "set x 1"))),
         ("C1", ev.Answered("C1", 1, 2, "ok", "chosen", 0.1)),
         ("L2", ev.HeartbeatHeard(NUMBER, "L1")),
         ("L2", ev.Sent("L2.1", "C1", Redirect("C1", 1, primary), 0)),
     )
     reason, outcome = lines[2:]
     assert reason.startswith("When it sent this, L2 did not lead")
-    assert outcome.startswith("C1 stopped waiting for command 1 at ")
+    assert outcome.startswith("C1 has its answer to 'set x 1'")
 
 
 def test_a_reply_names_every_leader_that_has_applied_its_command() -> None:

@@ -111,7 +111,6 @@ SENTENCES: Final = {
     "in hand": "When it sent this, {leader} was already working on {command}.",
     "cannot take it": "When it sent this, {leader} led, but could not take {command}.",
     "no leader known": "When it sent this, {leader} did not lead, and had no primary to name.",
-    "waits no more": "{client} stopped waiting for {command}[ at {t}].",
     "gives way": (
         "Once a nack reaches {other}, it stops, and asks again under a higher number only if nobody"
         " leads."

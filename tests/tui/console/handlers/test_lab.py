@@ -29,7 +29,7 @@ async def test_nine_keys_let_a_takeover_find_the_value() -> None:
             "accepted 1.L1 - -",
             "value X - -",
         ]
-        assert "X from A1 new" in console.choices()[0]
+        assert "X from A1 just sent" in console.choices()[0]
         await console.moves("> > > space")
         assert (console.lab.chosen()[2], console.lab.unanswered) == ("X", 0)
         assert console.top().endswith("  SAFE ")
