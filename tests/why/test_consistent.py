@@ -9,7 +9,7 @@ from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Redirect, Reply
 from paxos_engine.roles.values import ProposalNumber
-from tests.why.test_questions import evidence_of, text_of, trace
+from tests.why.handwritten import evidence_of, text_of, trace
 
 NUMBER = ProposalNumber(1, 1)
 

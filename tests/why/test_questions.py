@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 import pytest
 from msgspec.structs import replace
 
 from paxos_engine import (
-    ClusterView,
     Command,
     Entry,
     Event,
     Evidence,
-    Explanation,
     Lab,
     explain_cell,
     explain_command,
@@ -34,14 +30,9 @@ from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.scenarios import parse_scenario, perform, shipped_scenario
 from paxos_engine.why.glossary import GLOSSARY, meaning, words_in
 from paxos_engine.why.takeover import explain_takeover
+from tests.why.handwritten import evidence_of, text_of, trace
 
 X = Command("C1", 1, "set x 1")
-
-
-def evidence_of(entries: Sequence[Entry]) -> Evidence:
-    view = ClusterView()
-    view.apply_all(entries)
-    return Evidence(view, entries)
 
 
 def played(scenario: str, *, wrong: bool = False) -> list[Entry]:
@@ -55,15 +46,6 @@ def until(scenario: str, kind: type[Event], node: str, *, last: bool = False) ->
     entries = played(scenario)
     found = [at for at, e in enumerate(entries) if (type(e.event), e.node) == (kind, node)]
     return entries[: found[-1 if last else 0] + 1]
-
-
-def text_of(explanation: Explanation) -> str:
-    return "\n".join(reason.text for reason in explanation.lines)
-
-
-def trace(*events: tuple[str, Event], mode: str = "multi") -> list[Entry]:
-    header = ev.Header(("A1", "A2", "A3"), ("L1", "L2"), (2, 2), mode, 0, {}, ports={"C1": 0})
-    return [Entry(n, n / 10, node, e) for n, (node, e) in enumerate([("cluster", header), *events])]
 
 
 # --- nodes -----------------------------------------------------------------------------------
