@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias
 
+from paxos_engine.ladder.rounds import requested_keys
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.folding.importance import PHASE_ONE, shows_choice
 from paxos_tui.folding.notable_commands import CommandKey
@@ -20,7 +21,8 @@ class CommandRows(NamedTuple):
 
     Args:
         key: the command.
-        steps: its request, accept, `[CHOSEN]` and reply, as far as they exist.
+        steps: its first request, the rows that brought it to the proposer, and its accept,
+            `[CHOSEN]` and reply, as far as they exist.
         quorum: the rows with the rest of the quorum of that `[CHOSEN]`, and the votes in each.
         votes: the rows before its choice in which an acceptor votes for the first time.
         phase_one: in classic mode, its prepare and the first row of promises.
@@ -93,9 +95,10 @@ def _command_rows(key: CommandKey, rows: _Rows, outline: Outline) -> CommandRows
     accept = _of_kind(proposal, "accept")[:1]
     chosen_at = min(choice, default=NOW)
     votes = _first_votes(proposal, set(), seq)
+    route = [step for at in accept for step in _route(key, rows, at, seq)]
     return CommandRows(
         key,
-        steps=sorted([min(rows), *accept, *choice, *reply]),
+        steps=sorted({min(rows), *route, *accept, *choice, *reply}),
         quorum=_rest_of_quorum(proposal, chosen_at, seq) if choice else {},
         votes=[at for at in votes if at < chosen_at],
         phase_one=[at for kind in PHASE_ONE for at in _of_kind(proposal, kind)[:1]],
@@ -116,6 +119,39 @@ def _same_proposal(rows: _Rows, positions: Iterable[int]) -> _Rows:
     """Return the rows with the proposal number and the instance of those at `positions`."""
     proposals = [(rows[at].number, rows[at].instances) for at in positions]
     return {at: row for at, row in rows.items() if (row.number, row.instances) in proposals}
+
+
+def _route(key: CommandKey, rows: _Rows, accepted_at: int, seq: int) -> list[int]:
+    """Return the request, and any forwards, by which a command reached the sender of an accept.
+
+    The first request is preferred, because it is drawn anyway, and then the latest. There is no
+    route to a leader that knows the command only from a promise.
+    """
+    first, *later = (at for at, row in rows.items() if row.kind == "request" and at < accepted_at)
+    route = []
+    receiver = rows[accepted_at].node
+    before = accepted_at
+    while receiver.startswith("L"):
+        candidates = (at for at in (first, *reversed(later)) if at < before)
+        found = next((at for at in candidates if _brings(rows[at], key, receiver, seq)), None)
+        if found is None:
+            break
+        route.append(found)
+        receiver = rows[found].node
+        before = found
+    return route
+
+
+def _brings(row: Row, key: CommandKey, receiver: str, seq: int) -> bool:
+    """Return whether a row of requests shows a command arrive at `receiver`, and no duplicate."""
+    if row.what == "arrival" and row.again:
+        return False
+    return any(
+        message.to == receiver
+        and message.fate_in_row(seq) == "delivered"
+        and key in requested_keys(message.body)
+        for message in row.messages
+    )
 
 
 def _reply(rows: _Rows, seq: int) -> list[int]:

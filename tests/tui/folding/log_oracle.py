@@ -34,6 +34,8 @@ class TypedCommand:
     chosen: set = field(default_factory=set)  # instances
     replies: set = field(default_factory=set)  # instances
     has_arrived: bool = False
+    receivers: set = field(default_factory=set)  # the leaders that a request has reached
+    asked: dict = field(default_factory=dict)  # by proposal: whether one had reached its leader
 
 
 class Run:
@@ -48,6 +50,7 @@ class Run:
         self.any_voters = defaultdict(set)  # by instance, under any number
         self.quorum = 0
         self._replies = defaultdict(list)  # commands, by the id of the message
+        self._requests = {}  # likewise
         self._plan = None
 
     def read(self, entry):
@@ -67,6 +70,8 @@ class Run:
             case ev.Delivered():
                 for command in self._replies.get(event.message, ()):
                     command.has_arrived = True
+                for command in self._requests.get(event.message, ()):
+                    command.receivers.add(entry.node)
             case ev.FaultsChanged() if event.plan != self._plan:
                 self._read_plan(entry)
             case _ if type(event) in LANDMARKS:
@@ -87,12 +92,15 @@ class Run:
     def _read_message(self, entry, body):
         match body:
             case msg.Request() | msg.Requests():
+                self._requests[entry.event.message] = self._typed(body.commands)
                 for command in self._typed(body.commands):
                     command.requested_at = command.requested_at or entry.t
             case msg.Accept() | msg.Accepts():
                 for accept in body.each() if isinstance(body, msg.Accepts) else [body]:
                     for command in self._typed(commands_of(accept.value)):
-                        command.proposals.add((accept.instance, accept.number))
+                        proposal = accept.instance, accept.number
+                        command.proposals.add(proposal)
+                        command.asked.setdefault(proposal, entry.node in command.receivers)
             case msg.Accepted():
                 self._read_vote(entry.node, body)
             case msg.Reply() | msg.Replies():
@@ -127,6 +135,9 @@ class Line:
         self.is_sentence = "▸" in text
         self.is_fold = self.is_sentence or "≈" in text or not re.search("[●○▼★!═◆]", text)
         self.senders = {name for name, x in columns.items() if "●" in text[x - 1 : x + 3]}
+        self.receivers = {
+            name for name, x in columns.items() if re.search("[◀▶]", text[x - 1 : x + 3])
+        }
         spans = re.findall(r"#(\d+)(?: to #(\d+))?", text)
         self.instances = {n for low, high in spans for n in range(int(low), int(high or low) + 1)}
 
@@ -139,7 +150,7 @@ class Screen:
     """The lines of a message log, under the line with the names of the nodes."""
 
     def __init__(self, names, texts, run):
-        columns = {found[0]: found.start() for found in re.finditer(r"A\d", names)}
+        columns = {found[0]: found.start() for found in re.finditer(r"[AL]\d", names)}
         self.lines = [Line(text, columns) for text in texts if text.strip()]
         self.run = run
 
@@ -149,6 +160,7 @@ class Screen:
         for command in self.run.commands.values():
             yield from self._torn(command)
             yield from self._without_quorum(command)
+            yield from self._proposed_unasked(command)
         yield from self._told_too_late()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
@@ -207,6 +219,22 @@ class Screen:
         has_only_lost = replies and not any(re.search("[◀○]", line.text) for line in replies)
         if command.has_arrived and has_only_lost:
             yield f"2: no drawn reply to '{command.value}' arrives"
+
+    def _proposed_unasked(self, command):
+        instances = {instance for instance, _ in command.proposals}
+        accepts = self._saying(r"●.*  accept #", instances)
+        if not (accepts and self._requests(command) and all(command.asked.values())):
+            return
+        above = self.lines[: self.lines.index(accepts[-1])]
+        requests = [line for line in above if line.says("  (request|forwards) ")]
+        own = [
+            line
+            for line in requests
+            if line in self._requests(command) or not re.search(r"set k\d", line.text)
+        ]
+        proposers = {name for line in accepts for name in line.senders}
+        if proposers and not any(line.receivers & proposers for line in own):
+            yield f"2: no drawn request for '{command.value}' reaches {sorted(proposers)}"
 
     def _without_quorum(self, command):
         for instance in command.chosen:
