@@ -32,12 +32,14 @@ Four statements hold for the page up to the anchor, at every size, with and with
    something notable is *required*, and a row is refused if that would leave no line for one. Only
    the other folds may go without a line, such as one that counts late messages.
 2. A typed command is drawn whole or folded whole: its request, accept, `[CHOSEN]` and reply, as far
-   as they exist. A drawn reply is one that arrived, if any did. These *steps* are added to a page
-   together or not at all, and its other rows only after them. A row that several commands share
-   is narrowed to those that are drawn.
+   as they exist. A drawn reply is one that arrived, if any did, and so is the request or forward
+   that reached the proposer. These *steps* are added to a page together or not at all, and its
+   other rows only after them. A row that several commands share is narrowed to those that are
+   drawn.
 3. A typed command's `[CHOSEN]` has its quorum on the screen. The votes that its row lacks are added
    with the steps. Those of the newest command may stay in folds, which are then required and say
-   "2 votes".
+   "2 votes". The row in which a drawn voter has received the accept is treated in the same way,
+   and is always drawn before a later copy of the accept is.
 4. An incident's line contains nothing from before that incident. A sentence names an incident only
    if it begins with that incident's first row. Any other counts them: "3 earlier incidents".
 

@@ -8,12 +8,17 @@ from typing import NamedTuple, TypeAlias
 
 from paxos_engine.ladder.rounds import requested_keys
 from paxos_engine.ladder.rows import NOW, Row
+from paxos_engine.roles.values import ProposalNumber
+from paxos_engine.trace.holes import Spans
 from paxos_tui.folding.importance import PHASE_ONE, shows_choice
 from paxos_tui.folding.notable_commands import CommandKey
 from paxos_tui.folding.outline import Outline
 
 _Rows: TypeAlias = Mapping[int, Row]
 """Rows by their position in an outline, in order."""
+
+_Receipt: TypeAlias = tuple[str, ProposalNumber | None, Spans]
+"""An acceptor, and the number and the instance of a proposal."""
 
 
 class CommandRows(NamedTuple):
@@ -30,6 +35,8 @@ class CommandRows(NamedTuple):
         choices: its rows with `[CHOSEN]`. There are two if it is chosen in two instances.
         others: the rest of its rows.
         batch: the typed commands that share its request's row or its instance, and itself.
+        rows: all its rows, narrowed to it.
+        receipts: the row in which each acceptor first receives each of its proposals.
     """
 
     key: CommandKey
@@ -41,6 +48,30 @@ class CommandRows(NamedTuple):
     choices: list[int]
     others: list[int]
     batch: frozenset[CommandKey]
+    rows: _Rows
+    receipts: Mapping[_Receipt, int]
+
+    def causes(self, positions: Iterable[int]) -> set[int]:
+        """Return the earlier rows in which the acceptors of these rows have received the accept.
+
+        Without them, an acceptor would seem to vote for an accept that was lost or is still late.
+        """
+        found: set[int] = set()
+        unread = list(positions)
+        while unread:
+            at = unread.pop()
+            row = self.rows[at]
+            for node in row.active:
+                cause = self.receipts.get((node, row.number, row.instances), at)
+                if cause < at and cause not in found:
+                    found.add(cause)
+                    unread.append(cause)
+        return found
+
+    def last_dependent_row(self) -> int:
+        """Return its last row that is a step, or would mislead if only its steps were above it."""
+        caused = (at for at in self.others if self.causes([at]).difference(self.steps))
+        return max([*self.steps, *self.quorum, *self.choices, *caused])
 
 
 class CommandFinder:
@@ -108,6 +139,8 @@ def _command_rows(key: CommandKey, rows: _Rows, outline: Outline) -> CommandRows
         batch=outline.lines[min(rows)].commands.union(
             *(outline.sharers(rows[at]) for at in accept)
         ),
+        rows=rows,
+        receipts=_receipts(rows, seq),
     )
 
 
@@ -152,6 +185,15 @@ def _brings(row: Row, key: CommandKey, receiver: str, seq: int) -> bool:
         and key in requested_keys(message.body)
         for message in row.messages
     )
+
+
+def _receipts(rows: _Rows, seq: int) -> dict[_Receipt, int]:
+    receipts: dict[_Receipt, int] = {}
+    for at, row in rows.items():
+        for message in row.messages if row.kind == "accept" else ():
+            if message.to.startswith("A") and message.fate_in_row(seq) == "delivered":
+                receipts.setdefault((message.to, row.number, row.instances), at)
+    return receipts
 
 
 def _reply(rows: _Rows, seq: int) -> list[int]:

@@ -272,7 +272,7 @@ class FoldedLog:
         room = self._room + 1 if keeps_last_row else self._room
         layout = Layout(anchor.outline, anchor.headlines)
         page = layout.fit(first, following, room, keeps_last_row=keeps_last_row)
-        self._page_commands = page.commands
+        self._page_commands = set(page.commands)
         return page.lines()
 
     def _commands_in(self, moving: list[Row]) -> set[CommandKey]:
@@ -288,9 +288,7 @@ class FoldedLog:
         outline = self.anchor.outline
         finder = CommandFinder(outline)
         commands = map(finder.find, outline.requests.keys() & self._commands_in(moving))
-        last_step = max(
-            (at for it in commands for at in (*it.steps, *it.quorum, *it.choices)), default=None
-        )
+        last_step = max((command.last_dependent_row() for command in commands), default=None)
         return [
             row for row in moving if last_step is None or row.seq > outline.lines[last_step].seq
         ]

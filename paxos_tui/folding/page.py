@@ -68,7 +68,7 @@ class Page:
         lines = outline.lines
         begins_in_fold = not self.span or lines[self.span.start].row.totals.rows > first.totals.rows
         self.top = self.span.start - 1 if begins_in_fold else self.span.start
-        self.commands: set[CommandKey] = set()  # those that are drawn
+        self.commands: dict[CommandKey, CommandRows] = {}  # those that are drawn
         self._forms = {self.top: Form.SENTENCE}
         self._starts = [self.top, self.span.stop]  # the keys of `_forms` in order, and the end
         self._commands_at: dict[int, set[CommandKey]] = {}  # for which a row is drawn
@@ -128,14 +128,18 @@ class Page:
         """Draw the steps of commands with the votes of their quorums, and begin `sentences`.
 
         With `may_count_votes`, folds count those votes instead. They do so for only one command
-        of a page, or their counts would be ambiguous.
+        of a page, or their counts would be ambiguous. The causes of the drawn votes are likewise
+        drawn, or get a fold.
         """
         counts_votes = may_count_votes and len(commands) == 1 and not self._counted_votes
-        votes = commands[0].quorum if counts_votes else {}
-        rows = {
-            command.key: [*command.steps, *(() if counts_votes else command.quorum)]
-            for command in commands
-        }
+        votes: dict[int, int] = {}
+        rows = {}
+        for command in commands:
+            drawn = [*command.steps, *(() if counts_votes else command.quorum)]
+            causes = command.causes(drawn).difference(drawn)
+            if counts_votes:
+                votes = dict.fromkeys(causes, 0) | command.quorum
+            rows[command.key] = drawn if counts_votes else [*drawn, *causes]
         rows = {key: [at for at in found if at in self.span] for key, found in rows.items()}
         forms = dict.fromkeys(sentences, Form.SENTENCE)
         forms |= {at: Form.ROW for positions in rows.values() for at in positions}
@@ -144,21 +148,21 @@ class Page:
         if votes:
             row = self._outline.row_for(min(votes), [commands[0].key])
             self._voted_instance = row.instances[0][0]
-        for key, positions in rows.items():
-            self._note(key, positions)
+        for command in commands:
+            self._note(command, rows[command.key])
         return True
 
-    def add_more_of(self, command: CommandRows, positions: Iterable[int], price: Price) -> bool:
-        """Draw further rows of a command that is drawn."""
-        positions = [at for at in positions if at in self.span]
+    def add_more_of(self, command: CommandRows, positions: Sequence[int], price: Price) -> bool:
+        """Draw further rows of a command that is drawn, with their causes."""
+        positions = [at for at in (*positions, *command.causes(positions)) if at in self.span]
         if is_added := self.add_rows(positions, price):
-            self._note(command.key, positions)
+            self._note(command, positions)
         return is_added
 
-    def _note(self, key: CommandKey, positions: Iterable[int]) -> None:
-        self.commands.add(key)
+    def _note(self, command: CommandRows, positions: Iterable[int]) -> None:
+        self.commands[command.key] = command
         for at in positions:
-            self._commands_at.setdefault(at, set()).add(key)
+            self._commands_at.setdefault(at, set()).add(command.key)
 
     def _add(
         self,
@@ -296,7 +300,10 @@ class Page:
     def _may_draw(self, at: int) -> bool:
         line = self._outline.lines[at]
         is_step = line.importance is Importance.CHOICE  # it would lack its quorum
-        return line.commands <= self.commands and not (is_step or is_chatter(line.row))
+        if is_step or is_chatter(line.row) or not line.commands <= self.commands.keys():
+            return False
+        causes = (cause for key in line.commands for cause in self.commands[key].causes([at]))
+        return all(self._forms.get(cause) is Form.ROW for cause in causes)
 
 
 def _first_row(line: RowOrFold) -> Row:

@@ -211,7 +211,7 @@ class PageFiller:
         """Draw what led to the steps of a command. Under an adversary, that is all in between."""
         page = self._page
         page.add_more_of(command, command.phase_one, Price.ALL_FOLDS)
-        for at in (*command.votes, *command.examples):
+        for at in (*sorted(command.causes(command.steps)), *command.votes, *command.examples):
             page.add_more_of(command, [at], Price.ALL_FOLDS)
         if not self._shows_network(command):
             return

@@ -161,6 +161,7 @@ class Screen:
             yield from self._torn(command)
             yield from self._without_quorum(command)
             yield from self._proposed_unasked(command)
+            yield from self._voted_unasked(command)
         yield from self._told_too_late()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
@@ -235,6 +236,24 @@ class Screen:
         proposers = {name for line in accepts for name in line.senders}
         if proposers and not any(line.receivers & proposers for line in own):
             yield f"2: no drawn request for '{command.value}' reaches {sorted(proposers)}"
+
+    def _voted_unasked(self, command):
+        for instance in command.chosen if self._requests(command) else ():
+            reached = set()
+            voters = set()
+            has_accept = False
+            has_fold = False  # below the first accept
+            for line in self.lines:
+                if line.says(r"  accept (again )?#", {instance}):
+                    if unexplained := (line.receivers & voters) - reached:
+                        yield f"3: #{instance} reaches {sorted(unexplained)} only after the vote"
+                    has_accept = True
+                    reached |= line.receivers
+                elif line.says(r"  accepted #", {instance}):
+                    voters |= line.senders
+                    if not has_fold and (unasked := line.senders - reached):
+                        yield f"3: {sorted(unasked)} vote in #{instance} without an accept"
+                has_fold = has_fold or (has_accept and line.is_fold)
 
     def _without_quorum(self, command):
         for instance in command.chosen:
