@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -41,6 +42,8 @@ class Totals(Struct, gc=False):
         chosen_before_pause: the instances that were chosen by then.
         late: the delayed messages that were overtaken, and so arrived in a row of their own.
         duplicated: the messages that arrived a second time.
+        absent_voters: the acceptors whose earlier vote has helped to choose a value while too few
+            were up for a quorum, each with `chosen` as of the last time.
     """
 
     rows: int = 0
@@ -60,6 +63,7 @@ class Totals(Struct, gc=False):
     chosen_before_pause: int = 0
     late: int = 0
     duplicated: int = 0
+    absent_voters: tuple[tuple[str, int], ...] = ()
 
     def add_row(self, t: float) -> None:
         """Count a row that begins at time `t`."""
@@ -78,6 +82,15 @@ class Totals(Struct, gc=False):
         self.chosen += 1
         self.chosen_sum += instance
         self.highest_chosen = max(self.highest_chosen, instance)
+
+    def add_absent_voters(self, acceptors: Iterable[str]) -> None:
+        """Record that the instance counted last needed the votes of acceptors that are down."""
+        latest = dict(self.absent_voters) | dict.fromkeys(acceptors, self.chosen)
+        self.absent_voters = tuple(sorted(latest.items()))
+
+    def absent_voters_since(self, earlier: Totals) -> tuple[str, ...]:
+        """Return the acceptors whose votes were needed while they were down, since a row began."""
+        return tuple(name for name, chosen in self.absent_voters if chosen > earlier.chosen)
 
     def add_slow_answer(self, seconds: float) -> None:
         """Record a wait. It is rounded as the screen shows it, which keeps the list short."""

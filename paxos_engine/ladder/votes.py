@@ -100,7 +100,17 @@ class VoteRows:
                     self._unshown_choices[vote.instance] = choice
                 if not vote.conflicts:
                     self._table.totals.add_chosen(vote.instance)
+                    self._note_absent_voters(vote.voters)
             self._table.version += 1
+
+    def _note_absent_voters(self, voters: set[str]) -> None:
+        """Record the voters that are down, if the acceptors that are up make no quorum."""
+        down = self._table.fault_state.down
+        header = self._table.header
+        if header is None or down.isdisjoint(voters):
+            return
+        if len(set(header.acceptors) - down) < self._quorum:
+            self._table.totals.add_absent_voters(voters & down)
 
     def add_unannounced_choices(self, entry: ev.Entry, event: ev.Event) -> None:
         """Add rows for values chosen by votes that a node could not send before going down."""

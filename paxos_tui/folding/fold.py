@@ -39,6 +39,8 @@ class Summary(NamedTuple):
         waited_before: how long the oldest unanswered command had waited at its start.
         late: the delayed messages that arrived after later ones.
         duplicated: the messages that arrived a second time.
+        absent_voters: the acceptors that were down when their earlier votes made up a quorum that
+            those that were up could not.
     """
 
     seconds: float
@@ -54,6 +56,7 @@ class Summary(NamedTuple):
     waited_before: float = 0.0
     late: int = 0
     duplicated: int = 0
+    absent_voters: tuple[str, ...] = ()
 
 
 class Contents(NamedTuple):
@@ -169,6 +172,7 @@ class Fold:
             lost=after.lost - before.lost,
             late=after.late - before.late,
             duplicated=after.duplicated - before.duplicated,
+            absent_voters=after.absent_voters_since(before) if chosen else (),
             retries=after.retries - before.retries,
             longest_wait=after.longest_wait_since(before),
             waiting_seconds=_waited_by(self.following),

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS
+from paxos_engine.ladder.label_parts import format_nodes
 from paxos_engine.trace.value_text import format_instance_range
 from paxos_tui.folding.fold import NOTHING_NOTABLE, Contents, Fold, IncidentFold, Summary
 from paxos_tui.picture.columns import Columns
@@ -109,6 +110,9 @@ def _facts(summary: Summary, contents: Contents) -> Iterator[_Fact]:
         yield _Fact(named, named if summary.chosen else votes, "chosen")
     if summary.chosen:
         yield _chosen(summary)
+    if summary.absent_voters:
+        voted = f"{visible(format_nodes(summary.absent_voters, ' '))} voted"
+        yield _Fact(f"{voted} before going down", f"{voted} earlier", "plain")
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
         yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")

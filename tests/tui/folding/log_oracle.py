@@ -135,6 +135,8 @@ class Line:
         self.is_sentence = "▸" in text
         self.is_fold = self.is_sentence or "≈" in text or not re.search("[●○▼★!═◆]", text)
         self.senders = {name for name, x in columns.items() if "●" in text[x - 1 : x + 3]}
+        acceptors = {name: x for name, x in columns.items() if name.startswith("A")}
+        self.up = {name for name, x in acceptors.items() if "╎" not in text[x - 1 : x + 3]}
         self.receivers = {
             name for name, x in columns.items() if re.search("[◀▶]", text[x - 1 : x + 3])
         }
@@ -163,6 +165,7 @@ class Screen:
             yield from self._proposed_unasked(command)
             yield from self._voted_unasked(command)
         yield from self._told_too_late()
+        yield from self._chosen_by_too_few()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
                 yield f"two numbers stand side by side: {line.text}"
@@ -268,6 +271,14 @@ class Screen:
             is_own_row = all(line.instances == {instance} for line in votes)
             if is_own_row and not drawn <= self.run.any_voters[instance]:
                 yield f"3: not all of {sorted(drawn)} have voted in #{instance}"
+
+    def _chosen_by_too_few(self):
+        for line, end in self._spans():
+            is_one_stretch = not any(line.latest < t < end - 0.05 for t in self.run.fault_times)
+            is_plain_fold = "≈" in line.text and not line.is_sentence and is_one_stretch
+            has_too_few = is_plain_fold and len(line.up) < self.run.quorum
+            if has_too_few and "chosen" in line.text and " voted " not in line.text:
+                yield f"values are chosen by only {sorted(line.up)}: {line.text}"
 
     def _told_too_late(self):
         times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}

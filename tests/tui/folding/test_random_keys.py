@@ -113,6 +113,13 @@ async def test_the_log_is_true_after_random_keys(seed, count, frames):
 
 
 @pytest.mark.slow
+async def test_a_fold_says_whose_earlier_votes_chose_values_while_too_few_are_up(frames):
+    entries = await press_keys(0, "w12341h")
+    check(frames, entries)
+    assert re.search("chosen.*, A4 voted earlier", "\n".join(frames[-1].texts))
+
+
+@pytest.mark.slow
 async def test_the_first_keys_of_the_readme_leave_the_command_on_a_small_screen(frames):
     entries = await press_keys(0, "s1a" + "h" * 12)  # h has nothing to heal
     check(frames, entries)
