@@ -92,7 +92,7 @@ def content_parts(row: Row, at: int) -> Iterator[LabelPart]:
         case "request":
             return _request(row, messages, at)
         case "prepare":
-            return _prepare(row)
+            return _prepare(row, messages)
         case "accept":
             return _accept(row, messages)
         case "reply":
@@ -226,10 +226,20 @@ def _arrival(row: Row, at: int, brevity: Brevity) -> Iterator[LabelPart]:
         yield LabelPart(f"{'first ' if len(times) > 1 else ''}sent at {times[0]:.3f}", "why", "")
 
 
-def _prepare(row: Row) -> Iterator[LabelPart]:
+def _prepare(row: Row, messages: list[RowMessage]) -> Iterator[LabelPart]:
+    body = row.messages[0].body
+    if row.again:
+        yield LabelPart("prepare again", "what")
+        is_classic = isinstance(body, Prepare) and body.last is not None and not row.single
+        if is_classic:
+            yield instances_part(row)
+        yield LabelPart(str(row.number), "number", "" if is_classic else None)
+        if (tries := _tries(messages)) > 1:
+            more = _more_sign(messages)
+            yield LabelPart(f"{tries}{more} tries", "why", f"{tries}x{more}")
+        return
     yield LabelPart("prepare", "what")
     yield LabelPart(str(row.number), "number")
-    body = row.messages[0].body
     if isinstance(body, Prepare) and body.disks:
         names = format_nodes(node for node, _ in body.disks)
         yield LabelPart(f"for {describe_table(body.disks)}", "count", f"for {names}")

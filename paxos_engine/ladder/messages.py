@@ -13,7 +13,7 @@ from typing import Final
 
 from paxos_engine.ladder.bounded import BoundedDict
 from paxos_engine.ladder.clients import SLOW_REPLY_SECONDS, ClientRows
-from paxos_engine.ladder.merging import RowMerger
+from paxos_engine.ladder.merging import SIMULTANEOUS_SECONDS, RowMerger
 from paxos_engine.ladder.polls import PollFilter
 from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.reasons import ProposalReasons
@@ -126,7 +126,8 @@ class MessageRows:
         again = round_ is not None
         if round_ is not None and row is not None:
             is_last = self._table.last is row
-            if not round_.admits(row, message, self._table.fault_state, is_last=is_last):
+            admits = round_.admits(row, message, self._table.fault_state, is_last=is_last)
+            if not (admits or (is_last and self._is_sent_with(round_, row, message))):
                 row = None
             elif not self._may_send(row, message, event.cause):
                 again = row.again
@@ -154,6 +155,14 @@ class MessageRows:
     def _explain_nacks(self, row: Row, nack: Nack) -> None:
         verbs = (self.nack_causes.verb(message.sender, nack.promised) for message in row.messages)
         row.why = f"has {common_verb(verbs)} {nack.promised}"
+
+    def _is_sent_with(self, round_: Round, row: Row, message: RowMessage) -> bool:
+        """Return whether an accept is repeated while its first copies are still being sent.
+
+        Messages leave ordered by receiver, so a new row would take the remaining first copies.
+        """
+        is_simultaneous = message.t < round_.last + SIMULTANEOUS_SECONDS
+        return row.what == "accept" and self._table.merges_rows and is_simultaneous
 
     def _may_send(self, row: Row, message: RowMessage, cause: str) -> bool:
         """Return whether a message that leaves now can be drawn in an earlier row."""

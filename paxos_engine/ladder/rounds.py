@@ -47,8 +47,10 @@ def topic_of(message: RowMessage) -> Hashable:
     body: Any = message.body
     kind = type(body)
     match body:
-        case msg.Promise() | msg.Prepare():
+        case msg.Promise() | msg.Accepts():
             key: Hashable = (body.number, body.first, body.last)
+        case msg.Prepare():  # one that asks for the next page is no retransmission
+            key = (body.number, body.first, body.last, body.cursor)
         case msg.Nack():
             key = (body.number, body.instance, body.promised)
         case msg.Accept():
@@ -57,8 +59,6 @@ def topic_of(message: RowMessage) -> Hashable:
             key = (body.number, body.instance, hash(body.value))
         case msg.Accepted() | msg.Decision():
             key = (body.number, body.intervals)
-        case msg.Accepts():
-            key = (body.number, body.first, body.last)
         case msg.Request() | msg.Requests():
             key = _key(body.commands[0])
         case msg.Redirect():
@@ -120,7 +120,7 @@ class Round(Struct, frozen=True, gc=False):
             return True
         if isinstance(message.body, msg.Redirect):
             return is_last or row.again  # otherwise it may result from later rows
-        if row.what in ("request", "accept", "catch-up-request") and row.again:
+        if row.what in ("request", "prepare", "accept", "catch-up-request") and row.again:
             return True
         if row.what in ("pre-vote", "pre-vote-reply"):
             return message.t <= self.last + MAX_PRE_VOTE_GAP

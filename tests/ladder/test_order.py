@@ -275,3 +275,26 @@ def test_violations_do_not_cross_between_a_branch_and_the_original():
         target.apply(entry)
         target.mark(entry, Violation(rule, ()))
         assert [row.subject for row in target.rows] == [rule]
+
+
+def test_retransmitted_prepares_share_one_row_that_counts_them():
+    prepare = msg.Prepare(FIRST, 6, 6, 6)
+    entries = trace(*(("L1", ev.Sent(f"m{at}", "A1", prepare, 0)) for at in range(5)))
+    spaced = [Entry(it.seq, it.seq * 0.5, it.node, it.event) for it in entries]
+    assert [*map(label_text, ladder_of(spaced).rows)] == [
+        "prepare 1.L1 asks what was accepted in #6",
+        "prepare again #6 1.L1 4 tries",
+    ]
+
+
+def test_a_prepare_for_the_next_page_is_no_retransmission():
+    pages = [msg.Prepare(FIRST, 1, None, cursor) for cursor in (1, 40)]
+    entries = trace(*(("L1", ev.Sent(f"m{it.cursor}", "A1", it, 0)) for it in pages))
+    assert [row.again for row in ladder_of(entries).rows] == [False, False]
+
+
+def test_an_accept_that_is_repeated_at_once_does_not_split_the_first_broadcast():
+    receivers = enumerate(["A1", "A2", "A2", "A3", "A3"])
+    entries = trace(*(("L1", ev.Sent(f"m{at}", to, ACCEPT, 0)) for at, to in receivers))
+    [row] = ladder_of(entries).rows
+    assert (row.again, [it.to for it in row.links()]) == (False, ["A1", "A2", "A3"])
