@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, NamedTuple, TypeAlias
 
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.ladder.totals import PAUSE_SECONDS, SILENCE_SECONDS
+from paxos_engine.roles.events import Skipped
+from paxos_engine.trace.milestones import DOWN_OR_UP
 from paxos_engine.trace.view.incidents.incident import Incident
 
 MIN_CHOSEN: Final = 10
@@ -117,6 +119,17 @@ class Fold:
     def key(self) -> tuple[int, ...]:
         """An identifier that stays the same in later layouts, even if the fold grows."""
         return (self.seq,)
+
+    @property
+    def setting(self) -> FaultState:
+        """The faults at its start, without the nodes that come back in it and may vote."""
+        following = self.following
+        if following.event is Skipped:  # that row no longer knows who is down
+            return self.first.setting
+        still_down = following.setting.down
+        if following.event in DOWN_OR_UP and not following.goes_down:
+            still_down |= {following.node}  # the row of a recovery already draws its node as up
+        return replace(self.first.setting, down=self.first.setting.down & still_down)
 
     @property
     def chosen(self) -> int:

@@ -40,7 +40,7 @@ def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Par
     else:
         label_x = columns.label_x
         canvas = Canvas(label_x)
-        draw_lifelines(canvas, fold.first.setting, columns, glyphs._replace(alive=glyphs.folded))
+        draw_lifelines(canvas, fold.setting, columns, glyphs._replace(alive=glyphs.folded))
     draw_time(canvas, fold.t, columns)
     return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN)]
 

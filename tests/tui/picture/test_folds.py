@@ -6,6 +6,7 @@ import pytest
 
 from paxos_engine.ladder.rows import FaultState, Row
 from paxos_engine.ladder.totals import Totals
+from paxos_engine.roles.events import Recovered
 from paxos_engine.trace.view.incidents.incident import Effects, Incident, PrimaryChange
 from paxos_engine.trace.view.incidents.kinds import Condition, IncidentKind
 from paxos_tui.folding.fold import Contents, Fold, IncidentFold, Summary
@@ -153,3 +154,10 @@ def test_a_fold_over_missing_events_gives_no_figures():
 @pytest.mark.parametrize("width", [60, 64, 80, 100])
 def test_a_fold_fits_every_width(width):
     assert len(line(width, waiting_since=2.0, lost=10**7, retries=10**7)) < width
+
+
+@pytest.mark.parametrize(("event", "down"), [(None, {"A2"}), (Recovered, {"A1", "A2"})])
+def test_a_node_that_comes_back_within_a_fold_is_not_drawn_as_down(event, down):
+    first = Row(1, 0.0, "accept", FaultState(frozenset({"A1", "A2"})))
+    following = Row(9, 1.0, "", FaultState(frozenset({"A2"})), "A1", event=event)
+    assert Fold(first, following, counted_from=first).setting.down == down
