@@ -36,7 +36,7 @@ async def click(console, name, line=0):
 @pytest.mark.slow
 async def test_the_first_screen_names_the_key_and_a_split_shows_why_only_one_side_chooses():
     async with open_console((80, 24)) as console:
-        assert "Press @ to see what each node knows" in painted(console)
+        assert "@ for what each node knows" in painted(console)
         assert "w for a steady load" in painted(console)
         await console.submit("set x 1")
         await console.wait_for_answers(1)
