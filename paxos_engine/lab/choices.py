@@ -6,6 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from paxos_engine.ladder.label_parts import LabelPart, punctuated
 from paxos_engine.ladder.labels import DESCRIBED_KINDS, row_label
 from paxos_engine.ladder.rounds import ROW_KINDS, instances_of, start_row, topic_of
 from paxos_engine.ladder.rows import FaultState, RowMessage
@@ -139,14 +140,16 @@ def _phrase_in_log(envelope: Envelope) -> str:
 def _details(held: Sequence[Pending], *, single: bool) -> str:
     body = held[0].envelope.message
     ranges = [format_instance_range(*span) for span in instances_of(body)]
-    instances = ", ".join(ranges if len(ranges) <= 3 else [*ranges[:3], "..."])
+    listed = ranges if len(ranges) <= 3 else [*ranges[:3], "..."]
+    instances = LabelPart(", ".join(listed), "what")
+    number = LabelPart(str(getattr(body, "number", "")), "number")
     match body:
         case msg.Accept():
-            return f"{instances} {short_value(body.value)} {body.number}"
+            return _joined(instances, LabelPart(short_value(body.value), "value"), number)
         case msg.Prepare() if body.disks:
             return f"{body.number} for {describe_table(body.disks)}"
         case msg.Prepare():
-            return f"{instances} {body.number}" if body.last else str(body.number)
+            return _joined(instances, number) if body.last else number.text
         case msg.Promise():
             return f"{body.number}: {_reports(held, single=single)}"
         case msg.Nack():
@@ -159,7 +162,12 @@ def _details(held: Sequence[Pending], *, single: bool) -> str:
             return f"with disk {body.disk}"
         case msg.TakeSnapshot():
             return f"up to #{body.up_to}"
-    return f"{instances} {getattr(body, 'number', '')}".strip()
+    return _joined(instances, number)
+
+
+def _joined(*parts: LabelPart) -> str:
+    """Join the parts as the message log does, which sets numbers apart."""
+    return "".join(f"{before}{part.text}{after}" for before, part, after in punctuated(parts))
 
 
 def _reports(held: Sequence[Pending], *, single: bool) -> str:

@@ -190,3 +190,11 @@ def test_run_on_admits_a_new_disk_and_the_branch_can_be_saved_and_undone(node, t
     assert_saves_and_repeats(lab, tmp_path / "disk.toml")
     lab.rewind(1)
     assert lab.needs_disk(node)
+
+
+def test_the_list_of_moves_sets_numbers_apart():
+    lab = Lab()
+    for move in ("deliver accept L1->A1", "submit 'set x 1' at L1"):
+        lab.do(move)
+    texts = {choice.text for choice in lab.choices()}
+    assert {"accept #2 X 1.L1", "accepted #2 (1.L1)", "accept #3 set x 1 (1.L1)"} <= texts
