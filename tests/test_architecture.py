@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.layers import ENGINE, ROOT
+from docs.tools.generators.parts import CORE, PARTS
+from tests.layers import ENGINE, MAY_IMPORT, ROOT, TUI
 
 PAGES = ["docs/architecture.md", "docs/bench.md", "CONTRIBUTING.md"]
 
@@ -39,3 +40,14 @@ def test_contributors_are_told_of_existing_make_targets() -> None:
     named = set(re.findall(r"(?:^|`)make (\w+)", "".join(map(read, PAGES)), re.MULTILINE))
     targets = set(re.findall(r"^(\w+):", read("Makefile"), re.MULTILINE))
     assert {"test", "reference", "picture"} <= named <= targets
+
+
+def test_the_overview_has_each_package_in_one_part() -> None:
+    packages = [file.parent for root in (ENGINE, TUI) for file in root.glob("*/__init__.py")]
+    assert sorted(folder for part in PARTS for folder in part.folders) == sorted(packages)
+
+
+def test_the_core_imports_no_other_part_than_the_trace() -> None:
+    allowed = {name for part in CORE for folder in part.folders for name in MAY_IMPORT[folder.name]}
+    parts = {part.name for part in PARTS for folder in part.folders if folder.name in allowed}
+    assert parts == {"protocol", "cluster", "trace"}
