@@ -80,7 +80,7 @@ def test_a_data_directory_keeps_its_sizes(
             return cluster.submit("incr n").result().result
 
     increment(*first)
-    with pytest.raises(StorageError, match=f"--phase1 {first[0]} --phase2 {first[1]}"):
+    with pytest.raises(StorageError, match=f"phase1={first[0]}, phase2={first[1]}"):
         increment(*other)
     assert increment(*first) == "2"
     # Older versions know only format 1 and majorities.
