@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from rich.cells import cell_len
 from rich.text import Text
 from textual.geometry import Region, Size
+from textual.scrollbar import ScrollBar
 from textual.widget import Widget
 from textual.widgets import Input
 
@@ -50,3 +51,10 @@ def set_virtual_size(widget: Widget, size: Size) -> None:
     if size != widget.virtual_size:
         widget.set_reactive(Widget.virtual_size, size)
         widget._scroll_update(size)
+
+
+def install_vertical_scrollbar(widget: Widget, scrollbar: ScrollBar) -> None:
+    """Give a widget `scrollbar` instead of the one that Textual would make. Call it on mount."""
+    scrollbar.display = True  # Textual would set this during a layout, and then do another
+    widget._vertical_scrollbar = scrollbar
+    widget.app._start_widget(widget, scrollbar)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from textual.containers import Vertical
 from textual.geometry import Size
 from textual.reactive import Reactive
+from textual.scrollbar import ScrollBar
 
 
 def virtual_size_without_layout() -> Reactive[Size]:
@@ -17,5 +18,11 @@ def virtual_size_without_layout() -> Reactive[Size]:
 
 class Stack(Vertical):
     """A vertical container that takes a new size in one layout."""
+
+    virtual_size = virtual_size_without_layout()
+
+
+class SteadyScrollBar(ScrollBar):
+    """A scroll bar that takes a new size in one layout."""
 
     virtual_size = virtual_size_without_layout()

@@ -12,10 +12,11 @@ from textual.containers import VerticalScroll
 
 from paxos_engine import Explanation, Reason, words_in
 from paxos_engine.why.wording import Wording
+from paxos_tui.console.textual_private.widgets import install_vertical_scrollbar
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.line_table import CURSOR_BINDINGS
 from paxos_tui.console.widgets.paragraphs import Paragraph, Paragraphs
-from paxos_tui.console.widgets.sizing import virtual_size_without_layout
+from paxos_tui.console.widgets.sizing import SteadyScrollBar, virtual_size_without_layout
 from paxos_tui.picture.parts import Part, text_of
 from paxos_tui.text import visible
 
@@ -45,6 +46,11 @@ class WhyPane(VerticalScroll, can_focus=True):
     def compose(self) -> ComposeResult:
         """Show the text."""
         yield self.body
+
+    def on_mount(self) -> None:
+        """Add the scroll bar. It is always there, since its coming would need further layouts."""
+        scrollbar = SteadyScrollBar(name="vertical", thickness=self.styles.scrollbar_size_vertical)
+        install_vertical_scrollbar(self, scrollbar)
 
     @property
     def text(self) -> str:

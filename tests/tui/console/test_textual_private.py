@@ -30,6 +30,7 @@ FINGERPRINTS = {
     ("textual.app", "_batch_count"): "2154c95f5121",
     ("textual.app", "_handle_exception"): "8fc90e9b3e96",
     ("textual.app", "_registry"): "416bf4beab6d",
+    ("textual.app", "_start_widget"): "79e09cf4c87c",
     ("textual.css.match", "_check_selectors"): "604568e31954",
     ("textual.css.stylesheet", "_process_component_classes"): "515d4fdfae64",
     ("textual.dom", "_selector_names"): "ff220c42ee0b",
@@ -59,6 +60,7 @@ FINGERPRINTS = {
     ("textual.timer", "_skip"): "d6fb59e61f5d",
     ("textual.widget", "_scroll_update"): "d3ef861e191b",
     ("textual.widget", "_set_dirty"): "894875bbbbee",
+    ("textual.widget", "_vertical_scrollbar"): "d73cb9077365",
     ("textual.widgets._input", "_position_to_cell"): "b6d0d949ccfc",
     ("textual.widgets._input", "_value"): "6892efb76e56",
 }
