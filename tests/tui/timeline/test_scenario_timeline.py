@@ -211,7 +211,10 @@ async def test_going_to_an_instance_selects_and_explains_it(name: str, instance:
         await console.until(lambda: console.app.time.sought_instance == instance)
         assert "accept #" in console.cursor_row()
         assert console.app.main.query_one(Instances).instance_at_cursor == instance
-        assert (await console.why("enter")).startswith(f"#{instance} ")
+        opening, *rest = (await console.why("enter")).splitlines()
+        assert opening.startswith("L1 sends an accept")
+        assert f" for #{instance} " in opening
+        assert any(line.startswith(f"#{instance} is open") for line in rest)
         await console.press("escape", "comma")
         assert console.app.time.sought_instance is None
 
