@@ -10,12 +10,11 @@ import sys
 from contextlib import ExitStack, closing
 from pathlib import Path
 
+import psutil
 import pytest
 
 from paxos_engine import Connection, connect
 from paxos_engine.distributed.attach.attached import AttachedCluster
-from paxos_engine.distributed.control import GetStatus
-from paxos_engine.distributed.rpc import RpcClient
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from tests.distributed.commands import run
 from tests.distributed.contact import lasting_contact
@@ -165,9 +164,9 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
 
 
 def runs_this_code(machine: Machine) -> bool:
-    """Go by a new field, because a `Release` reports the version that is installed."""
-    with RpcClient(machine.spec, machine.key, machine.names[0]) as client:
-        return "wrong_node" in client.call(GetStatus(), dict, TIMEOUT)
+    """Go by the search path, because a `Release` reports the version that is installed."""
+    path = psutil.Process(machine.process.pid).environ().get("PYTHONPATH", "")
+    return Path(path).name not in RELEASES
 
 
 def wait_for_strict(directory: Path) -> None:
