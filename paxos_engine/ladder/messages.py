@@ -19,6 +19,7 @@ from paxos_engine.ladder.promises import ReceivedPromises
 from paxos_engine.ladder.reasons import ProposalReasons
 from paxos_engine.ladder.rounds import (
     MAX_MESSAGE_GAP,
+    MAX_MESSAGES_PER_ROW,
     REPEATED_KINDS,
     RESPONSE_KINDS,
     Round,
@@ -166,6 +167,8 @@ class MessageRows:
 
     def _may_send(self, row: Row, message: RowMessage, cause: str) -> bool:
         """Return whether a message that leaves now can be drawn in an earlier row."""
+        if _overflows(row):
+            return False
         if self._table.last is row:
             return True
         if cause in self._finished and self._finished[cause][1] > row.seq:
@@ -276,6 +279,7 @@ class MessageRows:
         if (
             round_ is None
             or row is None
+            or _overflows(row)
             or entry.t > row.t + MAX_MESSAGE_GAP
             or self._is_late(row.seq, message, entry.t)
         ):
@@ -286,7 +290,9 @@ class MessageRows:
             new_row.has_adversary = bool(sent.delayed)  # it may have been switched off since
             new_row.again = again
             row = self._merger.find_target(new_row)
-            fits = row is not None and not self._is_late(row.seq, message, entry.t)
+            fits = row is not None and not (
+                _overflows(row) or self._is_late(row.seq, message, entry.t)
+            )
             row = self._merger.merge(new_row, row if fits else None)
             round_ = Round(row.seq)
         self._rounds.put(topic, round_.add(row, message))
@@ -312,6 +318,15 @@ class MessageRows:
                 message.why = event.by
                 message.delayed = message.delayed or entry.seq
             self._table.version += 1
+
+
+def _overflows(row: Row) -> bool:
+    """Return whether a burst of requests or accepts has filled a row, and must go on in another.
+
+    A full row keeps no further message. Without these, a command would seem to reach nobody.
+    """
+    is_first_attempt = row.kind in ("request", "accept") and not row.again
+    return is_first_attempt and len(row.messages) >= MAX_MESSAGES_PER_ROW
 
 
 def _has_arrived_before(row: Row, message: RowMessage) -> bool:

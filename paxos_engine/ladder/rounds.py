@@ -15,7 +15,7 @@ from paxos_engine.trace.holes import Spans
 from paxos_engine.trace.value_text import words
 
 MAX_MESSAGES_PER_ROW: Final = 200
-"""The maximum number of individual messages stored in a row."""
+"""The maximum number of individual messages stored in a row. A burst may fill several rows."""
 
 MAX_MESSAGE_GAP: Final = 0.05
 """The maximum seconds between consecutive messages of one row."""

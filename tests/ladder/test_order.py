@@ -298,3 +298,12 @@ def test_an_accept_that_is_repeated_at_once_does_not_split_the_first_broadcast()
     entries = trace(*(("L1", ev.Sent(f"m{at}", to, ACCEPT, 0)) for at, to in receivers))
     [row] = ladder_of(entries).rows
     assert (row.again, [it.to for it in row.links()]) == (False, ["A1", "A2", "A3"])
+
+
+def test_a_burst_of_accepts_loses_no_receiver_to_a_full_row():
+    instances = range(1, MAX_MESSAGES_PER_ROW)
+    sent = [(to, instance) for to in HEADER.acceptors for instance in instances]
+    events = (ev.Sent(f"{to} {at}", to, msg.Accept(FIRST, at, NOOP, 0), 0) for to, at in sent)
+    rows = ladder_of(trace(*(("L1", event) for event in events))).rows
+    assert [(it.to, it.body.instance) for row in rows for it in row.messages] == sent
+    assert not any(row.again for row in rows)
