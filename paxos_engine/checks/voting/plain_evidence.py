@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Sequence
-from os.path import commonprefix
+from itertools import takewhile
 from typing import Final
 
 from paxos_engine.checks.judgement import Proof
@@ -186,7 +186,7 @@ def _shortened(values: Iterable[str]) -> dict[str, str]:
     """Return a short text for each value. Long ones show the part where they begin to differ."""
     shortened = {value: value for value in values}
     long_values = [value for value in shortened if len(value) > MAX_TEXT_LENGTH]
-    shared = len(commonprefix(long_values)) if len(long_values) > 1 else 0  # noqa: RUF071
+    shared = _shared_length(long_values) if len(long_values) > 1 else 0
     start = shared - MAX_TEXT_LENGTH // 2 if shared >= MAX_TEXT_LENGTH else 0
     for value in long_values:
         end = start + MAX_TEXT_LENGTH
@@ -194,3 +194,9 @@ def _shortened(values: Iterable[str]) -> dict[str, str]:
         after = "..." if end < len(value) else ""
         shortened[value] = f"{before}{value[start:end]}{after}"
     return shortened
+
+
+def _shared_length(texts: list[str]) -> int:
+    """Return the length of the prefix that all `texts` have in common."""
+    columns = zip(*texts, strict=False)
+    return sum(1 for _ in takewhile(lambda column: len(set(column)) == 1, columns))
