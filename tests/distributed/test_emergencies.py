@@ -191,6 +191,8 @@ def test_the_way_back_from_a_changed_price_keeps_the_total(tmp_path, monkeypatch
         go_back, _ = re.findall("paxos-tui (.*)", result.stderr)
         leader = go_back.split()[-1]
         count(cluster, later_sales)
+        # The restarted leader follows, and may lag behind the answers while its links come back.
+        wait_for(lambda: cluster.status(leader).extent.chosen >= later_sales)
         module.write_text(TILL.format(price="(2 + 3)"))
         assert run(*shlex.split(go_back)).exit_code == bool(later_sales)
         if later_sales:
