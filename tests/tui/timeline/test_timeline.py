@@ -16,6 +16,7 @@ from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.timeline import index, sources
 from paxos_tui.timeline.timeline import LiveTimeline, RecordedTimeline
 from tests.bundled_scenarios import played
+from tests.ladder.runs import storm
 from tests.runtime.driving import new_cluster, submit_all
 from tests.trace.contents import contents
 from tests.tui.driving import ConsoleDriver, open_console, open_run
@@ -87,7 +88,7 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed, 
 
 @pytest.mark.slow
 async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
-    async with open_run("load") as console:
+    async with open_run(storm(9)) as console:
         timeline = console.app.timeline
         rows = [*timeline.cursor.rows().rows]
         choices = [row for row, after in pairwise(rows) if row.chosen]
