@@ -45,8 +45,10 @@ class Core:
         quorums = self._config.quorums
         self.leaders = sorted(leaders[: self._rng.choice((1, 2))])
         self.acceptors = sorted(acceptors[: max(quorums.phase1, quorums.phase2)])
-        self._claims: list[ProposalNumber] = []
+        self._numbers: dict[str, ProposalNumber] = {}  # of the running leaders, when last seen
+        self._primaries: set[str] = set()  # at that time
         self._stable_since = world.now
+        self._last_change = ""
 
     def heal(self) -> None:
         """Recover the core's nodes and the links between them, and cut further links outside."""
@@ -81,19 +83,30 @@ class Core:
     def describe_unfinished(self) -> str:
         """Describe what the core still owes; "" if nothing. Call it regularly, to see elections."""
         world = self._world
-        claims = [leader.number for leader in self._running_leaders()]
-        if claims != self._claims:
-            self._claims = claims
-            self._stable_since = world.now
+        self._watch_numbers()
         if any(ask.t > world.now for ask in world.plan.asks):
             return "not everything has been asked yet"
         owed = self._describe_unanswered() or self._describe_lag()
         stable_seconds = STABLE_TIMEOUTS * self._config.timing.election_timeout
         if not owed and world.now < self._stable_since + stable_seconds:
-            owed = "elections go on"
+            owed = self._last_change
         if not owed:
             return ""
         return f"{owed}, with the core {', '.join([*self.leaders, *self.acceptors])}"
+
+    def _watch_numbers(self) -> None:
+        """Note when a leader last took a new number, and whether that was for an election."""
+        leaders = self._running_leaders()
+        numbers = {leader.name: leader.number for leader in leaders}
+        primaries = {leader.name for leader in leaders if leader.state is LeaderState.PRIMARY}
+        if numbers != self._numbers:
+            self._stable_since = self._world.now
+            self._last_change = "elections go on"
+            for name in primaries & self._primaries:
+                if numbers == self._numbers | {name: numbers[name]}:
+                    self._last_change = f"the primary {name} still repeats phase 1"
+        self._numbers = numbers
+        self._primaries = primaries
 
     def _describe_unanswered(self) -> str:
         for name in self._config.client_names:

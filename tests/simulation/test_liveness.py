@@ -10,6 +10,7 @@ import pytest
 from paxos_engine import Rules, read_trace
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.clients.requests import Forwarder
+from paxos_engine.roles.events import BecamePrimary
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import Election, Timing
 from paxos_engine.roles.network.resend import ALWAYS_EAGER
@@ -28,6 +29,7 @@ BURST_SEED = 2
 CUT_LINK_SEED = 93
 LATE_VETO_SEED = 43
 LONG_OUTAGE_SEED = 124
+SLOW_PRIMARY_SEED = 7300560
 
 
 class NoForwarder(Forwarder):
@@ -145,6 +147,13 @@ def test_a_core_fails_a_leader_that_claims_after_a_late_veto() -> None:
     assert run_plan(plan).good
     overruled = replace(plan, shape=replace(plan.shape, final_veto=False, strict_elections=False))
     assert "elections go on" in run_plan(overruled).stuck
+
+
+def test_a_primary_that_fills_gaps_over_bad_links_is_not_taken_for_an_election() -> None:
+    events = []
+    result = run_plan(generate_plan(SLOW_PRIMARY_SEED, liveness=True), [events.append])
+    assert [entry.node for entry in events if isinstance(entry.event, BecamePrimary)] == ["L4"]
+    assert result.stuck == "the primary L4 still repeats phase 1, with the core L1, A2, A3"
 
 
 def test_a_core_fails_a_leader_that_never_polls_its_peers() -> None:
