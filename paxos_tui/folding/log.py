@@ -104,7 +104,9 @@ class FoldedLog:
 
     def hides(self, seq: int, near: Ladder) -> bool:
         """Return whether the row at entry `seq` has no line of its own."""
-        lines = self.lines(near)
+        # If the row is hidden, the anchor moves, and lines after the page were laid out in vain.
+        is_on_page = seq < self.anchor.following.seq and not self.opened
+        lines = self.last_page() if is_on_page else self.lines(near)
         at = row_at(lines, seq)
         if at < 0:
             return False
