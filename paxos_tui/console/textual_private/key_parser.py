@@ -39,6 +39,7 @@ class KeyParser:
     def __init__(self, debug: bool = False, clock: Callable[[], float] = time.monotonic) -> None:
         self._splitter = InputSplitter(clock)
         self._decoder = _SequenceDecoder(debug)
+        self._last_text = ""
 
     @property
     def timeout(self) -> float | None:
@@ -61,8 +62,13 @@ class KeyParser:
     def _events(self, tokens: Iterable[Token]) -> Iterator[Message]:
         for token in tokens:
             text = _UNDECODED_BYTES.sub("\ufffd", token.text)
+            follows_return = self._last_text == "\r"
+            self._last_text = text
             if token.kind is Kind.PASTE:
                 yield Paste(text.replace("\0", ""))
+            elif text == "\n" and not token.is_escaped:
+                # Until the console has started, the terminal turns Enter into a line feed.
+                yield from () if follows_return else self._decode("\r")
             elif not token.is_escaped:
                 yield from self._decode(text)
             elif token.kind is Kind.CHARACTER and text in ALT_CHARACTERS:

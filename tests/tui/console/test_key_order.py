@@ -189,6 +189,11 @@ def parse(chunks):
     return [event.text if isinstance(event, events.Paste) else event.key for event in found]
 
 
+@pytest.mark.parametrize("line_end", ["\r", "\n", "\r\n"])
+def test_every_line_end_is_one_enter(line_end):
+    assert parse(f"a{line_end}{line_end}b") == ["a", "enter", "enter", "b"]
+
+
 def test_bytes_give_the_same_keys_however_they_are_split():
     keys = {
         "s": ["s"],

@@ -204,6 +204,15 @@ def test_the_console_works_with_redirected_output_and_survives_bad_input(tmp_pat
         assert terminal.read_until_exit() == 0
 
 
+@pytest.mark.slow
+def test_a_command_that_is_typed_before_the_first_screen_is_submitted() -> None:
+    with console() as terminal:
+        terminal.type("sset early 1\r")
+        terminal.expect("[CHOSEN]")
+        terminal.type("\x11")
+        assert terminal.read_until_exit() == 0
+
+
 @pytest.mark.quick_one_in(2)
 @pytest.mark.parametrize(
     ("term", "arguments", "reason"),
