@@ -312,8 +312,8 @@ def _request(row: Row, messages: list[RowMessage], at: int) -> Iterator[LabelPar
 
 def _redirect_text(leader: str, primary: str | None) -> str:
     """Describe a redirect from `leader` to `primary`."""
-    if primary is None:
-        return f"{leader} knows no primary"
+    if primary is None:  # it knows none, or its log is full
+        return f"{leader} names no primary"
     return f"{leader} is working on it" if primary == leader else f"{leader} redirects to {primary}"
 
 

@@ -13,8 +13,12 @@ from paxos_engine import ClusterView, Entry, Ladder, TraceLevel, read_trace
 from paxos_engine.ladder.labels import message_label
 from paxos_engine.ladder.rounds import MAX_MESSAGE_GAP
 from paxos_engine.roles import events as ev
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.messages import Accepted, AcceptedReport, Promise, Reply
 from paxos_engine.roles.values import NOOP, ProposalNumber
+from paxos_engine.simulation.plan import PlannedCommand, SimulationPlan
+from paxos_engine.simulation.world import World
 from paxos_engine.trace.wording import counted
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.ladder.reading import label_text, ladder_of, row_contents
@@ -71,9 +75,21 @@ def test_a_client_that_asks_again_is_told_what_becomes_of_its_command() -> None:
     rows = [label_text(row) for row in ladder_of(storm(942)).rows]
     shown = " ".join(row for row in rows if row.startswith("request"))
     assert "L1 redirects to L2" in " ".join(rows)
-    assert "knows no primary" in shown
+    assert "names no primary" in shown
     rows = [label_text(row) for row in ladder_of(played("S02").entries).rows]
     assert "request again c 9 tries L1 is working on it" in rows
+
+
+def test_a_primary_with_a_full_log_is_not_said_to_know_no_primary() -> None:
+    asks = tuple(PlannedCommand(2 + n / 10, "C1", "incr n") for n in range(12))
+    config = ProtocolConfig(acceptors=3, snapshot_every=2, retain=4)
+    entries = []
+    world = World(SimulationPlan(1, config, asks=asks), [entries.append])
+    world.run(1.5)
+    world.faults.partition([{"L1"}, {"L2", "A1", "A2", "A3", "C1"}])
+    world.run(5)
+    assert world.node("L2").role.state is LeaderState.PRIMARY
+    assert any("L2 names no primary" in label_text(row) for row in ladder_of(entries).rows)
 
 
 def test_a_leader_that_proposes_against_the_reports_is_called_wrong() -> None:

@@ -166,8 +166,10 @@ def _reply_text(reply: msg.Reply) -> str:
 def _other_contents(body: msg.Message) -> str:
     """Return the contents of a message about leading, history or a new disk."""
     match body:
+        case msg.Redirect(_, sequence, None):
+            return f"for {command_text(sequence)}, it names no leader to ask"
         case msg.Redirect(_, sequence, primary):
-            return f"for {command_text(sequence)}, the leader to ask is {primary or 'unknown'}"
+            return f"for {command_text(sequence)}, the leader to ask is {primary}"
         case msg.Heartbeat(number, leads=True):
             return f"it leads under {number}"
         case msg.Heartbeat(number):

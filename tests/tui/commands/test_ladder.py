@@ -53,7 +53,7 @@ def test_an_arrow_back_to_a_client_is_no_request() -> None:
     begun = entries[0]
     assert isinstance(begun.event, Header)
     lines = [*diagram(begun.event, [*rows_of(entries)])]
-    assert "    L1->>C1: L1 knows no primary" in lines
+    assert "    L1->>C1: L1 names no primary" in lines
     assert not any("->>C1: request" in line for line in lines)
 
 
