@@ -120,13 +120,13 @@ def doubled_count(row: Row, at: int) -> int:
     """Return how many arrows of a row an adversary has duplicated as of entry `at`."""
     if not row.has_adversary:  # a script's duplicate always arrives in a row of its own
         return 0
-    doubled = (message for message in row.until(at) if message.twice)
+    doubled = (message for message in row.until(at) if message.is_doubled_at(at))
     return len({(it.sender, it.to) for it in doubled if it.to not in row.setting.down})
 
 
-def fate_phrase(row: Row, fate: str, count: int) -> str:
-    """Return a phrase such as "2 lost" for so many arrows of a row."""
-    if len(row.messages) == 1:
+def fate_phrase(row: Row, fate: str, count: int, at: int) -> str:
+    """Return a phrase such as "2 lost" for so many arrows of a row, as of entry `at`."""
+    if len(list(row.until(at))) == 1:
         return fate
     # An arrow may stand for several messages, of which it shows the one that got furthest.
     is_exact = row.count == 1 and len(row.messages) < MAX_MESSAGES_PER_ROW

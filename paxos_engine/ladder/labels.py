@@ -68,7 +68,7 @@ def row_label(
         return list(violation_label(rung, brevity) if rung.what == "violation" else _event(rung))
     label = _round_label(rung, acceptors, at, brevity)
     if count := doubled_count(rung, at):
-        label.append(LabelPart(fate_phrase(rung, "doubled", count), "why", "doubled"))
+        label.append(LabelPart(fate_phrase(rung, "doubled", count, at), "why", "doubled"))
     return label
 
 
@@ -153,7 +153,7 @@ def message_label(
         parts.append(LabelPart(f"lost: {why}", "wrong"))
     else:
         parts.append(LabelPart(f"dropped as invalid: {letter.why}", "wrong"))
-    if letter.twice:
+    if letter.is_doubled_at(at):
         parts.append(LabelPart("and a second time", "why"))
     return parts
 

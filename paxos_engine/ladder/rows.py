@@ -38,7 +38,7 @@ class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage c
         ended: when that was.
         fate: delivered, lost or refused; empty while it is in flight.
         why: the reason for its loss, delay or refusal.
-        twice: whether the network sent it a second time.
+        doubled: the entry by which the network sent it a second time; 0 if it did not.
         late: whether it was overtaken, so that its arrival has a row of its own.
         delayed: the entry by which the network or a script held it back; 0 if none did.
     """
@@ -53,13 +53,17 @@ class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage c
     ended: float = 0.0
     fate: str = ""
     why: str = ""
-    twice: bool = False
+    doubled: int = 0
     late: bool = False
     delayed: int = 0
 
     def fate_at(self, seq: int) -> str:
         """Return the fate as of entry `seq`; empty if the message was still in flight."""
         return self.fate if self.end <= seq else ""
+
+    def is_doubled_at(self, seq: int) -> bool:
+        """Return whether the network has sent it a second time by entry `seq`."""
+        return 0 < self.doubled <= seq
 
     def fate_in_row(self, seq: int = NOW) -> str:
         """Return the fate that its row shows at entry `seq`; empty if it does not end there."""
@@ -231,7 +235,7 @@ class Row:
     @property
     def state(self) -> tuple[object, ...]:
         """The mutable parts of the row, as a cache key for rendering."""
-        fates = tuple([(message.end, message.why, message.twice) for message in self.messages])
+        fates = tuple([(message.end, message.why, message.doubled) for message in self.messages])
         return self.last_seq, self.count, self.instances, len(self.choices), self.second, fates
 
     def changes_between(self, after: int, until: int) -> bool:

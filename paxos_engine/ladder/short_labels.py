@@ -125,7 +125,7 @@ def _fates(row: Row, at: int) -> list[str]:
         "late": sum(message.arrives_later(at) for message in links),
         "in flight": sum(not message.fate_at(at) for message in links),
     }
-    return [fate_phrase(row, fate, count) for fate, count in counts.items() if count]
+    return [fate_phrase(row, fate, count, at) for fate, count in counts.items() if count]
 
 
 def _has_hidden_fate(row: Row, at: int, drawn: Container[str]) -> bool:

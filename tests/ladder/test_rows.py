@@ -92,6 +92,21 @@ def test_a_primary_with_a_full_log_is_not_said_to_know_no_primary() -> None:
     assert any("L2 names no primary" in label_text(row) for row in ladder_of(entries).rows)
 
 
+def test_a_message_is_called_doubled_only_from_its_duplication_on() -> None:
+    entries = storm(112)
+    doubled_at = {e.event.message: e.seq for e in entries if isinstance(e.event, ev.Duplicated)}
+    rows = [row for row in ladder_of(entries).rows if len(row.messages) == 1]
+    rows = [row for row in rows if "doubled" in label_text(row)]
+    assert rows
+    for row in rows:
+        (message,) = row.messages
+        seq = doubled_at[message.ident]
+        for at in (seq - 1, seq):
+            expanded = " ".join(part.text for part in message_label(message, at, single=False))
+            assert ("doubled" in label_text(row, at)) == (at == seq)
+            assert ("a second time" in expanded) == (at == seq)
+
+
 def test_a_leader_that_proposes_against_the_reports_is_called_wrong() -> None:
     rows = [label_text(row) for row in ladder_of(played("S04", wrong=True).entries).rows]
     assert any("WRONG: " in row and "had reported X" in row for row in rows), rows
