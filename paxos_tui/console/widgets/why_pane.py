@@ -9,6 +9,7 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import VerticalScroll
+from textual.geometry import Size
 
 from paxos_engine import Explanation, Reason, words_in
 from paxos_engine.why.wording import Wording
@@ -51,6 +52,11 @@ class WhyPane(VerticalScroll, can_focus=True):
         """Add the scroll bar. It is always there, since its coming would need further layouts."""
         scrollbar = SteadyScrollBar(name="vertical", thickness=self.styles.scrollbar_size_vertical)
         install_vertical_scrollbar(self, scrollbar)
+
+    def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
+        """Return the lines of the text beside the scroll bar, for which Textual leaves no room."""
+        text_width = width - self.styles.scrollbar_size_vertical
+        return self.body.get_content_height(container, viewport, text_width)
 
     @property
     def text(self) -> str:

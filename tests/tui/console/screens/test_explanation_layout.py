@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from paxos_engine.lab import Lab
+from paxos_tui.console.widgets.paragraphs import Paragraph
+from paxos_tui.picture.parts import Part
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import ConsoleDriver, open_trace, painted
@@ -75,3 +77,13 @@ async def test_the_selected_row_stays_visible(view: str, size: tuple[int, int]) 
         await console.press(*keys.split())
         await console.settle()
         await assert_stays_visible(console)
+
+
+async def test_the_pane_has_room_for_a_line_that_wraps_only_beside_the_scroll_bar() -> None:
+    async with open_trace("fresh", (120, 36)) as console:
+        main = console.app.main
+        for length in (118, 119):
+            main.explain(None, [Paragraph([Part("x" * (length - 2) + " y")])])
+            await console.settle()
+            assert main.why.body.size.width == 118
+            assert main.why.max_scroll_y == 0
