@@ -73,9 +73,9 @@ class Evidence:
     ) -> None:
         self.view = view
         self.rules = SOME_WRONG_RULE if has_wrong_rule else RIGHT_RULES
-        self.last: ev.Entry | None = None
-        self._from_the_start = False  # whether the entries begin where the trace does
         self._entries = list(entries)
+        self.last: ev.Entry | None = self._entries[-1] if self._entries else None
+        self._from_the_start = bool(self._entries) and isinstance(self._entries[0].event, ev.Header)
         self.lost: set[int] = set()  # `seq` of unsynced promises and votes lost in a power cut
         self._votes: defaultdict[int, list[CountedVote]] = defaultdict(list)
         self._by_instance: defaultdict[tuple[int, type[ev.Event]], list[ev.Entry]] = defaultdict(
@@ -83,19 +83,13 @@ class Evidence:
         )
         self._by_node: defaultdict[tuple[str, type[ev.Event]], list[ev.Entry]] = defaultdict(list)
         self._by_command: defaultdict[tuple[str, int], list[ev.Entry]] = defaultdict(list)
-        self.arrivals = Arrivals()
         self._unsynced: defaultdict[str, list[tuple[int, ev.Entry]]] = defaultdict(list)
         for entry in self._entries:
-            self._index_entry(entry)
+            if type(entry.event) not in _NOT_INDEXED:
+                self._index_entry(entry)
 
     def _index_entry(self, entry: ev.Entry) -> None:
         event = entry.event
-        if self.last is None:
-            self._from_the_start = isinstance(event, ev.Header)
-        self.last = entry
-        self.arrivals.observe(entry)
-        if type(event) in _NOT_INDEXED:
-            return
         # The most frequent events come first, and without class patterns, which are slow.
         if type(event) is ev.AcceptedValue or type(event) is ev.Promised:
             self._unsynced[entry.node].append((event.mark, entry))
@@ -143,6 +137,11 @@ class Evidence:
         Another program need not log every step.
         """
         return self.view.skipped_at < entry.seq and not self.wording.is_foreign
+
+    @cached_property
+    def arrivals(self) -> Arrivals:
+        """The index of promises and nacks, which only explanations of phase 1 need."""
+        return Arrivals(self._entries)
 
     @cached_property
     def journeys(self) -> Journeys:
