@@ -313,6 +313,7 @@ class MessageRows:
         if event.message in self._in_flight:
             message, _ = self._in_flight[event.message]
             if isinstance(event, ev.Duplicated):
+                message.twice = True
                 message.doubled = message.doubled or entry.seq
             else:
                 message.why = event.by
