@@ -86,6 +86,20 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed, 
     assert timeline.log.selected_seq == rows[-5].seq
 
 
+def test_stepping_through_a_folded_log_keeps_its_lines() -> None:
+    timeline = RecordedTimeline(sources.MemorySource(storm(9)), "storm")
+    timeline.go_to_now()
+    timeline.finish_seek()
+    timeline.go_to_time(1.0)
+    timeline.finish_seek()
+    assert timeline.log.is_folded
+    before = [line.seq for line in timeline.log.lines()]
+    for _ in range(8):
+        assert timeline.log.move(1)
+        timeline.finish_seek()
+        assert [line.seq for line in timeline.log.lines()] == before
+
+
 @pytest.mark.slow
 async def test_going_to_a_row_that_chooses_a_value_shows_it_as_chosen() -> None:
     async with open_run(storm(9)) as console:
