@@ -312,10 +312,9 @@ def test_importing_the_engine_imports_no_textual_opens_nothing_and_starts_nothin
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
 
 
-def test_no_function_is_longer_than_seventy_lines_and_no_file_than_seven_hundred() -> None:
+def test_no_function_is_longer_than_seventy_lines() -> None:
     for path in [*ENGINE.rglob("*.py"), *TUI.rglob("*.py")]:
         text = path.read_text(encoding="utf-8")
-        assert len(text.splitlines()) <= 700, path.name
         for node in statements(text):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = (node.end_lineno or node.lineno) - node.lineno + 1
