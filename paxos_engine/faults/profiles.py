@@ -1,4 +1,4 @@
-"""The fault parameters of a link (delay, loss, duplication, reordering), and four presets."""
+"""The fault parameters of a link (delay, loss, duplication, reordering), and their presets."""
 
 from __future__ import annotations
 

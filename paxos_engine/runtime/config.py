@@ -71,7 +71,7 @@ class ClusterConfig:
         base_port: the first UDP port on 127.0.0.1, the others follow; None for any free ports.
         seed: for the random numbers of the fault plan and of the nodes' timers.
         election: "number" (the higher proposal number leads) or "port" (the higher port leads).
-        profile: the network profile at the start: calm, jittery, lossy or hostile.
+        profile: the network profile at the start, by its name in `PROFILES`.
         gap_fill_after: age in seconds at which a primary fills a gap.
         heartbeat_every: seconds between two heartbeats of a primary.
         election_timeout: seconds without a heartbeat after which a primary is suspected; more if

@@ -8,6 +8,8 @@ from typing import Final, NamedTuple
 from textual.binding import Binding
 from textual.keys import key_to_character
 
+from paxos_engine import PROFILES
+
 _LABELS: Final = {
     "plus": "+",
     "minus": "-",
@@ -180,7 +182,7 @@ _NETWORK: Final = (
         "network.next_profile",
         "A",
         "next network",
-        "Step through the network profiles: calm, jittery, lossy, hostile",
+        f"Step through the network profiles: {', '.join(PROFILES)}",
     ),
     Action(
         "network.isolate", "x", "partition", "Isolate the primary with a minority of the acceptors"

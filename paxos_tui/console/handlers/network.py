@@ -42,10 +42,8 @@ class NetworkHandler(ClusterHandler):
 
     def adversary(self) -> None:
         """Switch between a calm and a hostile network."""
-        if self.cluster.faults.profile == "calm":
-            self._set_profile("hostile", "Press A twice for delays without loss.")
-        else:
-            self._set_profile("calm", "Press A for delays without loss.")
+        name = "hostile" if self.cluster.faults.profile == "calm" else "calm"
+        self._set_profile(name, _jitter_hint(name))
 
     def next_profile(self) -> None:
         """Step to the next fault profile."""
@@ -185,6 +183,14 @@ def _describe_profile(name: str) -> str:
     if not faults.loss:
         effects.append("loses none")
     return f"The adversary is on: a {name} network {listed(effects)}."
+
+
+def _jitter_hint(name: str) -> str:
+    """Return a sentence that says how to get from the profile `name` to the jittery one."""
+    names = list(PROFILES)
+    presses = (names.index("jittery") - names.index(name)) % len(names)
+    keys = {1: "A", 2: "A twice"}.get(presses, f"A {presses} times")
+    return f"Press {keys} for delays without loss."
 
 
 def profile_after(name: str) -> str:

@@ -7,7 +7,8 @@ import re
 
 import pytest
 
-from paxos_engine import ClusterConfig
+from paxos_engine import PROFILES, ClusterConfig
+from paxos_engine.faults.profiles import LinkFaults
 from tests.tui.driving import lines_of, open_console, painted
 
 
@@ -22,6 +23,15 @@ async def test_the_keys_give_the_figures_of_each_profile_on_a_small_screen():
         for key, answer in zip("aAAA", answers, strict=True):
             await console.press(key)
             assert answer in " ".join(painted(console).split())
+
+
+async def test_the_hint_leads_to_delays_without_loss_after_a_profile_is_added(monkeypatch):
+    monkeypatch.setitem(PROFILES, "dead", LinkFaults(delay=0.1, loss=1))
+    async with open_console((80, 24)) as console:
+        await console.press("a")
+        assert "Press A 3 times" in " ".join(painted(console).split())
+        await console.press("A", "A", "A")
+        assert console.cluster.faults.profile == "jittery"
 
 
 @pytest.mark.slow
