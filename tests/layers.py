@@ -12,11 +12,12 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
-SHARED = {"caller", "exports", "system_files"}
+SHARED = {"caller", "exports", "progress", "system_files"}
 """What any part of the engine may import."""
 
 MAY_IMPORT = {
     "caller": set(),
+    "progress": set(),
     "exports": set(),
     "system_files": set(),
     "extras": set(),

@@ -20,6 +20,7 @@ from paxos_engine.lab.choices import Choice
 from paxos_engine.lab.moves import actions_of, parse_line, submit_move
 from paxos_engine.lab.playthrough import Playthrough, VariantRaised
 from paxos_engine.lab.save import SavedBranch, moves_of, portable_branch, save_branch
+from paxos_engine.progress import Progress
 from paxos_engine.roles.assembly.config import RIGHT, ProtocolConfig
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_engine.roles.assembly.variant import Variant
@@ -40,7 +41,6 @@ from paxos_engine.scenarios.single import INSTANCE
 from paxos_engine.scenarios.variant_file import load_variant
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.simulation.past_cut import Progress
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.trace.value_text import value_text
 

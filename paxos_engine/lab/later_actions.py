@@ -8,11 +8,11 @@ from typing import Final, NamedTuple
 from paxos_engine.faults.rules import FaultRules
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.moves import submit_move
+from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.clients.client import PaxosClient
 from paxos_engine.roles.messages import PreVote, Request
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.simulation.past_cut import CHUNK, Progress
 from paxos_engine.trace.wording import counted
 
 MAX_SECONDS: Final = 60

@@ -11,13 +11,13 @@ from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.lab.acceptor_state import acceptor_states
 from paxos_engine.lab.choices import Choice, list_choices
 from paxos_engine.lab.moves import actions_of, match_by_content, parse_line
+from paxos_engine.progress import Progress
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Duplicated, Entry, Sent, Violation
 from paxos_engine.scenarios.actions import Action, NodeAction, PassTime
 from paxos_engine.scenarios.lab_world import MAX_RUN_ON, MAX_WAIT, LabWorld
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.simulation.past_cut import Progress
 from paxos_engine.simulation.variant_errors import describe_error
 from paxos_engine.trace.wording import counted
 

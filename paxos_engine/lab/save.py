@@ -17,13 +17,13 @@ from paxos_engine.journal.recorded import recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
 from paxos_engine.lab.narration import describe_move
+from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.simulation.past_cut import CHUNK, Progress
 from paxos_engine.tomlfile import parse_toml, read_text_file
 from paxos_engine.trace.recording.recorder import RecorderError, TraceWriter
 

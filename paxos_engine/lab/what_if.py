@@ -21,13 +21,13 @@ from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.later_actions import LaterActions
 from paxos_engine.lab.shrink import client_violation, violation_of
+from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.model import Scenario
 from paxos_engine.scenarios.origins import recorded_past
 from paxos_engine.scenarios.runner import perform
 from paxos_engine.simulation.cut import LabError
-from paxos_engine.simulation.past_cut import CHUNK, Progress
 from paxos_engine.trace.wording import counted
 
 NOTICEABLE_DELAY: Final = 0.01

@@ -17,6 +17,7 @@ from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.past import Past
 from paxos_engine.journal.recorded import load_past
 from paxos_engine.journal.replay import InputPosition
+from paxos_engine.progress import Progress
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, RuleSet
 from paxos_engine.roles.assembly.variant import Variant
@@ -29,7 +30,7 @@ from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_instance_rules
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError, RunCut
-from paxos_engine.simulation.past_cut import Progress, cut_past, network_at
+from paxos_engine.simulation.past_cut import cut_past, network_at
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.recording.json_codec import TraceFormatError

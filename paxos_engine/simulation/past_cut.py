@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache
 from itertools import islice
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from paxos_engine.checks.run_state import NetworkState, RunState
 from paxos_engine.checks.safety import SafetyChecker
@@ -17,17 +17,12 @@ from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.durable import durable_records
 from paxos_engine.journal.past import MAX_WRITER_LAG, Past
 from paxos_engine.journal.replay import Hole, InputPosition, JournalReplay
+from paxos_engine.progress import CHUNK, Progress
 from paxos_engine.roles.events import Entry, Header, Skipped
 from paxos_engine.simulation.cut import LabError, RunCut
 from paxos_engine.simulation.disk import SimulatedDisk
 from paxos_engine.simulation.nodes import NodeState, SkewedClock
 from paxos_engine.trace.recording.json_codec import TIME_DECIMALS
-
-Progress: TypeAlias = Callable[[int, int], object]
-"""Called with the events done and their total (0 if unknown). It may raise to cancel."""
-
-CHUNK: Final = 2_000
-"""Entries between two reports of progress."""
 
 LONG_REPLAY: Final = 10_000
 """Entries between the checkpoints that a long replay leaves for the next cut."""

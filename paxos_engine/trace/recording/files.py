@@ -52,11 +52,13 @@ class FileChunk(NamedTuple):
 
     `start` is the file offset to seek to for this chunk, or None in the middle of a compressed
     block. `is_plain` means that the chunk is uncompressed, so reading can start at any byte of it.
+    `position` is roughly where it stands in the file, also in the middle of a block.
     """
 
     start: int | None
     data: bytes
     is_plain: bool = False
+    position: int = 0
 
 
 class Decompressor(Protocol):
@@ -126,11 +128,21 @@ def file_chunks(file: Path | PinnedFile, start: int = 0) -> Iterator[FileChunk]:
         OSError: the file cannot be read.
     """
     if isinstance(file, PinnedFile):
-        chunks = _chunks(_ByteSource(file.reader(start), start), file.path)
+        chunks = _pinned_chunks(file, start)
         yield from chunks if start else _in_utf8(chunks)
     else:
         with file.open("rb", buffering=0) as raw:
             yield from _in_utf8(_chunks(_ByteSource(raw.read), file))
+
+
+def _pinned_chunks(file: PinnedFile, start: int) -> Iterator[FileChunk]:
+    """Yield the chunks from the offset `start`, and note in `file` how far they have been taken."""
+    source = _ByteSource(file.reader(start), start)
+    for chunk in _chunks(source, file.path):
+        file.position = chunk.position
+        yield chunk
+    file.position = 0
+    file.finished_bytes += source.offset - start
 
 
 def _in_utf8(chunks: Iterator[FileChunk]) -> Iterator[FileChunk]:
@@ -201,7 +213,8 @@ def _chunks(source: _ByteSource, path: Path) -> Iterator[FileChunk]:
         yield from _decompressed(source, data, new_decompressor)
         return
     while data:
-        yield FileChunk(source.offset - len(data), data, is_plain=True)
+        start = source.offset - len(data)
+        yield FileChunk(start, data, is_plain=True, position=start)
         data = source.next()
 
 
@@ -230,12 +243,14 @@ def _decompressed(
 ) -> Iterator[FileChunk]:
     """Yield each block's content once verified; `data` is the input already read."""
     while data := _without_padding(source, data):
-        start: int | None = source.offset - len(data)
+        position = source.offset - len(data)
+        start: int | None = position
         block = new_decompressor()
         unverified: list[FileChunk] = []
         size = 0
         while not block.eof:
             if block.needs_input and not data:
+                position = source.offset
                 data = source.next()
                 if not data:
                     yield from unverified  # the checksum is missing, not wrong
@@ -245,7 +260,7 @@ def _decompressed(
             except (zlib.error, zstd.ZstdError) as error:
                 raise DamagedFile(f"the next compressed block is damaged ({error})") from None
             data = b""
-            unverified.append(FileChunk(start, chunk))
+            unverified.append(FileChunk(start, chunk, position=position))
             start = None
             size += len(chunk)
             if size > MAX_UNVERIFIED_BYTES:

@@ -34,12 +34,18 @@ class PinnedFile:
     Args:
         path: the file.
 
+    Attributes:
+        position: how far the current pass of `file_chunks` has come, for progress bars.
+        finished_bytes: the bytes of all its passes that have reached the end.
+
     Raises:
         OSError: the file cannot be read.
     """
 
     def __init__(self, path: Path) -> None:
         self.path = path
+        self.position = 0
+        self.finished_bytes = 0
         with path.open("rb") as file:
             mode = os.fstat(file.fileno()).st_mode
             if stat.S_ISREG(mode):

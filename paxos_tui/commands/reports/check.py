@@ -22,7 +22,7 @@ from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.plain_lines import is_plain_log
 from paxos_engine.trace.wording import listed
 from paxos_tui.commands.shared import traces
-from paxos_tui.commands.shared.progress import event_progress
+from paxos_tui.commands.shared.progress import file_progress, progress_bar
 from paxos_tui.text import chosen_count_text, counted, invariant_count_text, visible
 from paxos_tui.wrapping import Verbatim, fit, output_width, wrap
 
@@ -58,9 +58,10 @@ def check_file(
         OSError: it cannot be read.
     """
     files = {path: PinnedFile(path) for path in paths}
-    with event_progress() as progress:
+    with progress_bar("reading") as bar:
         if any(is_plain_log(file_lines(file)) for file in files.values()):
             named = {str(path): file for path, file in files.items()}
+            progress = file_progress(bar, files.values(), passes=2)  # a survey, then the rules
             return judge_plain_log(
                 named, progress, acceptors=acceptors, phase2=phase2, votes_only=votes_only
             )
@@ -68,7 +69,9 @@ def check_file(
             traces.read(files)  # a file that is no recording at all has its own error
             option = "--acceptors" if acceptors else "--phase2"
             raise ClusterSizeError(f"{option} is for a plain log: this one has a header instead")
-        return judge_recording(lambda: traces.read(files), progress, votes_only=votes_only)
+        return judge_recording(
+            lambda: traces.read(files, file_progress(bar, files.values())), votes_only=votes_only
+        )
 
 
 def show(paths: Sequence[Path], judgement: Judgement, *, as_json: bool) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from paxos_engine.distributed.events.process_logs import MergedRecording
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.recorder import CHUNK, TraceWriter
-from paxos_tui.commands.shared.progress import UPDATE_EVERY, event_progress
+from paxos_tui.commands.shared.progress import UPDATE_EVERY, file_progress, progress_bar
 
 Files = Mapping[Path, Path | PinnedFile]
 """The files of a trace, by the paths that the user has typed."""
@@ -32,32 +32,35 @@ def pin(paths: Sequence[Path]) -> Files:
     return {path: PinnedFile(path) for path in paths}
 
 
-def read(files: Files) -> Recording:
-    """Read a trace from its start.
+def read(files: Files, progress: Callable[[int], None] | None = None) -> Recording:
+    """Read a trace from its start, and now and then call `progress` with the lines read.
 
     Raises:
         TraceFormatError: a file is no trace, or the headers differ.
         OSError: a file cannot be read.
     """
-    return _open({str(path): file_lines(file) for path, file in files.items()})
+    count = 0
+
+    def lines(file: Path | PinnedFile) -> Iterator[bytes]:
+        nonlocal count
+        for line in file_lines(file):
+            count += 1
+            if progress and count % UPDATE_EVERY == 0:
+                progress(count)
+            yield line
+
+    return _open({str(path): lines(file) for path, file in files.items()})
 
 
 @contextlib.contextmanager
-def read_with_progress(files: Files | Sequence[Path]) -> Iterator[Recording]:
-    """Open a trace like `read`, and show progress until the context exits."""
-    sources = files if isinstance(files, Mapping) else {path: path for path in files}
-    count = 0
-    with event_progress() as report:
-
-        def lines(file: Path | PinnedFile) -> Iterator[bytes]:
-            nonlocal count
-            for line in file_lines(file):
-                count += 1
-                if count % UPDATE_EVERY == 0:
-                    report(count)
-                yield line
-
-        yield _open({str(path): lines(file) for path, file in sources.items()})
+def read_with_progress(
+    files: Files | Sequence[Path], last: int | None = None
+) -> Iterator[Recording]:
+    """Open a trace like `read`, and show the progress towards its end, or the event `last`."""
+    if not isinstance(files, Mapping):
+        files = {path: PinnedFile(path) if path.is_file() else path for path in files}
+    with progress_bar("reading") as bar:
+        yield read(files, file_progress(bar, files.values(), last=last))
 
 
 def omissions(recording: Recording, checker: RecordingChecker) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from pathlib import Path
 
@@ -33,7 +34,7 @@ def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Pa
     result = tmp_path / "result"
     with result.open("wb") as output, Terminal([*PROGRAM, *arguments], output=output) as terminal:
         assert terminal.read_until_exit() == 0
-    assert "10,000 events" in terminal.text
+    assert re.search(r"reading .* [1-9]\d%", terminal.text)
     assert result.read_text(encoding="utf-8") == CliRunner().invoke(cli, arguments).output
 
 
@@ -42,4 +43,4 @@ def test_progress_stays_out_of_a_file(command: str, recording: str, tmp_path: Pa
 def test_progress_ends_before_the_ladder_is_printed_on_the_terminal(recording: str) -> None:
     with Terminal([*PROGRAM, "replay", "--ladder", recording]) as terminal:
         assert terminal.read_until_exit() == 0
-    assert terminal.text.rindex("10,000 events") < terminal.text.index("L1")
+    assert terminal.text.rindex("reading") < terminal.text.index("L1")
