@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
 
 from rich.cells import cell_len
@@ -15,7 +15,7 @@ from textual.strip import Strip
 
 from paxos_tui.console.textual_private.compositor import repaint_soon
 from paxos_tui.console.textual_private.widgets import CachingWidget
-from paxos_tui.console.widgets.paint import Painter
+from paxos_tui.console.widgets.paint import Painter, PaintingApp
 from paxos_tui.console.widgets.sizing import virtual_size_without_layout
 from paxos_tui.picture.parts import Part
 
@@ -55,16 +55,14 @@ class _StripRenderer:
         look: the widget's styles.
         width: the cells that a line may fill.
         full_width: the same with the scroll bar.
-        paint: returns the style for a name.
+        painting: resolves the names of styles.
     """
 
-    def __init__(
-        self, look: _Look, width: int, full_width: int, paint: Callable[[str], Style]
-    ) -> None:
+    def __init__(self, look: _Look, width: int, full_width: int, painting: PaintingApp) -> None:
         self.look = look
         self.width = width
         self.full_width = full_width
-        self._paint = paint
+        self._painting = painting
         self._strips: dict[DrawnLine, Strip] = {}
         self._styles: dict[tuple[str, bool], Style] = {}
 
@@ -87,7 +85,10 @@ class _StripRenderer:
             is_marked = under_cursor or index in cursor_parts
             style = self._styles.get((name, is_marked))
             if style is None:
-                style = (look.cursor if is_marked else look.base) + self._paint(name)
+                if is_marked:
+                    style = look.cursor + self._painting.selected_paint(name)
+                else:
+                    style = look.base + self._painting.paint(name)
                 self._styles[name, is_marked] = style
             segments.append(Segment(text, style))
         free = self.width - sum([cell_len(part.text) for part in parts])
@@ -180,7 +181,7 @@ class Drawn(Painter, CachingWidget):
         look = self._read_look() if renderer is None or self._is_look_stale else renderer.look
         key = (look, self._drawn_width, self.size.width)
         if renderer is None or key != (renderer.look, renderer.width, renderer.full_width):
-            renderer = _StripRenderer(*key, self.painting.paint)
+            renderer = _StripRenderer(*key, self.painting)
             self._strip_renderer = renderer
         self._is_look_stale = False
         return renderer

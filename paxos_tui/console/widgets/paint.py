@@ -37,6 +37,11 @@ PAINTS: Final = (
     "cursor", "title", "badge", "doubt", "alarm",
 )  # fmt: skip
 
+_DIM_PAINTS: Final = ("dim", "head")
+
+_SELECTED_DIM_BLEND: Final = 2 / 3
+"""How far selected dim text moves towards plain text, for a contrast of 4.5:1 with the tint."""
+
 
 class PaintingApp(App[None]):
     """An application base class that resolves the style names in `PAINTS` from the theme.
@@ -60,6 +65,13 @@ class PaintingApp(App[None]):
         if name not in self._paints:
             self._paints[name] = self.style_of(name).partial_rich_style
         return self._paints[name]
+
+    def selected_paint(self, name: str) -> Style:
+        """Return the style for a name in a selected row, whose background is tinted."""
+        if name not in _DIM_PAINTS:
+            return self.paint(name)
+        colour = self.style_of(name).color.blend(self.style_of("plain").color, _SELECTED_DIM_BLEND)
+        return self.paint(name) + Style(color=colour.rich_color)
 
     def refresh_css(self, animate: bool = True) -> None:
         """Clear the style cache and repaint all `Painter` widgets after a theme change."""
