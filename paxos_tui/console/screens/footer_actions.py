@@ -118,6 +118,10 @@ def footer_actions(
         actions = {**actions, "escape": _RETURN}
     if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
+    pinned = set(last)
+    if can_change and timeline.latest.fault_rules.is_partitioned:
+        labels = {**labels, "h": _CLUSTER["h"]}
+        pinned.add("h")
     switched_on = _switched_on(timeline)
     return [
         FooterEntry(
@@ -126,7 +130,7 @@ def footer_actions(
             label,
             is_on=key in switched_on,
             is_refused=bool(refusal(timeline, actions[key].name)),
-            is_pinned=key in last,
+            is_pinned=key in pinned,
         )
         for key, label in (*labels.items(), *last.items())
         if key not in spec.omitted_keys

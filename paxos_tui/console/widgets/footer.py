@@ -51,13 +51,12 @@ class FooterEntry(NamedTuple):
 
 
 def fit_entries(entries: Sequence[FooterEntry], width: int) -> list[FooterEntry]:
-    """Return the pinned entries, after as many of the first other ones as fit in `width`."""
-    pinned = [entry for entry in entries if entry.is_pinned]
+    """Return the pinned entries, and as many of the first other ones as fit in `width`."""
     others = [entry for entry in entries if not entry.is_pinned]
     needed = len(MARGIN) + sum(entry.width + len(SEPARATOR) for entry in entries) - len(SEPARATOR)
     while others and needed > width:
         needed -= others.pop().width + len(SEPARATOR)
-    return [*others, *pinned]
+    return [entry for entry in entries if entry.is_pinned or entry in others]
 
 
 def footer_parts(entries: Sequence[FooterEntry]) -> list[Part]:

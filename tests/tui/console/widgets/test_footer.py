@@ -51,11 +51,26 @@ def test_a_fault_capitalises_its_key_and_moves_none(trace, switched_on, monkeypa
     timeline = indexed(trace)
     fresh = indexed("fresh")
     assert timeline.position == 0, "keys act on the present, wherever the cursor is"
-    assert footer(timeline).lower() == LIVE
-    for width in (60, 120, 200):
+    assert footer(fresh) == LIVE
+    # In a narrower footer, a partition makes room for h.
+    for width in (140, 200) if "PARTITION" in switched_on else (60, 80, 120, 200):
         assert footer(timeline, width).lower() == footer(fresh, width).lower()
     words = footer(timeline, 200).split()
     assert [word for word in words if len(word) > 1 and word.isupper()] == switched_on
+
+
+def test_a_partition_offers_h_at_every_width_in_place_of_the_last_keys(monkeypatch) -> None:
+    assert "heal" not in footer(indexed("two_primaries"), 200), "a recording cannot be healed"
+    monkeypatch.setattr(RecordedTimeline, "is_live", True)
+    lab = Lab()
+    lab.do("partition L1,A1 | L2,A2,A3")
+    pairs = [(indexed("two_primaries"), indexed("fresh")), (LabTimeline(lab), LabTimeline(Lab()))]
+    for split, whole in pairs:
+        for width in range(40, 200):
+            text = footer(split, width).lower()
+            before, _ = text.split("  h heal  ")
+            assert len(text) <= width
+            assert footer(whole, width).lower().startswith(before)
 
 
 def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
