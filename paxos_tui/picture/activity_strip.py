@@ -100,13 +100,16 @@ class ActivityStripPicture:
             marks.put(x, *part)
         self._write_values(answers[0], waits[0])
         span = self._cells if window.is_recent else window.end_ms / 1000
-        scope = f"{'last' if window.is_recent else 'all'} {format_duration(span)}"
+        extent = "last" if window.is_recent else "all"
+        scope = f"{extent} {format_duration(span)}"
         title.write(0, TITLE, "strong")
         label = "chart"
         if height > 3 and len(TITLE) + 2 + len(scope) <= self._width:
             title.write(max(len(TITLE) + 2, self._cells - len(scope)), scope, "dim")
+        elif self._width >= LONG_LABELS_FROM:
+            label = f"chart of {_short_span(span)}"
         else:
-            label += f" {_short_span(span)}"
+            label = f"{extent} {_short_span(span)}"
         marks.write(self._cells + 1, key, "key")
         marks.write(self._cells + 2 + len(key), label, "dim")
         lines = [*([title] if height > 3 else []), *reversed(answers), *reversed(waits), marks]

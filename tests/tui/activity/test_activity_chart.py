@@ -46,13 +46,19 @@ def test_the_strip_shows_a_failover_without_colour() -> None:
     assert strip(failover()) == [
         "··▃▃▃▃__▇▃▃▃ 10 answers/s",
         "··▁▁▁▁▆▇█▁▁▁ 2 ms wait",
-        "★     ▼ ★    T chart 12 s",
+        "★     ▼ ★    T last 12 s",
     ]
     assert strip(failover(), ASCII, cursor=7) == [
         "..----__#--- 0 answers/s",
         "..----=##--- 2 s wait",
-        "*     v^*    T chart 12 s",
+        "*     v^*    T last 12 s",
     ]
+
+
+def test_a_wide_strip_names_the_chart_and_the_time_that_it_covers() -> None:
+    window = ActivityWindow.recent(series_of(failover().entries), 12, strip_cells(137))
+    *_, marks = ActivityStripPicture(window, 137, None, GLYPHS).lines(3, "T")
+    assert text_of(marks).endswith(" T chart of 120 s")
 
 
 def test_the_strip_shows_missing_events_as_neither_quiet_nor_an_outage() -> None:
@@ -78,7 +84,7 @@ def test_a_slow_load_has_a_steady_rate_until_it_stops_or_stalls() -> None:
 def test_marks_of_one_interval_stand_apart() -> None:
     run = RunBuilder().add(2.1, "L2", ev.Failed()).leads(2.6, "L1")
     run.plan(11.1, profile="lossy").add(11.2, "L2", ev.Recovered())
-    assert strip(run)[2] == "  ▼ ★    ~ + T chart 12 s"
+    assert strip(run)[2] == "  ▼ ★    ~ + T last 12 s"
 
 
 def test_of_crowded_marks_the_newest_and_the_most_important_stay() -> None:
@@ -124,7 +130,7 @@ def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyP
     widget = ActivityStrip(GLYPHS)
     widget.show(timeline)
     labels = [text_of([*widget.line(y, 26).parts])[13:] for y in range(3)]
-    assert labels == ["2 answers/s", "2 ms wait", "T chart 60 s"]
+    assert labels == ["2 answers/s", "2 ms wait", "T all 60 s"]
 
 
 def test_answers_have_the_colour_of_their_primary() -> None:

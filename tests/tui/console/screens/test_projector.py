@@ -28,6 +28,8 @@ SPOKEN_OF = {
 }
 """What a line may speak of, and how the picture spells it."""
 
+CHART_KEY = r"T (chart|last|all)"
+
 
 def open_narrated(name, *, wrong=False, size=SMALL):
     return open_run(NarratedScenario(played(name, wrong)), size, theme="paxos-light")
@@ -91,7 +93,7 @@ async def test_the_highest_number_is_on_the_screen():
         assert acceptors_row(console, "accepted") == ["1.L1", "2.L2", "1.L1", "2.L2", "2.L2"]
         assert acceptors_row(console, "value #3") == ["X", "Y", "X", "Y", "Y"]
         assert "heartbeats" not in picture(console)
-        assert "T chart" not in picture(console)
+        assert not re.search(CHART_KEY, picture(console))
         assert "beats X" not in picture(console), "the class is still guessing"
         await click_to(console, "so L3 proposes Y")
         assert "accept #3 Y 3.L3" in console.cursor_row()
@@ -122,7 +124,7 @@ async def test_a_scenario_about_time_keeps_its_heartbeats_and_chart_and_names_cu
         assert "cut links" not in picture(console)
         await console.press("pagedown")
         assert "heartbeats" in picture(console)
-        assert "T chart" in picture(console)
+        assert re.search(CHART_KEY, picture(console))
         assert " promised" not in picture(console)
         assert "cut links: L1-L2 L1-A3 L2-A1" in picture(console)
 
@@ -162,7 +164,7 @@ async def test_later_rows_are_only_those_that_the_cursor_has_reached():
 @pytest.mark.slow
 async def test_the_chart_holds_back_a_takeover_until_the_cursor_has_reached_it():
     def takeovers():
-        return re.search(".*T chart", picture(console))[0].count("★")
+        return re.search(f".*{CHART_KEY}", picture(console))[0].count("★")
 
     async with open_narrated("S16c") as console:
         await click_to(console, "the links change")
