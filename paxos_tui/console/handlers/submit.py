@@ -86,9 +86,13 @@ class SubmitHandler(ClusterHandler):
 
     def _load_note(self) -> str:
         pacer = self._pacer
-        limit = "this machine" if pacer.bottleneck else ""
-        if pacer.bottleneck is Bottleneck.NODES and not isinstance(self.cluster, Cluster):
-            limit = "the cluster"  # its nodes may be elsewhere
+        limit = ""
+        if pacer.bottleneck is Bottleneck.NODES:
+            limit = "the cluster"
+        elif pacer.bottleneck is Bottleneck.CONSOLE:
+            limit = "the console's budget"
+            if isinstance(self.cluster, Cluster):  # `run` cannot load an attached cluster
+                limit += "; paxos-tui run has none"
         return load_note(
             pacer.wanted,
             is_held_back=self._held_back_for > 0,

@@ -181,7 +181,8 @@ def test_a_pause_does_not_slow_the_load():
 
 def running_rate(console):
     found = re.search(
-        r"load 5000/s, slowed to (\d+)/s: this machine is the limit", console.status()
+        r"load 5000/s, slowed to (\d+)/s by the console's budget; paxos-tui run has none\.",
+        console.status(),
     )
     return found and int(found[1])
 
@@ -199,7 +200,7 @@ async def test_the_status_line_names_both_rates_and_the_limit_but_not_in_an_outa
         assert 35 <= console.app.submit._workload_count - submitted <= 65
         await console.press("1", "2", "3")
         await console.wait_for_text("s: 2 of 5 acceptors up, 3 needed.")
-        assert "machine" not in console.app.submit.notes()[0]
+        assert "slowed" not in console.app.submit.notes()[0]
         assert console.cluster.unanswered > 100
 
 
