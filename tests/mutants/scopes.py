@@ -119,4 +119,10 @@ LOGS: Final = Scope(
     ),
 )
 
-SCOPES: Final = (SAFETY, INCIDENTS, PANES, LOGS)
+OPENINGS: Final = Scope(
+    "openings",
+    sources=("paxos_engine/why/opening/*",),
+    tests=("why/test_golden.py", "why/test_opening*.py"),
+)
+
+SCOPES: Final = (SAFETY, INCIDENTS, PANES, LOGS, OPENINGS)
