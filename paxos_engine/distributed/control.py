@@ -94,6 +94,8 @@ class NodeStatus(Struct, frozen=True):
         listen: the `--listen` of its supervisor, if any.
         supervisor_id: tells two supervisors apart. Versions up to 0.8.0 do not say.
         wrong_node: whether it is "refused" because another node answers at its address.
+        machine: the name of the state machine that a leader has made, as in `machine_record`.
+            Versions up to 1.1.0 do not say.
     """
 
     name: str
@@ -142,6 +144,7 @@ class NodeStatus(Struct, frozen=True):
     listen: str = ""
     supervisor_id: str = ""
     wrong_node: bool = False
+    machine: str = ""
 
     @property
     def takes_part(self) -> bool:

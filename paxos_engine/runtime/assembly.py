@@ -50,8 +50,7 @@ class Assembly:
         self.clock: Callable[[], float] = lambda: clock() - began
         # Unique client ids: otherwise a reply cached in an earlier run could answer our command.
         run = secrets.token_hex(3) if config.data_dir is not None else ""
-        machine = MachineFactory(config.machine)
-        protocol = machine.install(config.shape)
+        protocol = config.shape
         self.leaders = list(protocol.leader_names)
         self.acceptors = list(protocol.acceptor_names)
         self.quorums = protocol.quorums
@@ -65,11 +64,13 @@ class Assembly:
         with contextlib.ExitStack() as undo:  # cleans up if construction fails
             network = UdpNetwork(everyone, config.base_port, runner)
             undo.callback(network.close)
-            self._protocol = replace(protocol, run=run, room=network.capacity)
             self.ports = network.ports
-            self.disks = Disks(config, protocol, machine)
+            self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
-            self.disks.warn_of_takeover()
+            # Not earlier: a machine may use the data directory, or the files of a running program.
+            machine = MachineFactory(config.machine)
+            self.disks.admit_machine(machine)
+            self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
             self.observers = Observers(config, self.ports, self.faults.to_dict(), trace_clock)
             undo.callback(self.observers.stop)

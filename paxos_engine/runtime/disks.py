@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.log import ReplicatedLog
+from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
@@ -32,22 +33,18 @@ class Disks:
     Args:
         config: supplies the data directory, if any, and the recovery options.
         protocol: supplies the node ids and quorum sizes.
-        machine: makes the state machines.
 
     Raises:
         StorageError: the data directory cannot be used.
     """
 
-    def __init__(
-        self, config: ClusterConfig, protocol: ProtocolConfig, machine: MachineFactory
-    ) -> None:
+    def __init__(self, config: ClusterConfig, protocol: ProtocolConfig) -> None:
         leaders = protocol.leader_names
         acceptors = protocol.acceptor_names
         nodes = (*leaders, *acceptors, *protocol.client_names)
         self._disks: dict[str, Disk] = {name: MemoryDisk() for name in nodes}
         self._numbers: dict[str, int] = {}  # of the disks that were made in this run
         self._data: DataDir | None = None
-        self._machine = machine
         if config.data_dir is not None:
             from paxos_engine.storage.datadir import DataDir  # noqa: PLC0415 - slow to import
 
@@ -62,7 +59,7 @@ class Disks:
                 quorums=(protocol.quorums.phase1, protocol.quorums.phase2),
                 on_node=call.on_node,
                 read_file=read_log_file,
-                machine=machine.name,
+                machine=KEY_VALUE_STORE if config.machine is KeyValueStore else "",
             )
             self._data = call.run(open_data, discard=DataDir.close)
             self._disks.update(self._data.disks)
@@ -76,12 +73,23 @@ class Disks:
     def __getitem__(self, node: str) -> Disk:
         return self._disks[node]
 
-    def warn_of_takeover(self) -> None:
-        """Warn if a machine that knows nothing of the key-value store has opened its directory."""
-        if self._data is None or self._machine.extends_store:
+    def admit_machine(self, machine: MachineFactory) -> None:
+        """Tell the user if `machine` takes over the data directory of another one.
+
+        Raises:
+            StorageError: it is the key-value store, and the directory belongs to a user's machine.
+        """
+        if self._data is None:
             return
-        if self._data.recorded_machine == KEY_VALUE_STORE:
-            warn_caller(takeover_warning(self._data.path, self._machine.name))
+        self._data.admit_machine(machine.name)
+        recorded = self._data.recorded_machine
+        if recorded in ("", machine.name):
+            return
+        takeover = takeover_warning(self._data.path, recorded, machine.name)
+        if recorded != KEY_VALUE_STORE:
+            _log.warning("%s", takeover)
+        elif not machine.extends_store:
+            warn_caller(takeover)
 
     def guard_restored(self, logs: Iterable[ReplicatedLog]) -> None:
         """Copy the data directory and warn, if a leader seems to have lost its stored state.

@@ -97,7 +97,8 @@ class DataDir:
         device: replaces the system calls, for fault injection.
         on_node: told whose directory is used next while opening; "" for no particular node.
         read_file: see `DurableDisk`.
-        machine: the name of the state machine that will run; see `machine_record`.
+        machine: the name of the state machine that will run; see `machine_record`. If it is empty,
+            `admit_machine` gives it later.
 
     Attributes:
         recorded_machine: the machine that the directory belongs to; empty if that is not known.
@@ -123,6 +124,7 @@ class DataDir:
         self.path = path
         self.recorded_machine = ""
         self._machine = machine
+        self._is_new = False
         self.disks: dict[str, Disk] = {}
         self.broken: dict[str, str] = {}
         self._numbers: DiskTable = ()
@@ -165,13 +167,21 @@ class DataDir:
         """Return any anomaly found when the node's disk was opened, or ""."""
         return self._notes.get(node, "")
 
+    def admit_machine(self, machine: str) -> None:
+        """Name the machine that will run. Raises StorageError if it would erase a user's state."""
+        self._machine = machine
+        if machine == machine_record.KEY_VALUE_STORE:
+            remedy = "open it from Python with ClusterConfig(machine=...), or use another directory"
+            machine_record.refuse_own_machine(self.path, self.recorded_machine, remedy)
+
     def record_machine(self) -> None:
-        """Record a user's machine, once it has shown that it reads the history. Raises OSError.
+        """Record the machine, once it has shown that it reads the history. Raises OSError.
 
         The key-value store is recorded only in a new directory. One without a record may be a
         user's, and opened by mistake.
         """
-        if self._machine not in (self.recorded_machine, machine_record.KEY_VALUE_STORE):
+        is_owner = self._is_new or self._machine != machine_record.KEY_VALUE_STORE
+        if is_owner and self._machine != self.recorded_machine:
             self._write_machine()
 
     def keep_copy(self, name: str) -> Path:
@@ -273,8 +283,10 @@ class DataDir:
             for leftover in [*log_files(directory), *temp_files(directory)]:
                 self._device.unlink(leftover)
             self.disks[node] = self._disk(node, create=True)
-        self._write_machine()
+        if self._machine:
+            self._write_machine()
         self._write_manifest("ready")
+        self._is_new = True
 
     def _refuse_foreign(self) -> None:
         own = {"lock", NAME, TEMP_NAME, REACHED, *self._nodes}
@@ -328,7 +340,8 @@ class DataDir:
         if found.state == "creating":
             self._refuse_if_used()
             return None
-        self._check_machine()
+        self.recorded_machine = machine_record.read_machine(self.path)
+        self.admit_machine(self._machine)
         if (found.leaders, found.acceptors) != (self._leaders, self._acceptors):
             leaders = len(found.leaders)
             acceptors = len(found.acceptors)
@@ -345,12 +358,6 @@ class DataDir:
                 f" {phase2}, or give another --data-dir"
             )
         return found
-
-    def _check_machine(self) -> None:
-        self.recorded_machine = machine_record.read_machine(self.path)
-        if self._machine == machine_record.KEY_VALUE_STORE:
-            remedy = "open it from Python with ClusterConfig(machine=...), or use another directory"
-            machine_record.refuse_own_machine(self.path, self.recorded_machine, remedy)
 
     def _refuse_if_used(self) -> None:
         """Refuse to recreate WALs that contain records: a half-created cluster has none."""

@@ -50,9 +50,10 @@ def refuse_own_machine(directory: Path, recorded: str, remedy: str) -> None:
         )
 
 
-def takeover_warning(directory: Path, machine: str) -> str:
-    """Return the warning for a user's machine that continues the key-value store's history."""
+def takeover_warning(directory: Path, recorded: str, machine: str) -> str:
+    """Return the warning for a user's machine that continues the history of the `recorded` one."""
+    owner = recorded if recorded == KEY_VALUE_STORE else f"the state machine {recorded}"
     return (
-        f"{directory} was made for the key-value store, and {machine} takes it over: its next"
-        " snapshot replaces the stored keys"
+        f"{directory} was made for {owner}, and {machine} takes it over: its next snapshot keeps"
+        " only as much of the stored state as it understands"
     )

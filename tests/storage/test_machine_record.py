@@ -2,12 +2,15 @@
 
 import errno
 import random
+from functools import partial
 
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig, StateMachineError, StorageError
+from paxos_engine.distributed.init.salvage import read_wal
 from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.storage import machine_record
+from paxos_engine.storage.manifest import read_manifest
 from tests.runtime.driving import new_cluster
 from tests.runtime.mistakes import Total, warns_once
 from tests.tui.command import call
@@ -47,13 +50,26 @@ def forget_machine(data):
     (data / machine_record.NAME).unlink()
 
 
-@pytest.mark.parametrize("store", [KeyValueStore, lambda: KeyValueStore()])  # noqa: PLW0108
-def test_the_store_is_refused_before_anything_is_written(data, store):
+def test_the_store_is_refused_before_anything_is_written(data):
     answer(data, "2", Total)
     before = files_in(data.parent)
     with pytest.raises(StorageError, match=f"belongs to the state machine {TOTAL}"):
-        Cluster(config_of(data, store, record=data.parent / "run.jsonl"))
+        Cluster(config_of(data, record=data.parent / "run.jsonl"))
     assert files_in(data.parent) == before
+    assert answer(data, "3", Total) == "5"
+
+
+def test_a_function_that_makes_the_store_is_refused_before_any_record_changes(data):
+    def contents():  # the logs are opened before any machine is made, which adds a seal
+        cluster = read_manifest(data).cluster
+        logs = [read_wal(data / node, cluster, node) for node in ("L1", "A1")]
+        return logs, set(files_in(data.parent)), machine_record.read_machine(data)
+
+    answer(data, "2", Total)
+    before = contents()
+    with pytest.raises(StorageError, match=f"belongs to the state machine {TOTAL}"):
+        Cluster(config_of(data, partial(KeyValueStore), record=data.parent / "run.jsonl"))
+    assert contents() == before
     assert answer(data, "3", Total) == "5"
 
 
@@ -68,10 +84,20 @@ def test_run_says_how_to_go_on_and_that_works(data):
     assert call(*command, "--leaders", "1", "--acceptors", "1").returncode == 0
 
 
-def test_a_renamed_class_opens_its_data_without_a_word(data, caplog):
+def test_a_renamed_class_opens_its_data_and_both_names_are_logged_once(data, caplog):
     answer(data, "2", Total, snapshot_every=1)
     assert answer(data, "3", Renamed) == "5"
     assert machine_record.read_machine(data) == f"{__name__}:Renamed"
+    assert answer(data, "1", Renamed) == "6"
+    (message,) = caplog.messages
+    assert f"{TOTAL}, and {__name__}:Renamed takes it over" in message
+
+
+def test_a_function_that_makes_the_store_counts_as_the_store(data, caplog):
+    assert answer(data, "incr n", lambda: KeyValueStore()) == "1"  # noqa: PLW0108
+    assert machine_record.read_machine(data) == machine_record.KEY_VALUE_STORE
+    assert answer(data, "incr n") == "2"
+    assert answer(data, "incr n", lambda: KeyValueStore()) == "3"  # noqa: PLW0108
     assert caplog.messages == []
 
 

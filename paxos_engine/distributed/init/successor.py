@@ -138,8 +138,8 @@ def _check_machine(old: Predecessor, machine: str) -> None:
     """Refuse to give a user's history to the key-value store, for which `machine` is empty."""
     recorded = old.machine
     if machine:
-        if recorded == KEY_VALUE_STORE:
-            old.warnings.append(takeover_warning(old.directory, machine))
+        if recorded not in ("", machine):
+            old.warnings.append(takeover_warning(old.directory, recorded, machine))
     elif not recorded:
         old.warnings.append(f"assuming the key-value store: {old.directory} names no machine")
     elif old.spec is None:

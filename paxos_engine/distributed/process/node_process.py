@@ -62,7 +62,7 @@ from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
 from paxos_engine.roles.new_disks.disks import disk_of
 from paxos_engine.runtime.config import ConfigError
-from paxos_engine.runtime.machine_check import restore_doubt
+from paxos_engine.runtime.machine_check import machine_name, restore_doubt
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.process import relax_collector
 from paxos_engine.storage.device import SystemDevice
@@ -354,6 +354,7 @@ class NodeProcess:
             state_hash=None if log is None else log.state,
             kept=None if log is None else log.kept,
             earlier_hashes=log.earlier_hashes if isinstance(log, CheckpointedLog) else {},
+            machine="" if log is None else machine_name(log.machine),
         )
         if self._name not in self._spec.clients:
             status = _with_log_state(status, self._running.log_watch.fault)
