@@ -1,4 +1,4 @@
-"""An independent, naive trace checker, written from `docs/reference/trace-format.md` alone."""
+"""An independent, naive trace checker, written from the trace format and `reference_rules.md`."""
 
 import json
 from collections import defaultdict

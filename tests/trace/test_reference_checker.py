@@ -1,6 +1,6 @@
 """Differential tests of the engine's checker against the independent one in `reference_checker.py`.
 
-Where they differ, `docs/reference/trace-format.md` decides.
+Where they differ, `docs/reference/trace-format.md` and `reference_rules.md` decide.
 """
 
 from __future__ import annotations
@@ -67,8 +67,8 @@ def test_the_independent_checker_is_short_and_imports_no_engine_code() -> None:
 
 
 def test_the_stranger_knows_the_rules_that_the_document_names_and_we_watch() -> None:
-    section = DOCUMENT.split("### What violates each rule")[1].split("\n## ")[0]
-    named = re.findall(r"^- \*\*(.*):\*\* ", section, re.MULTILINE)
+    conditions = STRANGER.with_name("reference_rules.md").read_text(encoding="utf-8")
+    named = re.findall(r"^- \*\*(.*):\*\* ", conditions, re.MULTILINE)
     strings = {
         node.value
         for path in (STRANGER, DISK_RULES)

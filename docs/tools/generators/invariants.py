@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from docs.tools.markdown import bullet, table
+import textwrap
+
+from docs.tools.markdown import bullet
 from paxos_engine.checks.agreement import AgreementChecker
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.design_choices import EXCEPTIONS, OUR_RULES
@@ -26,22 +28,20 @@ def linearizability() -> str:
     return _item(LINEARIZABLE)
 
 
-def needing_messages() -> str:
-    """Return the names of the invariants that level `protocol` leaves out."""
+def _needs_messages(rule: Invariant) -> bool:
     quorums = Quorums(("A1",), 1, 1)
     checks = all_checks(quorums, AgreementChecker(quorums))
-    return "\n".join(
-        bullet(rule.name) for check in checks if check.needs_messages for rule in check.rules
-    )
-
-
-def warnings() -> str:
-    """Return the table of what gets only a warning in another program's log."""
-    rows = [(name, f"If {exception}.") for name, exception in EXCEPTIONS.items()]
-    rows += [(name, f"Always. {reason}") for name, reason in OUR_RULES.items()]
-    return table(("rule", "when it is only a warning"), rows)
+    return any(check.needs_messages and rule in check.rules for check in checks)
 
 
 def _item(rule: Invariant) -> str:
     source = rule.source.replace('"Paxos Made Simple", ', "§")  # the page names it once
-    return bullet(f"**{rule.name}:** {rule.sentence} ({source})")
+    level = "; needs messages" if _needs_messages(rule) else ""
+    item = bullet(f"**{rule.name}:** {rule.sentence} ({source}{level})")
+    if habit := EXCEPTIONS.get(rule.name):
+        note = f"Another program gets only a warning if {habit}."
+    elif reason := OUR_RULES.get(rule.name):
+        note = f"In other designs: {reason}"
+    else:
+        return item
+    return f"{item}\n{textwrap.indent(bullet(note), '  ')}"
