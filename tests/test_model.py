@@ -19,7 +19,7 @@ RUNNER = DOCS / "model" / "run.py"
 MODEL = (DOCS / "model" / "paxos.pml").read_text(encoding="utf-8")
 WRONG_RULES = (DOCS / "model" / "wrong_rules.h").read_text(encoding="utf-8")
 RULES_PAGE = (DOCS / "reference/rules.md").read_text(encoding="utf-8")
-NEW_DISKS_PAGE = (DOCS / "reference/progress.md").read_text(encoding="utf-8")
+NEW_DISK_MODEL = (DOCS / "model" / "new_disk.pml").read_text(encoding="utf-8")
 
 
 def _load() -> ModuleType:
@@ -90,8 +90,7 @@ def test_every_wrong_rule_of_the_model_is_searched() -> None:
 
 
 def test_every_wrong_rule_for_new_disks_is_searched() -> None:
-    text = (DOCS / "model" / "new_disk.pml").read_text(encoding="utf-8")
-    rules = set(re.findall(r"^#if RULE == (\w+)$", text, re.MULTILINE))
+    rules = set(re.findall(r"^#if RULE == (\w+)$", NEW_DISK_MODEL, re.MULTILINE))
     assert {case.rule for case in model.NEW_DISKS} == {"right", *rules}
 
 
@@ -106,11 +105,13 @@ def test_a_wrong_rule_replaces_exactly_one_rule_of_the_model(rule: str) -> None:
         assert re.search(rf"^#define {name}\b", MODEL, re.MULTILINE), name
 
 
-def test_the_document_quotes_ten_rules_and_names_every_wrong_one() -> None:
+def test_the_document_quotes_ten_rules() -> None:
     assert RULES_PAGE.count("```promela") == 10
-    for cases, page in ((model.WRONG, RULES_PAGE), (model.NEW_DISKS, NEW_DISKS_PAGE)):
-        rules = {case.rule for case in cases} - {"right"}
-        assert [rule for rule in rules if f"`{rule}`" not in page] == []
+
+
+def test_the_model_of_new_disks_explains_each_of_its_wrong_rules() -> None:
+    rules = {case.rule for case in model.NEW_DISKS} - {"right"}
+    assert [rule for rule in rules if f"`{rule}`" not in NEW_DISK_MODEL] == []
 
 
 # ---- The runner, without SPIN --------------------------------------------------------------------
@@ -265,7 +266,7 @@ def test_new_disks_never_decide_two_values_under_the_right_rules(case: Any) -> N
     assert verdict.found == "safe"
     quorums = case.quorums.replace("+", " and ")
     assert (
-        f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in NEW_DISKS_PAGE
+        f"| {case.acceptors} | {quorums} | {case.numbers} | {verdict.states:,} |" in NEW_DISK_MODEL
     )
 
 

@@ -1,6 +1,6 @@
 /* One instance of Paxos in which nodes lose their disks, and rejoin under their names.
  *
- * The rules are those of "A new disk" in docs/reference/progress.md. Up to LOSSES disks are lost, at any step:
+ * The rules are in paxos_engine/roles/new_disks/__init__.py. Up to LOSSES disks are lost, at any step:
  * those of any acceptors, also of one acceptor twice, and that of L2, which owns the even numbers.
  * A message may arrive late or never, also after its sender's disk is gone. Any number may begin
  * at any time, so the primary may change at any step.
@@ -19,6 +19,28 @@
  * leader that hears "compacted" proposes nothing, so the snapshots of rule 6 are assumed. Only one
  * leader loses a disk, once. A promise from before that loss shows only the disks that counted
  * promises and admissions have told its acceptor of.
+ *
+ * Under the right rules, SPIN finds no violation:
+ * | acceptors | quorums of phase 1 and 2 | numbers | states |
+ * | 3 | 2 and 2 | 3 | 86,499 |
+ * | 3 | 2 and 2 | 4 | 1,420,043 |
+ * | 4 | 2 and 3 | 3 | 1,488,836 |
+ * | 4 | 3 and 2 | 3 | 829,857 |
+ *
+ * It does find two chosen values if part of a rule is left out:
+ * - Without rule 5 (`CountsOldPromise`), a leader counts the old disk's promise of a number above
+ *   `n`.
+ * - Without the larger quorum of rule 4 (`SmallAdmission`), an admission among four acceptors with
+ *   quorums of 2 and 3 misses a phase 1 that the old disk has completed.
+ * - Without the table in rule 4 (`CountsStalePromise`), a leader with a new disk repeats a number,
+ *   and admits an acceptor on promises from before that acceptor's loss.
+ * - Without the last sentence of rule 7 (`AdmitsNewerDisk`), a late `rejoin` of disk 2 leads to an
+ *   `admit` that disk 3 takes, although one promise is older than disk 3.
+ * - Without the table in rule 8 (`ForgetsTable`), two acceptors are replaced in turn, and the
+ *   second no longer shows that the first was.
+ *
+ * A model in which a new disk never votes would be safe too. So SPIN must also refute that claim,
+ * `NewDiskNeverVotes`.
  */
 
 #define CountsOldPromise 1

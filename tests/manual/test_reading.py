@@ -10,6 +10,7 @@ from functools import cache
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_engine.roles import new_disks
 from paxos_engine.scenarios import read_scenario
 from paxos_engine.wire.pump import AdversarialMessagePump
 from paxos_tui.cli import cli
@@ -112,9 +113,8 @@ def test_the_references_in_the_six_files_can_be_followed():
     assert re.findall(r" \((?:rule \d|[23](?:\.\d)?|S\d\d\w?)[,)]", source) == []
     for name in set(re.findall(r"scenario (S\w+)", source)):
         assert read_scenario(ENGINE / f"scenarios/canon/{name}.toml").wrong_rule
-    rules = (ROOT / "docs/reference/progress.md").read_text(encoding="utf-8")
     for number in re.findall(r"new-disk rules? (\d+)", source):
-        assert f"\n{number}. **" in rules.partition("## A new disk")[2]
+        assert f"\n{number}. " in new_disks.__doc__
 
 
 def test_a_running_cluster_sends_through_the_adversarial_pump():

@@ -1,4 +1,4 @@
-"""The nine rules for replacing a disk, as numbered in `docs/reference/progress.md`."""
+"""The nine rules for replacing a disk, as numbered in `roles/new_disks/__init__.py`."""
 
 from __future__ import annotations
 

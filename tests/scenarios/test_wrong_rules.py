@@ -1,6 +1,6 @@
 """Random simulation exposes every wrong rule, and the failing run can be shrunk.
 
-The tables in `docs/reference/rules.md` give each run and its shrunk size. `python -m
+The tables in `blind_runs.md` give each run and its shrunk size. `python -m
 benchmarks.wrong_rules` repeats the search and prints new tables after the program has changed.
 """
 
@@ -51,9 +51,8 @@ def cells(row: str) -> list[str]:
 
 def blind_runs() -> dict[str, list[str]]:
     """Return the rows of the tables of blind runs, by the name of the rule."""
-    text = (Path(__file__).parents[2] / "docs/reference/rules.md").read_text(encoding="utf-8")
-    section = text.split("## What random runs find")[1].split("\n## ")[0]
-    rows = [cells(row) for row in section.splitlines() if row.startswith("| `")]
+    text = Path(__file__).with_name("blind_runs.md").read_text(encoding="utf-8")
+    rows = [cells(row) for row in text.splitlines() if row.startswith("| `")]
     return {row[0].strip("`"): row for row in rows}
 
 

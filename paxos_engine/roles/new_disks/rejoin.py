@@ -2,8 +2,8 @@
 
 A node with a new disk knows neither its promises, nor its votes, nor its rounds. It answers
 heartbeats with `rejoin` until a primary has run a phase 1 for it and sends `admit`. The nine rules
-are under "A new disk" in `docs/reference/progress.md`. Rules 4 and 5 are in `phase_one.py`, and an
-acceptor's side is in `acceptor.py`.
+are in `__init__.py`. Rules 4 and 5 are applied in `phase_one.py`, and an acceptor's side is in
+`acceptor.py`.
 """
 
 from __future__ import annotations
