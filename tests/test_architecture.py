@@ -51,3 +51,14 @@ def test_the_core_imports_no_other_part_than_the_trace() -> None:
     allowed = {name for part in CORE for folder in part.folders for name in MAY_IMPORT[folder.name]}
     parts = {part.name for part in PARTS for folder in part.folders if folder.name in allowed}
     assert parts == {"protocol", "cluster", "trace"}
+
+
+def test_the_picture_of_the_layers_has_each_package_above_those_that_it_imports() -> None:
+    [picture] = re.findall(r"\n-{10,}\n(.*?)```", read("docs/architecture.md"), re.DOTALL)
+    packages = {file.parent.name for file in ENGINE.glob("*/__init__.py")}
+    below: set[str] = set()
+    for row in reversed(picture.splitlines()):
+        for package in row.split():
+            assert MAY_IMPORT[package] & packages <= below, package
+        below.update(row.split())
+    assert below == packages
