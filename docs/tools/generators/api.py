@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import inspect
 import textwrap
-from enum import Enum
 from typing import Any, Final
 
 import paxos_engine
@@ -14,24 +13,26 @@ from docs.tools import docstrings
 from docs.tools.docstrings import code, definition, docstring, markdown, parameters, signature, wrap
 
 GROUPS: Final = {
-    "Running a cluster": "Cluster ClusterConfig TraceLevel FaultPlan PROFILES relax_collector",
+    "Running a cluster": "Cluster ClusterConfig FaultPlan relax_collector",
     "Connecting to processes": "connect Connection",
-    "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached check_value",
+    "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached",
     "State machines": "StateMachine Outcome",
-    "Errors of a cluster": """OutcomeUnknown NotSent ClusterFailed StateMachineError ConfigError
-        StorageError PortInUse RecorderError""",
-    "Recordings": """read_trace Recording EntryReader Damage write_trace Entry Event Header Skipped
-        TraceFormatError""",
-    "Checks": """judge_trace Judgement check_linearizable NotDecided Violation Invariant
-        LINEARIZABLE SafetyChecker""",
-    "Explanations": """ClusterView Evidence explain_instance explain_node explain_cell
-        explain_command explain_event explain_wait Explanation Reason""",
-    "The past": "read_past Past Hole JournalError",
-    "The lab": "Lab LabError Choice Pending AcceptorState Branch Difference break_it",
+    "Commands without an answer": "OutcomeUnknown NotSent ClusterFailed",
+    "Recordings": "read_trace write_trace Entry judge_trace read_past Past",
+    "The lab": "Lab break_it",
 }
 """The names that are described in full, by heading."""
 
 BUILDING_BLOCKS: Final = {
+    "Options": "TraceLevel PROFILES check_value",
+    "Errors": """StateMachineError ConfigError StorageError PortInUse RecorderError TraceFormatError
+        Hole JournalError LabError""",
+    "Parts of a recording": "Recording EntryReader Damage Event Header Skipped",
+    "Checks": """Judgement check_linearizable NotDecided Violation Invariant LINEARIZABLE
+        SafetyChecker""",
+    "Explanations": """ClusterView Evidence explain_instance explain_node explain_cell
+        explain_command explain_event explain_wait Explanation Reason""",
+    "Parts of the lab": "Choice Pending AcceptorState Branch Difference",
     "Values and rules": "Value Command Batch NoOp NOOP ProposalNumber Rules RIGHT",
     "Views": "NodeView Cell CellState GapLine MessageLog LogLine",
     "The ladder": "Ladder Rung Letter Piece tell_rung tell_letter",
@@ -43,32 +44,20 @@ BUILDING_BLOCKS: Final = {
 
 MEMBERS: Final = {
     "ClusterConfig": "explain",
-    "ClusterView": "apply apply_all advance copy acceptors primaries gaps open_gaps log",
-    "Evidence": "",
     "FaultPlan": (
         "set_profile partition cut heal set_bandwidth set_disk_delay clear describe to_dict"
         " from_dict"
     ),
-    "Lab": """single from_cluster from_past from_recording from_scenario note do choices pending
-        submit take_over history primary status unanswered now chosen focus acceptors
-        acceptor_changes violations linearizability undo redo rewind go_to branch branches switch
-        replay switch_rules fork save entries moves offsets outcome""",
-    "Past": "oldest entries view roles remember",
+    "Lab": """single from_cluster from_past from_recording from_scenario do choices pending submit
+        take_over primary status unanswered chosen acceptors violations linearizability undo redo
+        rewind branches switch switch_rules fork save entries moves""",
+    "Past": "oldest entries view roles",
     "Subscription": "get close",
 }
 """The members to show, of the classes whose other public members serve the program itself."""
 
-RETURNED_ONLY: Final = {"Connection", "EntryReader", "Past", "Recording", "Subscription"}
+RETURNED_ONLY: Final = {"Connection", "Past", "Subscription"}
 """The classes that a program gets from the library, so that their constructors are left out."""
-
-
-def contents() -> str:
-    """Return the names that are described in full, after a link to their section."""
-    items = []
-    for heading, names in GROUPS.items():
-        link = f"[{heading}](#{heading.lower().replace(' ', '-')})"
-        items.append(wrap(f"- {link}: `{'`, `'.join(names.split())}`", indent="  "))
-    return "\n".join(items)
 
 
 def exports() -> str:
@@ -85,10 +74,18 @@ def building_blocks() -> str:
     """Return the first sentence about each of the other names."""
     blocks = []
     for heading, names in BUILDING_BLOCKS.items():
-        summaries = ((name, _docstring_of(name).partition("\n\n")[0]) for name in names.split())
-        items = (wrap(f"- `{name}`: {summary}", indent="  ") for name, summary in summaries)
+        items = map(_summary, names.split())
         blocks += [f"### {heading}", "\n".join(items)]
     return "\n\n".join(blocks)
+
+
+def _summary(name: str) -> str:
+    first_paragraph, _, _ = _docstring_of(name).partition("\n\n")
+    return wrap(f"- `{_shown_name(name)}`: {first_paragraph}", indent="  ")
+
+
+def _shown_name(name: str) -> str:
+    return name if name in paxos_engine.__all__ else f"lab.{name}"
 
 
 def _export(name: str) -> Any:
@@ -110,15 +107,13 @@ def _docstring_of(name: str) -> str:
 
 def _describe(name: str) -> list[str]:
     export = _export(name)
-    shown = name if name in paxos_engine.__all__ else f"lab.{name}"
+    shown = _shown_name(name)
     text = markdown(_docstring_of(name), skip=("Args", "Raises") if name in RETURNED_ONLY else ())
     if inspect.isclass(export):
         return [_code_block(_class_signature(shown, export)), text, *_members(export)]
-    if inspect.isfunction(export):
-        function = definition(export.__module__, name)
-        assert isinstance(function, ast.FunctionDef)
-        return [_code_block(signature(shown, parameters(function), function.returns)), text]
-    return [text]
+    function = definition(export.__module__, name)
+    assert isinstance(function, ast.FunctionDef)
+    return [_code_block(signature(shown, parameters(function), function.returns)), text]
 
 
 def _class_signature(name: str, cls: type) -> str:
@@ -129,8 +124,7 @@ def _class_signature(name: str, cls: type) -> str:
     if "__init__" in methods and name not in RETURNED_ONLY:
         return signature(name, parameters(methods["__init__"]))
     bases = ", ".join(base for base in map(code, node.bases) if base != "Struct")
-    kind = ast.Assign if issubclass(cls, Enum) else ast.AnnAssign
-    fields = [code(statement) for statement in node.body if isinstance(statement, kind)]
+    fields = [code(statement) for statement in node.body if isinstance(statement, ast.AnnAssign)]
     fields = [field for field in fields if not field.startswith("_") and "ClassVar" not in field]
     heading = f"class {name}({bases})" if bases else f"class {name}"
     return "\n    ".join([f"{heading}:", *fields]) if fields else heading
