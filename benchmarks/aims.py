@@ -229,5 +229,5 @@ def as_markdown(results: Results) -> str:
         if (data := aim.evaluate(results))
     ]
     if not rows:
-        return '\nThis run measured no aim. "paxos-tui help bench" lists them.\n'
+        return "\nThis run measured no aim. They are in benchmarks/aims.py.\n"
     return markdown(("figure", "aim", "measured", "verdict"), rows)

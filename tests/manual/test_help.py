@@ -19,8 +19,9 @@ from tests.work_budget import one_in
 DOCS = Path(__file__).parents[2] / "docs"
 FILES = {file.stem: file for file in DOCS.rglob("*.md")}
 PAGES = sorted(FILES)
-RELEASED = """architecture bench cluster command-line console exhaustive explore figures grade
-invariants lab lessons library rules scenarios trace-format"""
+RELEASED = """api architecture bench check cluster command-line compatibility console debug
+exhaustive explore figures grade invariants keys lab lessons library operations
+progress raft reading rules scenarios serve site teach tour trace-format variants"""
 
 
 def shown(*arguments: str) -> str:

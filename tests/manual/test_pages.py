@@ -36,3 +36,10 @@ def test_generated_text_is_current(page: Path) -> None:
     text = page.read_text(encoding="utf-8")
     assert len(BLOCK.findall(text)) == text.count("<!-- generated") == text.count("<!-- end of")
     assert text == regenerate(text), "run make reference"
+
+
+@pytest.mark.parametrize("page", pages(), ids=name_of)
+def test_a_file_that_the_wheel_lacks_is_said_to_be_in_the_repository(page: Path) -> None:
+    for paragraph in prose_of(page).split("\n\n"):
+        if re.search(r"examples/|CHANGELOG\.md|CONTRIBUTING\.md", paragraph):
+            assert "repository" in paragraph

@@ -5,15 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from textual.binding import Binding
 from textual.keys import key_to_character
 
 from docs.tools.markdown import table
-from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, PALETTE_ACTIONS, SECTIONS, Action
+from paxos_tui.console.actions import ACTIONS, NAVIGATION_KEYS, SECTIONS, Action
 from paxos_tui.console.lab_actions import LAB_ACTIONS, LAB_NAVIGATION_KEYS
-from paxos_tui.console.screens.chart import ChartScreen
-from paxos_tui.console.screens.lists import ENTRIES
-from paxos_tui.course.guide import PAGE_KEYS, TASK_KEYS
 
 SPELLINGS: Final = {
     "up": "↑",
@@ -28,7 +24,7 @@ SPELLINGS: Final = {
 }
 """How the manual writes a key, where capitals are not enough."""
 
-NOT_KEYS: Final = ("mouse", "arrows", "fault keys")
+NOT_KEYS: Final = ("mouse", "fault keys")
 
 
 def console() -> str:
@@ -40,41 +36,10 @@ def console() -> str:
     return "\n\n".join(parts)
 
 
-def palette() -> str:
-    """Return the commands that have no key."""
-    rows = ((f"`{action.title}`", action.help) for action in PALETTE_ACTIONS)
-    return table(("command", "what it does"), rows)
-
-
-def lists() -> str:
-    """Return the letter of each list."""
-    rows = ((f"`{letter}`", title, text) for letter, title, text in ENTRIES.values())
-    return table(("letter", "list", "what it shows"), rows)
-
-
-def chart() -> str:
-    """Return the keys of the enlarged activity chart."""
-    bindings = Binding.make_bindings(ChartScreen.BINDINGS)  # one for each key
-    keys: dict[str, list[str]] = {}
-    for binding in bindings:
-        keys.setdefault(binding.description, []).append(binding.key)
-    return _key_table((_spell_all(names), text) for text, names in keys.items())
-
-
 def lab() -> str:
     """Return the keys that the lab adds or changes."""
     navigation = ((_label(keys), text) for keys, text in LAB_NAVIGATION_KEYS)
     return _key_table([*_rows(LAB_ACTIONS), *navigation])
-
-
-def lesson_page() -> str:
-    """Return the keys for reading a lesson."""
-    return _key_table((_label(entry.name), entry.meaning) for entry in PAGE_KEYS)
-
-
-def lesson_task() -> str:
-    """Return the keys that the course introduces for its tasks."""
-    return _key_table((_label(entry.name), entry.meaning) for entry in TASK_KEYS)
 
 
 def _key_table(rows: Iterable[tuple[str, str]]) -> str:

@@ -1,4 +1,4 @@
-"""The built-in scenarios, and the tables of a scenario file that its classes describe."""
+"""The tables of a scenario file that its classes describe."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from typing import Final
 
 from docs.tools.markdown import table
 from paxos_engine.scenarios.model import Expectations, Setup
-from paxos_engine.scenarios.shipped import scenarios_by_topic
 
 TOML_TYPES: Final = {
     "int": "number",
@@ -26,19 +25,6 @@ TOML_TYPES: Final = {
 
 OPTIONAL_NUMBERS: Final = ("phase1", "phase2")
 """The fields whose default, 0, means that the key is absent. A file cannot say 0."""
-
-
-def catalogue() -> str:
-    """Return a list of scenarios for each topic, in the order in which to watch them."""
-    sections = []
-    for topic, scenarios in scenarios_by_topic().items():
-        items = (
-            f"- **{scenario.id}** {scenario.title}"
-            + (f" (`{scenario.wrong_rule}`)" if scenario.wrong_rule else "")
-            for scenario in scenarios
-        )
-        sections.append("\n".join([f"### {topic}\n", *items]))
-    return "\n\n".join(sections)
 
 
 def start_keys() -> str:

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 
 from docs.tools.markdown import table
-from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.interface import (
     LOG_METHODS,
     METHODS,
@@ -17,21 +16,10 @@ from paxos_engine.grader.interface import (
     ProposerNode,
 )
 from paxos_engine.grader.levels import LEVELS
-from paxos_engine.grader.stages import LOG_STAGES, STAGES, Stage
-from paxos_engine.lessons.catalog import read_course
 from paxos_engine.scenarios.model import Feature, Puzzle
 from paxos_tui.course.guide import SIGNS, TASK_KEYS, Entry
 from paxos_tui.web import limits
 from paxos_tui.web.report import csv_rows
-
-
-def lessons() -> str:
-    """Return the lessons of the built-in course."""
-    rows = []
-    for lesson in read_course().lessons:
-        number = f"{lesson.label} (optional)" if lesson.is_optional else lesson.label
-        rows.append((number, f"`{lesson.scenario.id}`", lesson.scenario.question))
-    return table(("lesson", "id", "question"), rows)
 
 
 def puzzle_keys() -> str:
@@ -78,29 +66,6 @@ def _classes(roles: Mapping[str, Mapping[str, Sequence[str]]], nodes: Sequence[t
         )
         parts += [f"```text\nclass {role}:\n{methods}```", inspect.getdoc(node) or "", calls]
     return "\n\n".join(parts)
-
-
-def rules() -> str:
-    """Return the rules that the grader checks for each node."""
-    return "\n".join(f"- {rule.capitalize()}." for rule in Rule)
-
-
-def stages() -> str:
-    """Return the grader's searches, in their order."""
-    return _stage_table(STAGES)
-
-
-def log_stages() -> str:
-    """Return the searches that only a log has."""
-    return _stage_table([stage for stage in LOG_STAGES if not stage.slot])
-
-
-def _stage_table(searches: Sequence[Stage]) -> str:
-    rows = []
-    for stage in searches:
-        extent = f"up to {stage.runs:,} random runs" if stage.runs else "every state"
-        rows.append((str(stage.number), stage.title, extent))
-    return table(("stage", "search", "it tries"), rows)
 
 
 def levels() -> str:
