@@ -18,7 +18,7 @@ GROUPS: Final = {
     "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached",
     "State machines": "StateMachine Outcome",
     "Commands without an answer": "OutcomeUnknown NotSent ClusterFailed",
-    "Recordings": "read_trace write_trace Entry judge_trace read_past Past",
+    "Recordings": "read_trace Recording EntryReader write_trace Entry judge_trace read_past Past",
     "The lab": "Lab break_it",
 }
 """The names that are described in full, by heading."""
@@ -27,7 +27,7 @@ BUILDING_BLOCKS: Final = {
     "Options": "TraceLevel PROFILES check_value",
     "Errors": """StateMachineError ConfigError StorageError PortInUse RecorderError TraceFormatError
         Hole JournalError LabError""",
-    "Parts of a recording": "Recording EntryReader Damage Event Header Skipped",
+    "Parts of a recording": "Damage Event Header Skipped",
     "Checks": """Judgement check_linearizable NotDecided Violation Invariant LINEARIZABLE
         SafetyChecker""",
     "Explanations": """ClusterView Evidence explain_instance explain_node explain_cell
@@ -43,7 +43,11 @@ BUILDING_BLOCKS: Final = {
 """The names that get one line each, by heading."""
 
 MEMBERS: Final = {
-    "ClusterConfig": "explain",
+    "Cluster": """start stop submit submit_then unanswered subscribe history applied is_primary
+        faults fail pause crash may_wipe new_disk write_off recover why_down status fill_gaps
+        give_up checked violation explanation recording_error failures counters past""",
+    "ClusterConfig": "",
+    "EntryReader": "with_skips",
     "FaultPlan": (
         "set_profile partition cut heal set_bandwidth set_disk_delay clear describe to_dict"
         " from_dict"
@@ -52,11 +56,12 @@ MEMBERS: Final = {
         take_over primary status unanswered chosen acceptors violations linearizability undo redo
         rewind branches switch switch_rules fork save entries moves""",
     "Past": "oldest entries view roles",
+    "Reply": "",
     "Subscription": "get close",
 }
 """The members to show, of the classes whose other public members serve the program itself."""
 
-RETURNED_ONLY: Final = {"Connection", "Past", "Subscription"}
+RETURNED_ONLY: Final = {"Connection", "EntryReader", "Past", "Recording", "Subscription"}
 """The classes that a program gets from the library, so that their constructors are left out."""
 
 
