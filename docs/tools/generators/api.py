@@ -53,8 +53,8 @@ MEMBERS: Final = {
         " from_dict"
     ),
     "Lab": """single from_cluster from_past from_recording from_scenario do choices pending submit
-        take_over primary status unanswered chosen acceptors violations linearizability undo redo
-        rewind branches switch switch_rules fork save entries moves""",
+        take_over primary status unanswered chosen focus acceptors violations linearizability undo
+        redo rewind branches switch switch_rules fork save entries moves""",
     "Past": "oldest entries view roles",
     "Reply": "",
     "Subscription": "get close",

@@ -3,7 +3,7 @@
 A timeout cannot tell a full link from a lossy one, and on a full link every copy makes the next
 timeout more certain. So a timeout repeats everything only if the link must be idle by then.
 Otherwise a value is repeated once a later one has been answered, and a silent receiver gets one
-value as a probe (RACK-TLP, RFC 8985).
+value as a probe (RACK-TLP, RFC 8985). That needs no message of its own, so versions can mix.
 
 `LossDetector` selects the accepts of a primary and the requests of a client. Followers forward only
 what a client sends, so they need no rule of their own. `PageTimer` (`transfer_time.py`) delays a
