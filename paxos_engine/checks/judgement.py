@@ -55,6 +55,7 @@ class PlainSummary:
         table: the promises, votes and decisions in the instance of the violation or the doubt. Its
             first row names the nodes. It has no rows if nothing was found.
         legend: the values that are too long for the table, by their names there.
+        possible_causes: what else than a bug may explain a node that contradicts its own line.
     """
 
     acceptors: int
@@ -66,6 +67,7 @@ class PlainSummary:
     quorum_advice: str = ""
     table: list[list[str]] = field(default_factory=list)
     legend: dict[str, str] = field(default_factory=dict)
+    possible_causes: str = ""
 
 
 @dataclass(slots=True)

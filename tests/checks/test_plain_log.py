@@ -32,7 +32,10 @@ SAFE = {
     "a promise for another instance": promised("a", 5, 1) + chosen(),
     "a decision stored as a vote": chosen() + promised("c", 5) + decided("c") + accepted("c", 1),
     "a shared whole number": promised("c", 1) + chosen() + accepted("c", 1),
-    "a vote below a vote": chosen(2) + accepted("c", 2) + accepted("c", 1, "y"),
+    "a repeated promise and vote": chosen() + chosen(),
+    "a lower vote in another instance": chosen(2) + accepted("a", 1, "y", 1),
+    "a lower vote that repeats a decision": chosen() + chosen(2) + accepted("a", 1),
+    "two votes under a shared number": accepted("ab", [1, 2]) + accepted("a", [1, 1]),
 }
 
 VIOLATED = [
@@ -59,6 +62,17 @@ VIOLATED = [
 ]
 
 DEPARTS = [
+    ("accepted below vote", accepted("abc", [1, 2]) + accepted("a", [1, 1], "y")),
+    ("accepted below vote", chosen(2) + accepted("c", 2) + accepted("c", 1, "y")),
+    (
+        "accepted below vote",
+        promised("a", [1, 1]) + chosen([1, 2]) + accepted("c", [1, 2]) + accepted("c", [1, 1]),
+    ),
+    ("promised lower", chosen(2) + promised("a", 1)),
+    ("promised lower", chosen([1, 2]) + promised("a", [1, 1])),
+    ("promised lower", chosen(2) + promised("a", 1, None)),
+    ("promised lower", chosen() + promised("a", 3, None) + promised("a", 2)),
+    ("promised lower", chosen() + promised("a", 3, None) + promised("a", 2, None)),
     ("accepted lower rank", promised("c", [1, 2]) + chosen([1, 1]) + accepted("c", [1, 1])),
     ("learned from mixed votes", accepted("a", 1) + accepted("b", 2) + decided("b")),
     ("learned unvoted no-op", chosen() + decided("a", None, 1)),
@@ -124,6 +138,27 @@ def test_what_cannot_be_judged_is_not_checked_and_says_why(reason, lines):
     judgement = judged_plain(lines, votes_only=True)
     assert judgement.verdict == "not checked"
     assert reason in judgement.why_unchecked
+
+
+def test_a_second_run_under_the_same_ballot_is_named_as_a_possible_cause():
+    causes = judged_plain(chosen() + chosen(value="y")).plain.possible_causes
+    assert "(line 3 and line 8)" in causes
+    assert "several runs" in causes
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        [overruled()],
+        [accepted("a", 1) + accepted("b", 1, "y")],
+        [promised("c", 3), overruled()],
+        [promised("a", [1, "n9"]) + promised("a", [1, "n10"]) + decided("a") + decided("b", "y")],
+    ],
+    ids=["ascending", "two nodes", "files in unknown order", "ballots in unknown order"],
+)
+def test_no_causes_are_named_unless_a_node_surely_contradicts_itself(files):
+    judgement = judged_plain(*files)
+    assert (judgement.verdict, judgement.plain.possible_causes) == ("violated", "")
 
 
 def test_a_disagreement_counts_even_beside_a_malformed_line():

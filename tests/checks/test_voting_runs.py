@@ -9,10 +9,15 @@ from tests.checks.foreign_logs import judged, judged_files, judged_plain
 from tests.checks.voting_runs import (
     HARMS,
     PROVEN_IN_ANY_ORDER,
+    ForgetsPromises,
     Run,
+    VotesWithoutPromising,
+    appended_to_an_earlier_run,
     full_files,
     full_lines,
+    goes_backwards,
     plain_files,
+    with_the_leader_first,
 )
 from tests.trace.other_program import encoded
 from tests.work_budget import seeds
@@ -103,3 +108,32 @@ def test_a_run_with_one_harm_is_never_safe(harm, layout, seeds):
             if harm in PROVEN_IN_ANY_ORDER or layout is full_in_one_file:
                 assert judgement.verdict == "violated", (seed, judgement.why_unchecked)
     assert planted
+
+
+@pytest.mark.parametrize("bug", [ForgetsPromises, VotesWithoutPromising])
+@seeds(20, 600)
+def test_an_acceptor_that_goes_backwards_is_never_safe(bug, seeds):
+    noticed = 0
+    for seed in seeds:
+        run = bug(seed)
+        if goes_backwards(run):
+            # Whole numbers have no rank, which the exemption for shared numbers would ignore.
+            files = plain_files(run, run.steps, lambda ballot: ballot[0] * 10 + ballot[1])
+            judgement = plain(run, files)
+            assert judgement.verdict != "safe", seed
+            noticed += judgement.only_departs
+    assert noticed
+
+
+@pytest.mark.parametrize("habit", [appended_to_an_earlier_run, with_the_leader_first])
+@seeds(12, 600)
+def test_a_false_alarm_names_the_habit_that_has_caused_it(habit, seeds):
+    alarms = 0
+    for seed in seeds:
+        run = Run(seed)
+        judgement = plain(run, habit(run))
+        if judgement.violations or judgement.departures:
+            alarms += 1
+            for cause in ("lost disk", "several runs", "begin with the round"):
+                assert cause in judgement.plain.possible_causes, seed
+    assert alarms

@@ -149,6 +149,45 @@ class Run:
             self.steps.append(Step(node, "accepted", instance, ballot, value))
 
 
+# --- bugs: runs whose acceptors may go backwards -----------------------------------------------
+
+
+class ForgetsPromises(Run):
+    """An acceptor sometimes loses its promise, but keeps its votes."""
+
+    def _on_prepare(self, node, ballot, instance):
+        if self.rng.random() < 0.3:
+            self._promised[node, instance] = NOTHING
+        super()._on_prepare(node, ballot, instance)
+
+
+class VotesWithoutPromising(Run):
+    """A vote does not raise the promise, so an older accept can overwrite it."""
+
+    def _on_prepare(self, node, ballot, instance):
+        if node != self.nodes[-1]:  # otherwise a promise nearly always hides the bug
+            super()._on_prepare(node, ballot, instance)
+
+    def _on_accept(self, node, ballot, values):
+        promised = self._promised.copy()
+        super()._on_accept(node, ballot, values)
+        self._promised = promised
+
+
+def goes_backwards(run):
+    """Return whether a node promises or votes lower than before, except to repeat its decision."""
+    highest = defaultdict(lambda: NOTHING)
+    decisions = set()
+    for node, event, instance, ballot, value in run.steps:
+        if event == "decided":
+            decisions.add((node, instance, value))
+        elif event != "proposed" and (node, instance, value) not in decisions:
+            if run.order(ballot) < highest[node, event, instance]:
+                return True
+            highest[node, event, instance] = run.order(ballot)
+    return False
+
+
 # --- harms: each returns the steps of a run with one more mistake, or None if it cannot ---------
 
 
@@ -238,11 +277,11 @@ HARMS = (*PROVEN_IN_ANY_ORDER, overrules_a_value_that_may_be_chosen, decides_on_
 # --- the files of a run ------------------------------------------------------------------------
 
 
-def plain_files(run, steps):
-    """Return the lines of each node's plain log, with ballots in one of the usual forms."""
+def plain_files(run, steps, written=None):
+    """Return the lines of each node's plain log, with ballots as `written` or in a usual form."""
     size = len(run.nodes)
     forms = [list, lambda it: f"{it[0]}.{it[1]}", lambda it: it[0] * (size + 1) + it[1]]
-    written = run.rng.choice(forms)
+    written = written or run.rng.choice(forms)
     first = run.rng.choice([0, 1, -3, 10**12])
     files = {node: [] for node in run.nodes}
     for step in steps:
@@ -255,6 +294,19 @@ def plain_files(run, steps):
             line["value"] = {"text": step.value}
         files[step.node].append(f"{json.dumps(line)}\n".encode())
     return list(files.values())
+
+
+def appended_to_an_earlier_run(run):
+    """Return the plain files of a logger that appends."""
+    earlier = Run(run.rng.random(), run.designs)
+    while (earlier.nodes, earlier.phase2) != (run.nodes, run.phase2):
+        earlier = Run(run.rng.random(), run.designs)
+    return plain_files(run, earlier.steps + run.steps)
+
+
+def with_the_leader_first(run):
+    """Return plain files whose ballots are [leader, round]."""
+    return plain_files(run, run.steps, lambda ballot: ballot[::-1])
 
 
 def full_lines(run, steps):

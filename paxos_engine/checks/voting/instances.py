@@ -70,6 +70,13 @@ class InstanceState(Struct, array_like=True, gc=False):
                 return self.tallies[ballot].first
         return None
 
+    def highest_vote(self, node: str) -> Record | None:
+        """Return the vote of `node` under the highest ballot that it has reached, if it has one."""
+        tally = self.tallies.get(self.reached.get(node, NO_BALLOT))
+        if tally is None or node not in tally.votes:
+            return None
+        return Record(node, tally.votes[node], tally.first.ballot, tally.first.value)
+
     def votes_for(self, value: int) -> dict[str, int]:
         """Return the position of one vote for `value` by each acceptor, under any ballot."""
         tallies = (tally for tally in self.tallies.values() if tally.first.value == value)

@@ -31,6 +31,10 @@ _DECIDES: Final = "{node} decided {value}{where}, "
 _SENTENCES: Final = {
     "accepted lower": _LOWER,
     "accepted lower rank": _LOWER,
+    "accepted below vote": (
+        "{node} accepted {number}{where}, although it had voted under {other_number}"
+    ),
+    "promised lower": "{node} promised {number}{where}, although it had promised {other_number}",
     "number shared": "both {other} and {value} were accepted{where} under {number}",
     "two values": "{other} was chosen{where} under {other_number}, and {value} under {number}",
     "overrules chosen": _OVERRULES + "is chosen under {other_number}",
@@ -41,6 +45,16 @@ _SENTENCES: Final = {
     "learned from mixed votes": _DECIDES + "but no single ballot has a quorum of its votes",
     "learned unvoted no-op": _DECIDES + "but no quorum has voted for this no-op",
 }
+
+_CAUSES_OF_LOWER_BALLOT: Final = (
+    "An acceptor goes back to a lower ballot ({earlier}, then {later}). Besides a bug, the possible"
+    " causes are a lost disk, several runs in one file, and ballots that do not begin with the"
+    " round."
+)
+_CAUSES_OF_OTHER_VALUE: Final = (
+    "A node changes its own value ({earlier} and {later}). Besides a bug, the possible causes are a"
+    " lost disk, and several runs in one log."
+)
 
 
 class PlainEvidence:
@@ -78,7 +92,7 @@ class PlainEvidence:
             "other_number": _ballot_text(other),
             "other": values[other.value],
         }
-        text = _SENTENCES[finding.kind].format(where=self._where(finding.instance), **fields)
+        text = _SENTENCES[finding.kind].format(where=self._where(line.instance), **fields)
         return Violation(finding.rule, finding.evidence, text, finding.kind)
 
     def proof(self, finding: Finding) -> list[Proof]:
@@ -89,6 +103,15 @@ class PlainEvidence:
             Proof(place.line, place.position, 0.0, self._tell(line, values), place.file, True)
             for place, line in lines
         ]
+
+    def possible_causes(self, finding: Finding) -> str:
+        """Return what may explain a finding in which a node contradicts its own line."""
+        assert finding.other is not None
+        earlier, _ = self._lines[finding.other.position]
+        later, _ = self._lines[finding.record.position]
+        is_step_back = finding.record.ballot < finding.other.ballot
+        causes = _CAUSES_OF_LOWER_BALLOT if is_step_back else _CAUSES_OF_OTHER_VALUE
+        return causes.format(earlier=earlier, later=later)
 
     def table(self) -> list[list[str]]:
         """Return the rows of the table: the nodes, each ballot's promises and votes, decisions."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
+from itertools import chain
 from typing import Final
 
 from paxos_engine.checks.departures import doubt_text
@@ -33,6 +34,15 @@ NO_VOTES: Final = (
     'no line is a vote, such as {"node": 0, "event": "accepted", "instance": 0, "ballot": 7,'
     ' "value": "x"}'
 )
+
+_FORGETTING_KINDS: Final = (
+    "promised lower",
+    "accepted lower",
+    "accepted below vote",
+    "number shared",
+    "learned two",
+)
+"""What a node does after it has lost its state, and seems to do when the next run begins."""
 
 
 class ClusterSizeError(ValueError):
@@ -80,7 +90,7 @@ def judge_plain_log(
     if reading.violations:
         _add_violations(judgement, log, reading)
     elif not judgement.why_unchecked:
-        found = _open_findings(reading.rules.open_findings())
+        found = _open_findings(chain(reading.rules.steps_back(), reading.rules.open_findings()))
         if not is_quorum_given:
             assert judgement.plain is not None
             advice = _quorum_advice(reading.rules, found, phase2)
@@ -121,10 +131,33 @@ def _add_violations(judgement: Judgement, log: PlainLog, reading: Reading) -> No
     judgement.omitted_violations = reading.omitted
     judgement.chosen_before_violation = reading.chosen_before_violation
     first, *others = reading.violations
-    evidence = PlainEvidence(log, [first])
+    # The order of ballots is in doubt after a format error, and that of a node's files always.
+    steps_back = () if log.format_error else reading.rules.steps_back()
+    certain = [step for step in steps_back if len(log.acceptors[step.record.node]) == 1]
+    contradiction = _first_self_contradiction([*certain, *reading.violations])
+    evidence = PlainEvidence(log, [first, contradiction] if contradiction else [first])
+    _add_possible_causes(judgement, evidence, contradiction)
     judgement.violations = [evidence.violation(first)]
     judgement.violations += [Violation(it.rule, it.evidence, kind=it.kind) for it in others]
     _show(judgement, evidence, first)
+
+
+def _first_self_contradiction(findings: Iterable[Finding]) -> Finding | None:
+    """Return the first finding in which a node acts as if it had forgotten its own line."""
+    for finding in findings:
+        is_same_node = finding.other and finding.other.node == finding.record.node
+        if is_same_node and finding.kind in _FORGETTING_KINDS:
+            return finding
+    return None
+
+
+def _add_possible_causes(
+    judgement: Judgement, evidence: PlainEvidence, contradiction: Finding | None
+) -> None:
+    assert judgement.plain is not None
+    if contradiction:
+        causes = evidence.possible_causes(contradiction)
+        judgement.plain = replace(judgement.plain, possible_causes=causes)
 
 
 def _open_findings(findings: Iterable[Finding]) -> list[Finding]:
@@ -157,6 +190,7 @@ def _add_open_findings(
     if not found:
         return
     evidence = PlainEvidence(log, found)
+    _add_possible_causes(judgement, evidence, _first_self_contradiction(found))
     departures = [finding for finding in found if finding.kind in DEPARTURE_KINDS]
     if len(departures) < len(found):
         doubt = found[0]

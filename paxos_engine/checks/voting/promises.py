@@ -59,11 +59,13 @@ class AcceptorPromises:
     Attributes:
         held: the promises that bind it.
         reached: all that it has ever written, even those that are lost or not yet durable.
+        highest: its highest durable promise for any instance, even if it is lost.
     """
 
     def __init__(self) -> None:
         self.held = RangePromises()
         self.reached = RangePromises()
+        self.highest: Record | None = None
         self._restarts: list[Record] = []  # each with the highest promise kept; these ascend too
 
     def restart(self, kept: Record) -> None:

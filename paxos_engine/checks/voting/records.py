@@ -9,7 +9,7 @@ from msgspec import Struct
 from paxos_engine.checks.agreement import ONE_PER_NUMBER, ONE_VALUE, AgreementChecker
 from paxos_engine.checks.base import Invariant
 from paxos_engine.checks.history import LEARNED_IS_CHOSEN, LearnerCheck
-from paxos_engine.checks.promises import NOT_BELOW, PromiseCheck
+from paxos_engine.checks.promises import NEVER_LESS, NOT_BELOW, PromiseCheck
 
 Ballot: TypeAlias = tuple[int | float | str, ...]
 """A proposal number. If it has several parts, the last is the rank and the others are the round."""
@@ -35,6 +35,8 @@ VOTING_RULES: Final = (
 RULE_OF_KIND: Final = {
     "accepted lower": NOT_BELOW,
     "accepted lower rank": NOT_BELOW,
+    "accepted below vote": NOT_BELOW,
+    "promised lower": NEVER_LESS,
     "number shared": ONE_PER_NUMBER,
     "two values": ONE_VALUE,
     "overrules chosen": NOT_OVERRULED.name,
@@ -49,6 +51,8 @@ RULE_OF_KIND: Final = {
 
 DEPARTURE_KINDS: Final = (
     "accepted lower rank",
+    "accepted below vote",
+    "promised lower",
     "learned from mixed votes",
     "learned unvoted no-op",
 )

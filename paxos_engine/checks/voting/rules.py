@@ -63,20 +63,25 @@ class VotingRules:
         self._acceptors: dict[str, AcceptorPromises] = defaultdict(AcceptorPromises)
         self._ranked_rounds: set[Ballot] = set()  # those that some acceptor has promised twice
         self._below_rank: dict[Ballot, Finding] = {}  # by round, until that round is ranked
+        self._steps_back: dict[tuple[str, Ballot], Finding] = {}  # by kind and shared round
 
     # --- the records ---------------------------------------------------------------------
 
     def promise(self, promise: Record, first: float = -math.inf, last: float = math.inf) -> None:
         """Take a durable promise for the instances from `first` to `last`."""
         acceptor = self._acceptors[promise.node]
+        if acceptor.highest is None or acceptor.highest.ballot < promise.ballot:
+            acceptor.highest = promise
         if last - first >= MAX_SHORT_RANGE:
             self._compare_ranks(acceptor.held.highest, promise)
+            self._check_ascent("promised lower", 0, acceptor.highest, promise)
             acceptor.held.add(promise, first, last)
             acceptor.reached.add(promise, first, math.inf)
             return
         for instance, state in self._states(first, last):
             held = self._held(promise.node, instance, state)
             self._compare_ranks(held, promise)
+            self._check_ascent("promised lower", instance, held, promise)
             if held is None or held.ballot < promise.ballot:
                 state.promises[promise.node] = promise
 
@@ -105,6 +110,7 @@ class VotingRules:
         if state is None or self._is_exempt(state, vote):
             return
         self._check_promise(instance, state, vote)
+        self._check_ascent("accepted below vote", instance, state.highest_vote(vote.node), vote)
         _reach(state, vote)
         tally = self._tally(instance, state, vote)
         if tally is None or vote.node in tally.votes:
@@ -143,6 +149,15 @@ class VotingRules:
                     yield _overruled("overrules choosable", instance, rival, tally)
             if state.decision and not state.chosen:
                 yield self._unchosen(instance, state, state.decision)
+
+    def steps_back(self) -> Iterator[Finding]:
+        """Yield the first promises below a node's own promise, and votes below its own vote.
+
+        These are for a plain log. The full form shows restarts, and has its own checks for both.
+        """
+        for (_, round_), finding in self._steps_back.items():
+            if not round_ or round_ in self._ranked_rounds:
+                yield finding
 
     def may_be_decided(self, instance: int) -> bool:
         """Return whether some design would call `instance` decided although nothing is chosen."""
@@ -204,6 +219,12 @@ class VotingRules:
             self._below_rank.setdefault(round_, finding)
         else:
             self.findings.append(Finding("accepted lower", instance, vote, held))
+
+    def _check_ascent(self, kind: str, instance: int, earlier: Record | None, new: Record) -> None:
+        if earlier and new.ballot < earlier.ballot:
+            # Even a number that leaders share has only one value.
+            round_ = _shared_round(earlier, new) if new.value == earlier.value else NO_BALLOT
+            self._steps_back.setdefault((kind, round_), Finding(kind, instance, new, earlier))
 
     def _compare_ranks(self, held: Record | None, promise: Record) -> None:
         """Note a round that is promised twice. Until then, its leaders may share one number."""

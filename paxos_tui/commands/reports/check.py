@@ -198,11 +198,12 @@ def _verdict(judgement: Judgement) -> Iterator[str]:
         case "safe":
             yield "verdict    safe"
         case "not checked" if judgement.only_departs:
-            yield from _departs(judgement.departures)
+            yield from _departs(judgement)
             doubts_quorum = judgement.plain and judgement.plain.quorum_advice
             yield from _paragraph(NO_HARM_OR_OTHER_QUORUM if doubts_quorum else NO_HARM)
         case "not checked":
             yield from _labelled("verdict", f"not checked: {judgement.why_unchecked}")
+            yield from _possible_causes(judgement.plain)
             yield from _proof_lines(judgement.proof)
             yield from _table(judgement.plain)
         case "violated":
@@ -213,6 +214,7 @@ def _violated(judgement: Judgement) -> Iterator[str]:
     first, *others = judgement.violations
     by = ", as the recording itself reports" if judgement.reported else ""
     yield f"verdict    VIOLATED{by}: {first.rule}"
+    yield from _possible_causes(judgement.plain)
     yield from _rule_and_case(first)
     if judgement.hole:
         yield from _paragraph(warn_of(judgement.hole))
@@ -230,14 +232,20 @@ def _violated(judgement: Judgement) -> Iterator[str]:
         yield from _paragraph(later)
 
 
-def _departs(departures: list[Departure]) -> Iterator[str]:
-    first, *others = departures
+def _departs(judgement: Judgement) -> Iterator[str]:
+    first, *others = judgement.departures
     yield f"verdict    DEPARTS from the paper: {first.violation.rule}"
+    yield from _possible_causes(judgement.plain)
     yield from _rule_and_case(first.violation)
     yield from _proof_lines(first.proof)
     for other in others:
         yield from _paragraph(f"Also, {departure_text(other.violation)}.")
         yield from _proof_lines(other.proof)
+
+
+def _possible_causes(plain: PlainSummary | None) -> Iterator[str]:
+    if plain and plain.possible_causes:
+        yield from _labelled("", plain.possible_causes)
 
 
 def _rule_and_case(violation: Violation) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -49,6 +50,21 @@ def test_a_decision_on_a_smaller_quorum_names_the_option(later, tmp_path):
     assert "--phase2" in verdict
     assert call("check", str(log), "--phase2", "2").returncode == 0
     assert "only a guess" not in words(call("check", str(log), "--phase2", "3"))
+
+
+@pytest.mark.parametrize(
+    ("verdict", "code", "more"),
+    [("DEPARTS", 3, []), ("VIOLATED", 1, accepted("a", 1)), ("not", 3, decided("a", "y", 1))],
+)
+def test_the_causes_of_a_step_back_stand_directly_below_the_verdict(verdict, code, more, tmp_path):
+    lines = promised("ab", 2) + accepted("ab", 2) + promised("a", 1) + more
+    log = tmp_path / "log.jsonl"
+    log.write_text("\n".join(map(json.dumps, lines)))
+    done = call("check", str(log))
+    row = re.search(rf"verdict +{verdict}.*(\n {{11}}.*)+", done.stdout)[0]
+    assert done.returncode == code
+    for said in ("line 1, then line 5", "lost disk", "several runs", "begin with the round"):
+        assert said in " ".join(row.split())
 
 
 def test_the_full_form_is_read_in_utf_16_too(tmp_path):
