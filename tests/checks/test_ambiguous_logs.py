@@ -12,7 +12,7 @@ from paxos_engine import judge_trace
 from paxos_engine.trace.recording import files as trace_files
 from tests.checks.foreign_logs import judged_plain
 from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised
-from tests.checks.voting_runs import PROVEN_IN_ANY_ORDER, Run, plain_files
+from tests.checks.voting_runs import PROVEN_IN_ANY_ORDER, Run, plain_files, with_printed_messages
 from tests.work_budget import seeds
 
 
@@ -44,11 +44,11 @@ def judged_run(run, files):
 @pytest.mark.parametrize(
     ("reason", "skipped"),
     [
-        ("'accept' is no known event: write \"accepted\"", renamed(accepted("c", 1), "accept")),
-        ('write "promised"', renamed(promised("c", 1), "Event.Promise")),
-        ('write "decided"', renamed(decided("c"), "commit")),
-        ("'decide' is no known event", with_key(renamed(decided("c"), "decide"), "value", "v")),
-        ("'type' seems to name the event", with_key(accepted("c", 1), "event", "type")),
+        ("'accept' has the fields of a vote", renamed(accepted("c", 2, "y"), "accept")),
+        ("has the fields of a vote", with_key(accepted("c", 2, "y"), "event", "type")),
+        ("has the fields of a decision", with_key(decided("c", "y"), "event", "type")),
+        ("the object is not closed", [b'{"node": "c", "ev\n']),
+        ("the object is not closed", [b'INFO {"node": "c", "event": "acc\n']),
         ("'stored' has the fields of a vote", renamed(accepted("bc", 2, "y"), "stored")),
         ("'done' has the fields of a decision", renamed(decided("c", "y"), "done")),
         ("'acepted' has the fields", renamed(accepted("c", 2, "y"), "acepted", **{"from": "a"})),
@@ -61,6 +61,33 @@ def test_a_skipped_line_that_may_count_is_not_safe(reason, skipped):
     why = judged_plain(chosen() + skipped).why_unchecked
     assert why.startswith("line 6: ")
     assert reason in why
+
+
+@pytest.mark.parametrize(
+    ("event", "misspelt"),
+    [
+        ("accepted", renamed(accepted("c", 1), "accept")),
+        ("promised", renamed(promised("c", 1), "Event.Promise")),
+        ("decided", renamed(decided("c"), "commit")),
+        ("decided", with_key(renamed(decided("c"), "decide"), "value", "v")),
+    ],
+)
+def test_a_similar_name_is_a_misspelling_unless_the_log_also_has_the_right_one(event, misspelt):
+    others = [line for line in chosen() if line["event"] != event]
+    why = judged_plain(misspelt + others).why_unchecked
+    assert why.startswith(f'line 1: {misspelt[0]["event"]!r} is no known event: write "{event}"')
+    assert judged_plain(misspelt + chosen()).verdict == "safe"
+    assert judged_plain(misspelt + overruled()).verdict == "violated"
+
+
+@seeds(10, 300)
+def test_printed_messages_change_no_verdict(seeds):
+    for seed in seeds:
+        run = Run(seed)
+        for steps in (run.steps, run.rng.choice(PROVEN_IN_ANY_ORDER)(run) or []):
+            files = plain_files(run, steps)
+            noisy = judged_run(run, with_printed_messages(run, files))
+            assert noisy.verdict == judged_run(run, files).verdict, (seed, noisy.why_unchecked)
 
 
 def test_ordinary_other_events_are_only_named():

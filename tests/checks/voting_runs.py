@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 import random
 from collections import Counter, defaultdict
+from itertools import chain
 from typing import NamedTuple
 
 DESIGNS = ("flexible quorums", "shared numbers", "skips phase 1", "whole logs", "stores decisions")
@@ -307,6 +308,31 @@ def appended_to_an_earlier_run(run):
 def with_the_leader_first(run):
     """Return plain files whose ballots are [leader, round]."""
     return plain_files(run, run.steps, lambda ballot: ballot[::-1])
+
+
+def with_printed_messages(run, files):
+    """Return plain files in which any node prints, at any time, the messages behind each line."""
+    requests = {"promised": "prepare", "accepted": "accept", "decided": "commit"}
+    noisy = [list(lines) for lines in files]
+    for line in chain.from_iterable(files):
+        body = json.loads(line)
+        event = body.pop("event")
+        request = requests.get(event, "accept")
+        sender = body.pop("node")
+        node = run.rng.choice(run.nodes)
+        forms = [
+            {"type": request, **body},
+            {"type": request, "node": node, **body},
+            {"type": event, "node": node, **body},
+            {"event": request, **body},
+            {"event": event, "from": sender, **body},
+            {"msg": "handling", "node": node, **body},
+        ]
+        whole = json.dumps(run.rng.choice(forms))
+        printed = run.rng.choice([whole, f"received {whole}", f"got {json.dumps(forms[0]):.25}..."])
+        lines = run.rng.choice(noisy)
+        lines.insert(run.rng.randint(0, len(lines)), f"{printed}\n".encode())
+    return noisy
 
 
 def full_lines(run, steps):

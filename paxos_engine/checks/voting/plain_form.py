@@ -20,7 +20,7 @@ from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED
+from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, EXAMPLES, PROMISED
 from paxos_engine.trace.recording.plain_log import PlainLog
 from paxos_engine.trace.wording import counted
 
@@ -30,10 +30,7 @@ MIN_ACCEPTORS: Final = 3
 MAX_ACCEPTORS: Final = 1_000
 """Some rules cost time for each acceptor. More names mean that `node` holds something else."""
 
-NO_VOTES: Final = (
-    'no line is a vote, such as {"node": 0, "event": "accepted", "instance": 0, "ballot": 7,'
-    ' "value": "x"}'
-)
+NO_VOTES: Final = f"no line is a vote, such as {EXAMPLES[ACCEPTED]}"
 
 _FORGETTING_KINDS: Final = (
     "promised lower",

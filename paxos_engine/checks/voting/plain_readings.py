@@ -31,6 +31,9 @@ from paxos_engine.trace.recording.plain_log import PlainLog
 
 _NOUNS: Final = {PROMISED: "promise", ACCEPTED: "vote", DECIDED: "decision"}
 
+_NOBODY: Final = "\n"
+"""The node of a decision that must not excuse any vote."""
+
 
 @dataclass(slots=True)
 class Reading:
@@ -99,7 +102,7 @@ class Readings:
                     rules.restart(Record(node, place.position))  # no other file's promise binds it
                 elif not is_lenient and line.event == DECIDED:
                     is_with_votes = place.file in self._log.acceptors[node]
-                    node = node if is_with_votes else f"{node}\n"  # then it excuses no vote
+                    node = node if is_with_votes else _NOBODY
             self._feed(rules, line, Record(node, place.position, line.ballot, hash(line.value)))
             if rules.findings:
                 self._collect(reading)
@@ -118,7 +121,13 @@ class Readings:
 
     def _feed(self, rules: VotingRules, line: PlainLine, record: Record) -> None:
         instance = SINGLE_DECREE if line.instance is None else line.instance
-        if line.event == DECIDED:
+        if "event" not in line.raw:
+            # A printed message may name either end, and come late. Only its value is certain.
+            if line.event == ACCEPTED:
+                rules.propose(instance, record)
+            elif line.event == DECIDED:
+                rules.decide(instance, Record(_NOBODY, record.position, value=record.value))
+        elif line.event == DECIDED:
             rules.decide(instance, record)
         elif line.event == PROMISED and line.instance is None:
             rules.promise(record)

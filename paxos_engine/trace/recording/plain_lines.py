@@ -54,7 +54,7 @@ MAX_LINES_BEFORE_EVENT: Final = 100_000
 MAX_EVENTS_BEFORE_HEADER: Final = 1_000
 """A header among this many events makes a file one of the full form."""
 
-_FIELDS: Final = {
+FIELDS: Final = {
     PROMISED: ("node", "instance", "ballot"),
     ACCEPTED: ("node", "instance", "ballot", "value"),
     DECIDED: ("node", "instance", "value"),
@@ -67,7 +67,11 @@ _FORMS: Final = {
     "value": Form("any JSON", '"x"'),
 }
 
-_EXAMPLE: Final = '{"node": 0, "event": "promised", "instance": 0, "ballot": 7}'
+EXAMPLES: Final = {
+    PROMISED: '{"node": 0, "event": "promised", "instance": 0, "ballot": 7}',
+    ACCEPTED: '{"node": 0, "event": "accepted", "instance": 0, "ballot": 7, "value": "x"}',
+    DECIDED: '{"node": 0, "event": "decided", "instance": 0, "value": "x"}',
+}
 
 _EVENT_NAMES: Final = tuple(EVENTS)
 _FULL_FORM_NAMES: Final = (*EVENTS_BY_NAME, *MESSAGES_BY_KIND)
@@ -77,6 +81,7 @@ _QUOTED_EVENT: Final = rb"""["']event\\?["']\s*:\s*\\?["'](%b)\b"""
 _KNOWN_EVENT: Final = re.compile(_QUOTED_EVENT % "|".join(EVENTS).encode(), re.IGNORECASE)
 _HEADER: Final = re.compile(_QUOTED_EVENT % b"header", re.IGNORECASE)
 _SEQ: Final = re.compile(rb"""["']seq\\?["']\s*:""", re.IGNORECASE)
+_EVENT_KEY: Final = re.compile(rb""""event\\?"\s*:""", re.IGNORECASE)
 _BARE_EVENT: Final = re.compile(
     rb"""\bevent\s*[:=]\s*["']?(%b)\b""" % "|".join(EVENTS).encode(), re.IGNORECASE
 )
@@ -127,10 +132,12 @@ class OtherLine(NamedTuple):
 
     Attributes:
         lookalike: the promise, vote or decision that it would be, to judge by its fields alone.
+        resembles: the known event of which `event` may be a misspelling.
     """
 
     event: str = ""
     lookalike: PlainLine | None = None
+    resembles: str = ""
 
 
 class _NotJson(ValueError):
@@ -148,8 +155,13 @@ def is_plain_log(lines: Iterable[bytes]) -> bool:
         for line in islice(events, MAX_EVENTS_BEFORE_HEADER):
             if _HEADER.search(line):
                 return False
-            is_plain |= not _SEQ.search(line) or "ballot" in _main_object(embedded_objects(line))
+            is_plain |= not _SEQ.search(line) or "ballot" in main_object(embedded_objects(line))
     return is_plain
+
+
+def has_header_or_seq(line: bytes) -> bool:
+    """Return whether a line is meant for the full form, however malformed it is."""
+    return bool(_HEADER.search(line) or _SEQ.search(line))
 
 
 def _is_event(line: bytes) -> bool:
@@ -169,22 +181,25 @@ def read_plain_line(line: bytes) -> PlainLine | OtherLine:
         TraceFormatError: it is a malformed promise, vote or decision. The text has all its faults.
     """
     found = embedded_objects(line)
-    raw = _main_object(found)
+    raw = main_object(found)
     name = raw.get("event")
     name = name if type(name) is str else ""
     event = EVENTS.get(name.lower())
     is_usual = event and len(found.objects) == 1 and not found.fault
     if not is_usual and (fault := _layout_fault(line, found, name)):
-        raise TraceFormatError(f"{fault}: each event should be one JSON object, such as {_EXAMPLE}")
+        advice = f"each event should be one JSON object, such as {EXAMPLES[PROMISED]}"
+        raise TraceFormatError(f"{fault}: {advice}")
     if event is None:
-        return OtherLine(name, _lookalike(raw, name))
+        return _other_line(raw, name)
+    if "node" not in raw and _is_addressed(raw):
+        return OtherLine()
     read = _plain_line(event, raw)
     if found.encoding_fault and UNREADABLE in f"{read.node}{read.written_ballot}{read.value}":
         raise TraceFormatError(f"{found.encoding_fault}: write the log in UTF-8")
     return read
 
 
-def _main_object(found: Embedded) -> dict[str, Any]:
+def main_object(found: Embedded) -> dict[str, Any]:
     """Return the object with the event, or else the largest; empty if the line has none."""
     if len(found.objects) == 1:
         return found.objects[0]
@@ -193,7 +208,8 @@ def _main_object(found: Embedded) -> dict[str, Any]:
 
 def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
     """Return why a promise, vote or decision in a line cannot be read; empty if none is lost."""
-    if found.is_cut:
+    # Programs also cut the long messages that they print after some words.
+    if found.is_cut and (line.startswith(b"{") or _EVENT_KEY.search(line)):
         return found.fault
     if name and not found.fault and sum("event" in raw for raw in found.objects) == 1:
         return ""
@@ -209,38 +225,32 @@ def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
     return "this is not JSON" if b"{" in line else "the object is spread over several lines"
 
 
-def _lookalike(raw: dict[str, Any], name: str) -> PlainLine | None:
-    """Return what a line without a known event would be by its fields, if anything.
+def _other_line(raw: dict[str, Any], name: str) -> OtherLine:
+    """Return a line without a known event, and what it may have been meant as."""
+    if "node" not in raw or not raw.keys() & {"instance", "ballot", "value"}:
+        return OtherLine(name)
+    meant = intended_event(name)
+    if _is_addressed(raw):  # a message, unless it is a vote that names its leader
+        may_count = bool(meant) and name.lower() not in MESSAGES_BY_KIND
+        return OtherLine(name, _lookalike(raw) if may_count else None)
+    if "event" in raw:
+        may_count = bool(meant) or not intended_name(name, _FULL_FORM_NAMES)
+    else:
+        named = (EVENTS.get(content.lower()) for content in raw.values() if type(content) is str)
+        may_count = _event_by_fields(raw) in named
+    return OtherLine(name, _lookalike(raw) if may_count else None, meant)
 
-    Raises:
-        TraceFormatError: it also has the name of that event, misspelt or under another key.
-    """
-    if not raw.keys() & {"instance", "ballot", "value"}:
-        return None
-    meant = _intended_event(name)
-    if "to" in raw or "from" in raw:  # a message, unless it is a vote that names its leader
-        if not meant or name.lower() in MESSAGES_BY_KIND:
-            return None
-    elif meant:
-        advice = f'write "{meant}", or give a message a "to" or "from"'
-        raise TraceFormatError(f"{quoted(name)} is no known event: {advice}")
-    elif intended_name(name, _FULL_FORM_NAMES):
-        return None
-    elif not name:
-        _refuse_other_key(raw)
+
+def _is_addressed(raw: dict[str, Any]) -> bool:
+    return "to" in raw or "from" in raw
+
+
+def _lookalike(raw: dict[str, Any]) -> PlainLine | None:
+    """Return what a line would be by its fields alone, if anything."""
     try:
         return _plain_line(_event_by_fields(raw), raw)
     except TraceFormatError:
         return None
-
-
-def _refuse_other_key(raw: dict[str, Any]) -> None:
-    """Raise `TraceFormatError` if another key than `event` has the name of an event."""
-    for key, content in raw.items():
-        if type(content) is str and key not in _FORMS and (meant := _intended_event(content)):
-            raise TraceFormatError(
-                f'{quoted(key)} seems to name the event: write "event": "{meant}"'
-            )
 
 
 def _event_by_fields(raw: dict[str, Any]) -> str:
@@ -249,7 +259,7 @@ def _event_by_fields(raw: dict[str, Any]) -> str:
     return ACCEPTED if "ballot" in raw else DECIDED
 
 
-def _intended_event(name: str) -> str:
+def intended_event(name: str) -> str:
     """Return the event that `name` resembles, or ""."""
     word = name.rpartition(".")[2][:MAX_NAME_LENGTH]  # enums print as Event.Accept
     return EVENTS.get(intended_name(word, _EVENT_NAMES) or synonym(word), "")
@@ -258,7 +268,7 @@ def _intended_event(name: str) -> str:
 def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
     fields: dict[str, Any] = {"instance": None}
     faults = []
-    for key in _FIELDS[event]:
+    for key in FIELDS[event]:
         try:
             fields[key] = _READERS[key](raw[key])
         except KeyError:
@@ -269,7 +279,9 @@ def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
         except (ValueError, RecursionError):
             faults.append(f"{key!r} is {_brief(raw[key])}, but should be {_FORMS[key].of(key)}")
     if faults:
-        raise TraceFormatError("; ".join(faults))
+        if "instance" not in raw:
+            faults.append("it has no 'instance', which it needs if it is about one of several")
+        raise TraceFormatError(f"{'; '.join(faults)}. A whole line is {EXAMPLES[event]}")
     return PlainLine(event, raw, **fields)
 
 

@@ -12,8 +12,10 @@ from typing import Final
 from paxos_engine.trace.recording.caveats import MAX_UNKNOWN_NAMES
 from paxos_engine.trace.recording.embedded_json import embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
+from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
 from paxos_engine.trace.recording.plain_ballots import BallotOrder
 from paxos_engine.trace.recording.plain_lines import (
     DECIDED,
@@ -69,8 +71,12 @@ class PlainLog:
         self._lengths: dict[str, int] = {}  # in lines; a file may grow between the passes
         self._ballots = BallotOrder()
         self._without_instance: Place | None = None  # the first such vote or decision
+        self._similar_names: dict[str, tuple[Place, str]] = {}  # the first, by the known event
         for name in files:
             self._survey(name)
+        if not self.counts and not self.format_error:
+            self.format_error = self._first_advice()
+        self._check_names()
         self._check_instances()
         for place, problem in self._ballots.doubts():
             self._note(place, problem)
@@ -144,6 +150,8 @@ class PlainLog:
     def _count_other(self, place: Place, line: OtherLine, text: bytes) -> None:
         event = line.event
         self.has_lookalikes |= line.lookalike is not None
+        if line.resembles:
+            self._similar_names.setdefault(line.resembles, (place, event))
         if event == "header":
             self._note(place, "this is the header of the full form, but other lines are plain")
         elif event:
@@ -154,6 +162,20 @@ class PlainLog:
             self._note(place, "this is no text in UTF-8")
         elif not text.isspace():
             self.other_lines += 1
+
+    def _first_advice(self) -> str:
+        """Return what a log without any known event lacks; empty if it has no line."""
+        lines: list[tuple[Place, bytes]] = []
+        for name, length in self._lengths.items():
+            lines += islice(self._numbered(name), min(length, MAX_LINES_SEARCHED))
+        return advise(lines) if lines else ""
+
+    def _check_names(self) -> None:
+        """Note a misspelt event. Beside the right name, a similar one means something else."""
+        for event, (place, name) in self._similar_names.items():
+            if not self.counts[event]:
+                advice = f'write "{event}", or give a message a "to" or "from"'
+                self._note(place, f"{quoted(name)} is no known event: {advice}")
 
     def _check_instances(self) -> None:
         if self.has_instances and self._without_instance:

@@ -29,7 +29,8 @@ from paxos_engine.trace.recording.line_decoder import (
     place_text,
     unlisted_name,
 )
-from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
+from paxos_engine.trace.recording.plain_lines import Place, has_header_or_seq, is_plain_log
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
@@ -378,10 +379,17 @@ def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]
 
     try:
         return _find_header(remembered(), name)
-    except TraceFormatError:
+    except TraceFormatError as error:
+        with suppress(DamagedFile):
+            seen.extend(islice(lines, MAX_LINES_SEARCHED))
         if is_plain_log(chain(seen, lines)):
             raise TraceFormatError(f"{name} {NEEDS_FULL_FORM}") from None
-        raise
+        is_text = bool(seen) and b"\0" not in seen[0]
+        is_damaged = isinstance(error.__cause__, DamagedFile)
+        if is_damaged or not is_text or any(map(has_header_or_seq, seen)):
+            raise
+        numbered = ((Place("", number, number), line) for number, line in enumerate(seen, 1))
+        raise TraceFormatError(f"{name}, {advise(numbered)}") from None
 
 
 def _find_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]:

@@ -67,6 +67,42 @@ def test_the_causes_of_a_step_back_stand_directly_below_the_verdict(verdict, cod
         assert said in " ".join(row.split())
 
 
+@pytest.mark.parametrize(
+    ("line", "faults"),
+    [
+        (
+            '{"node": 0, "type": "accepted", "slot": 0, "round": 1, "cmd": "x"}',
+            'it lacks "event": "accepted", "instance", "ballot" and "value".',
+        ),
+        (
+            '{"node": 0, "type": "accepted", "slot": 0, "ballot": 1, "value": "x"}',
+            'it lacks "event": "accepted" and "instance".',
+        ),
+        (
+            '{"id": 0, "event": "promise", "instance": 0, "round": 1}',
+            'it lacks "event": "promised", "node" and "ballot".',
+        ),
+        (
+            '{"node": 0, "event": "accepted", "slot": 0, "round": 1, "cmd": "x"}',
+            "accepted lacks 'ballot'.*'value'.*'instance'",
+        ),
+        (
+            "level=INFO msg=accepted node=0 slot=0 ballot=1 value=x",
+            'not JSON.* it lacks "event": "accepted" and "instance".',
+        ),
+    ],
+)
+def test_a_first_attempt_is_shown_a_plain_line_and_all_that_it_lacks(line, faults, tmp_path):
+    logs = [tmp_path / "first.log", tmp_path / "second.log"]
+    for log in logs:
+        log.write_text(f"listening on port=80\n{line}\n")
+    for files in (logs[:1], logs):
+        done = call("check", *map(str, files))
+        assert done.returncode in (2, 3)
+        assert re.search(f'line 2: {faults}.* {{"node": 0, "event": ', words(done))
+        assert not re.search(r"\bseq\b", words(done))
+
+
 def test_the_full_form_is_read_in_utf_16_too(tmp_path):
     (log,) = saved(tmp_path, {"full.jsonl": run()})
     commands = [("check", log), ("explain", log, "--instance", "1"), ("replay", log, "--ladder")]
