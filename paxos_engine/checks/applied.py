@@ -7,18 +7,10 @@ from typing import TypeAlias
 from paxos_engine.checks.batches import BatchAssembler
 from paxos_engine.roles.events import Applied, Entry
 from paxos_engine.roles.history.log import clipped
-from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.machine import KeyValueStore, key_of
 
 CommandId: TypeAlias = tuple[str, int, str]
 """Client, sequence and value of a command."""
-
-
-def key_of(command: str) -> str | None:
-    """Return the key that `command` accesses, or None if it is not a key-value command."""
-    match command.split():
-        case ["set", key, _, *_] | ["get" | "del" | "incr", key] | ["cas", key, _, _]:
-            return key
-    return None
 
 
 def result_matches(command: str, result: str | None, expected: str) -> bool:

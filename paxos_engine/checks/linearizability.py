@@ -13,7 +13,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from paxos_engine.caller import refuse_path, warn_caller
-from paxos_engine.checks.applied import AppliedCommands, key_of, result_matches
+from paxos_engine.checks.applied import AppliedCommands, result_matches
 from paxos_engine.checks.base import Invariant, new_violation
 from paxos_engine.checks.linearization_search import (
     NEVER,
@@ -34,7 +34,7 @@ from paxos_engine.roles.events import (
     Submitted,
     Violation,
 )
-from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.machine import KeyValueStore, key_of
 from paxos_engine.trace.recording.reader import EntryReader
 
 LINEARIZABLE: Final = Invariant(

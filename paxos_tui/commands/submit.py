@@ -24,6 +24,7 @@ from paxos_engine.roles.clients.typed import (
     parse_words,
     stores_comment,
 )
+from paxos_engine.roles.history.machine import USAGE
 from paxos_tui.commands.shared.cluster_dir import (
     directory_argument,
     json_option,
@@ -194,7 +195,7 @@ class _Session:
         else:
             click.echo(reply.result, color=True)  # without `color`, click would alter the data
         if only_ordered:
-            self._warn("only ordered: it is not a store command (set, get, del, incr, cas)")
+            self._warn(f"only ordered: it is not a store command ({', '.join(USAGE)})")
 
     def _print_json(self, **fields: object) -> None:
         click.echo(json.dumps({"line": self._line, **fields} if self._line else fields))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from collections.abc import Iterator
 from itertools import permutations
 from typing import NamedTuple
@@ -17,7 +18,7 @@ from paxos_engine.checks.linearization_search import NotDecided, Operation, init
 from paxos_engine.roles.clients.sessions import EXPIRED
 from paxos_engine.roles.events import Answered, Applied, Entry, Header, Skipped
 from paxos_engine.roles.history.log import clipped
-from paxos_engine.roles.history.machine import KeyValueStore
+from paxos_engine.roles.history.machine import USAGE, KeyValueStore
 from paxos_engine.roles.values import Command
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.reader import Recording
@@ -399,3 +400,20 @@ def test_the_initial_value_of_a_key_follows_from_dependent_results() -> None:
         for n, (command, result) in enumerate(asked)
     ]
     assert initial_states("a", operations) == [None, "(something)", "1", "7", "3", "5"]
+
+
+@pytest.mark.parametrize("earlier", [0, 6], ids=["from the start", "after unrecorded commands"])
+def test_every_command_of_the_store_is_linearizable_as_the_store_answers_it(earlier: int) -> None:
+    """A new command fails here until `apply`, `initial_states` and `is_read_only` fit it."""
+    for seed in range(300):
+        rng = random.Random(seed)
+        store = KeyValueStore()
+        history = ClientHistory()
+        for sequence in range(-earlier, 8):
+            arguments = rng.choices(["1", "2", "a", "error"], k=rng.randrange(4))
+            command = " ".join([rng.choice(list(USAGE)), "k", *arguments])
+            result = store.apply(command).result
+            if sequence >= 0:
+                history.do(sequence + 1, command, result)
+        entries = [replace(entry, seq=entry.seq + earlier) for entry in history.entries]
+        assert check_linearizable([HEADER, *entries]) is None, seed

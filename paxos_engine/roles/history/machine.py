@@ -101,7 +101,9 @@ USAGE: Final = {
     "incr": "incr KEY",
     "cas": "cas KEY OLD NEW",
 }
-"""The syntax of each command."""
+"""The syntax of each command. The key comes first, and only CONTENT may have several words."""
+
+_FORMS: Final = {verb: usage.split() for verb, usage in USAGE.items()}
 
 _COMMAND_PREFIXES: Final = frozenset(word[:3] for word in USAGE)
 """A fast check: a value without one of these prefixes is not parsed."""
@@ -112,6 +114,19 @@ ABSENT: Final = "(none)"
 
 OK: Final = Outcome("ok")
 """The outcome of an opaque value, which changes nothing."""
+
+
+def key_of(command: str) -> str | None:
+    """Return the key that `command` accesses, or None if it does not fit `USAGE`."""
+    words = command.split()
+    return words[1] if words and _fits_usage(words) else None
+
+
+def _fits_usage(words: list[str]) -> bool:
+    form = _FORMS.get(words[0])
+    if form is None:
+        return False
+    return len(words) >= len(form) if form[-1] == "CONTENT" else len(words) == len(form)
 
 
 class KeyValueStore:
@@ -127,7 +142,11 @@ class KeyValueStore:
         """Apply one command; a result that begins with "error" has changed nothing."""
         if isinstance(value, bytes) or value.lstrip()[:3] not in _COMMAND_PREFIXES:
             return OK
-        match value.split():
+        words = value.split()
+        if not _fits_usage(words):
+            usage = USAGE.get(words[0])
+            return Outcome(f"error: write {usage}") if usage else OK
+        match words:
             case ["set", key, _, *_]:
                 _, _, content = value.split(None, 2)  # the content keeps its own spaces
                 return self._put(key, content, "ok")
@@ -144,9 +163,7 @@ class KeyValueStore:
                 if found != old:
                     return Outcome(f"error: {key} is {found}, not {old}")
                 return self._put(key, new, "ok")
-            case [word, *_] if word in USAGE:
-                return Outcome(f"error: write {USAGE[word]}")
-        return OK
+        raise NotImplementedError(USAGE[words[0]])
 
     def snapshot(self) -> bytes:
         """Return the keys and their contents."""
