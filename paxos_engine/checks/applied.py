@@ -34,6 +34,11 @@ class AppliedCommands:
         self._assembler = BatchAssembler()
         self._machine: KeyValueStore | None = KeyValueStore()  # None if the state is unknown
 
+    @property
+    def is_compared(self) -> bool:
+        """Whether there are results, and the reference store has seen all from instance 1 on."""
+        return self.up_to > 0 and self._machine is not None
+
     def observe(self, entry: Entry, event: Applied) -> None:
         """Record an applied command, and compare its result with a reference store's."""
         rows = self._assembler.add(entry, event)

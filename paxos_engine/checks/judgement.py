@@ -79,7 +79,7 @@ class Judgement:
         left_out: the number of unknown events.
         why_unchecked: why the trace cannot be declared safe; empty if it can.
         hole: describes entries missing before the first violation; empty if none are.
-        other_machine: a command that shows that the state machine is not the key-value store,
+        other_machine: what shows that the state machine is not the key-value store,
             so that linearizability was not checked; otherwise empty.
         violations: in the order in which they were found.
         reported: the trace contains a `violation` event, but this check found none.

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
+from contextlib import suppress
 from typing import Final
 
 from msgspec.structs import replace
@@ -50,7 +51,7 @@ MAX_STEPS: Final = 1_000_000
 
 
 class OtherMachine(NotDecided):
-    """The commands are not those of the key-value store; the text gives an example."""
+    """The commands are not those of the key-value store; the text says what shows this."""
 
 
 def check_linearizable(entries: Iterable[Entry], steps: int = MAX_STEPS) -> Violation | None:
@@ -94,6 +95,7 @@ class ClientHistory:
     def __init__(self, *, allows_repeats: bool = False) -> None:
         self._allows_repeats = allows_repeats
         self.inherited = False  # whether there was a state before this trace began
+        self.has_own_machine: bool | None = None  # as in the header
         self._seq_after_header: int | None = None  # the `seq` that follows the header
         self._pending: dict[tuple[str, int], Operation] = {}
         self._done: list[Operation] = []
@@ -111,12 +113,27 @@ class ClientHistory:
         """Check the history so far; see `check_linearizable`."""
         if self._hole:
             raise NotDecided(self._hole)
-        # The results of the leaders show which machine it is. Some traces only have clients.
-        if mismatch := self._applied.mismatch if self._applied.up_to else self._mismatch:
+        # Some traces have no results of leaders, but only those of clients.
+        mismatch = self._applied.mismatch if self._applied.up_to else self._mismatch
+        if self.has_own_machine is False:
+            # A program may have filled the store before its first command.
+            return self._search(steps, is_empty_at_first=not (self.inherited or mismatch))
+        if mismatch:
             raise OtherMachine(mismatch)
+        if not self.has_own_machine or self._applied.is_compared:
+            return self._search(steps, is_empty_at_first=not self.inherited)
+        # The store's rules may confirm the answers of another machine, but cannot refute them.
+        with suppress(NotDecided):
+            if self._search(steps, is_empty_at_first=not self.inherited) is None:
+                return None
+        raise OtherMachine("the header says so")
+
+    def _search(self, steps: int, *, is_empty_at_first: bool) -> Violation | None:
         budget = Budget(steps)
         for key, operations in self._by_key().items():
-            starts: list[KeyState] = initial_states(key, operations) if self.inherited else [None]
+            starts: list[KeyState] = (
+                [None] if is_empty_at_first else initial_states(key, operations)
+            )
             if not is_linearizable(key, operations, starts, budget):
                 return _violation(key, operations, starts)
         return None
@@ -141,6 +158,8 @@ class ClientHistory:
             if entry.node not in self._seen:
                 self.inherited = self.inherited or event.applied > 0 or event.accepted > 0
             self._applied.on_restart(entry.node, event.applied)
+        elif type(event) is Header:
+            self.has_own_machine = event.has_own_machine
         elif type(event) is Skipped:
             self.mark_incomplete(event.summary)
         self._seen.add(entry.node)

@@ -63,6 +63,7 @@ class Header(Event, frozen=True):
     has_wrong_rule: bool = False
     variant_file: str = ""
     own: tuple[str, ...] = ()
+    has_own_machine: bool | None = None  # false for the key-value store; left out if unknown
 
     @property
     def is_foreign(self) -> bool:
@@ -548,7 +549,7 @@ class Admitted(Event, frozen=True):
     """A new disk counts from `number` on, once a `synced` covers `mark`.
 
     An acceptor's `compacted` and `promised` follow. A restart with a lower mark takes the admission
-    back. In version 0.3.0, a leader did not wait for the history.
+    back.
     """
 
     name: ClassVar[str] = "admitted"

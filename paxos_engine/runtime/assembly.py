@@ -72,7 +72,7 @@ class Assembly:
             self.disks.admit_machine(machine)
             self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
-            self.observers = Observers(config, self.ports, self.faults.to_dict(), trace_clock)
+            self.observers = Observers(config, self.ports, self.faults, trace_clock, machine.name)
             undo.callback(self.observers.stop)
             self.trace = self.observers.trace
             self._votes = DecisionDetector(self.quorums.phase2, self.trace.publish)

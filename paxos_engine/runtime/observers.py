@@ -8,10 +8,12 @@ from typing import Any, Final
 
 from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.checks.watch import SafetyWatch
+from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.failures import VIOLATION_LOGGER
+from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 from paxos_engine.trace.hub import CountingTrace, Trace
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.files import compressor
@@ -32,6 +34,7 @@ class Observers:
         ports: the port of each node.
         faults: the initial fault plan.
         clock: returns the seconds since the cluster was created.
+        machine: the name of the state machine; see `make_header`.
 
     Raises:
         RecorderError: the recording cannot be written.
@@ -41,10 +44,11 @@ class Observers:
         self,
         config: ClusterConfig,
         ports: dict[str, int],
-        faults: dict[str, Any],
+        faults: FaultPlan,
         clock: Callable[[], float],
+        machine: str,
     ) -> None:
-        header = make_header(config, ports, faults)
+        header = make_header(config, ports, faults.to_dict(), machine)
         self.level = config.trace_level
         counting = self.level is TraceLevel.COUNTERS
         self.trace = CountingTrace(header, clock) if counting else Trace(header, clock)
@@ -97,8 +101,13 @@ class Observers:
         _log.error("%s", "\n".join(self.watch.explanation))
 
 
-def make_header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any]) -> Header:
-    """Build the header, the first entry of the trace."""
+def make_header(
+    config: ClusterConfig, ports: dict[str, int], faults: dict[str, Any], machine: str
+) -> Header:
+    """Build the header, the first entry of the trace.
+
+    `machine` is the name that a data directory records, or empty if that is unknown.
+    """
     protocol = config.shape
     return Header(
         acceptors=protocol.acceptor_names,
@@ -111,4 +120,5 @@ def make_header(config: ClusterConfig, ports: dict[str, int], faults: dict[str, 
         retain=config.retain,
         command=config.command,
         level=config.trace_level.value,
+        has_own_machine=machine != KEY_VALUE_STORE if machine else None,
     )

@@ -19,6 +19,7 @@ from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.clients.client import check_value
 from paxos_engine.roles.effects import DisksRecord, Role, RoleFailure, SnapshotRecord
 from paxos_engine.roles.events import Entry, Header, WrittenOff
+from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
@@ -172,6 +173,7 @@ class SimulatedNodes:
             ports=dict.fromkeys(self.nodes, 0),
             retain=config.retain,
             variant_file=config.rules.name if isinstance(config.rules, Variant) else "",
+            has_own_machine=_is_own_machine(config.rules.machine),
             **fields,
         )
         return Entry(0, 0.0, "cluster", header)
@@ -404,3 +406,8 @@ def _replacements(old: ProtocolConfig, new: ProtocolConfig) -> dict[Any, Any]:
     assert isinstance(after, PaxosLeader)
     classes = {getattr(old.classes, f.name): getattr(new.classes, f.name) for f in fields(Rules)}
     return {**classes, before.quorums: after.quorums}
+
+
+def _is_own_machine(factory: object) -> bool | None:
+    """Return whether `factory` is another class than the store; None for a function."""
+    return factory is not KeyValueStore if isinstance(factory, type) else None

@@ -153,6 +153,7 @@ class RunChecker:
         if self._checker is None:
             assert isinstance(entry.event, Header), "a trace begins with its header"
             self._checker = SafetyChecker.of(entry.event)
+            self._clients.has_own_machine = entry.event.has_own_machine
         if self.violation is None:
             if type(entry.event) in CLIENT_HISTORY_EVENTS:
                 self._clients.observe(entry)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from paxos_engine import ClusterView, ConfigError, connect
+from paxos_engine import ClusterView, ConfigError, connect, read_trace
 from paxos_engine.distributed.attach import attached, collector
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.distributed.events.eventlog import EventWriter
@@ -147,3 +147,23 @@ def test_random_kills_under_load_give_a_complete_and_safe_recording(tmp_path: Pa
             cluster.recover(node)
     assert (cluster.explanation, cluster.checked) == ([], "")
     assert check_file(record).verdict == "safe"
+
+
+MACHINES = """
+from paxos_engine.roles.history.machine import KeyValueStore
+class Own(KeyValueStore): pass
+def store(): return KeyValueStore()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("machine", "is_own"), [("", False), ("attached:store", False), ("attached:Own", True)]
+)
+def test_the_recording_says_whether_the_machine_is_the_store(machine, is_own, tmp_path) -> None:
+    nodes = LocalCluster(tmp_path / "c", machine=machine, **SMALLEST)
+    (nodes.directory / "attached.py").write_text(MACHINES)
+    with nodes, connect(nodes.directory, TIMEOUT) as connection:
+        connection.submit("get k").result(TIMEOUT)
+        AttachedCluster(nodes.directory, record=tmp_path / "run.jsonl").start().stop()
+    assert read_trace(tmp_path / "run.jsonl").header.has_own_machine is is_own

@@ -10,6 +10,7 @@ import time
 from collections import deque
 from concurrent.futures import Future
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -113,16 +114,17 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, name="paxos-attached", daemon=True)
         ports = {name: address.port for name, address in spec.nodes.items()}
-        header = make_header(self.config, ports, self._calm)
-        self.trace = MergedTrace(header, lambda: self.now)
-        self._merge = CausalMerge(header, spec.nodes)
-        self._checker = SafetyChecker.of(header)
-        self._found: deque[Violation] = deque()
-        self._watch = SafetyWatch(self.trace.reader(), self._checker, self._found.append)
-        self._watch.yield_cpu = self.ui_priority.wait
+        header_with = partial(make_header, self.config, ports, self._calm)
+        self._merge = CausalMerge(header_with(machine=""), spec.nodes)
         self._collector = Collector(spec, self._key, self._merge)
         try:
             self._collector.wait_for_contact()
+            header = header_with(machine=self._collector.machine)
+            self.trace = MergedTrace(header, lambda: self.now)
+            self._checker = SafetyChecker.of(header)
+            self._found: deque[Violation] = deque()
+            self._watch = SafetyWatch(self.trace.reader(), self._checker, self._found.append)
+            self._watch.yield_cpu = self.ui_priority.wait
             # Last, so that an existing recording is replaced only if there is a cluster.
             self._recorder = None if record is None else Recorder(record, self.trace.reader())
         except BaseException:

@@ -32,6 +32,7 @@ from paxos_engine.distributed.unreachable_nodes import control_ports_text
 from paxos_engine.faults.rules import FaultRules
 from paxos_engine.roles.events import FaultsChanged, Skipped, WrittenOff
 from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 from paxos_engine.trace.wording import listed
 
 READ_SECONDS: Final = 0.08
@@ -87,6 +88,14 @@ class Collector:
     def has_orders(self) -> bool:
         """Whether a reachable node has not acknowledged a control request yet."""
         return any(link.orders for link in self.links.values())
+
+    @property
+    def machine(self) -> str:
+        """The name of the state machine; empty if only a leader could tell, and none has."""
+        if not self._spec.machine:
+            return KEY_VALUE_STORE
+        names = (link.status.machine for link in self.links.values() if link.status)
+        return next(filter(None, names), "")
 
     def wait_for_contact(self) -> None:
         """Wait until every node has answered or counts as unreachable.

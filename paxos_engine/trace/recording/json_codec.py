@@ -129,8 +129,10 @@ def to_json(entry: Entry) -> dict[str, Any]:
         out[field.key] = field.write(getattr(event, field.name))
     if event.name == "header":
         for key in ("variant_file", "own"):
-            if not out[key]:  # existing seeds keep their recordings
+            if not out[key]:
                 del out[key]
+        if out["has_own_machine"] is None:
+            del out["has_own_machine"]
     if isinstance(event, Sent):
         out["kind"] = KINDS[type(event.body)]
         for field in _fields(type(event.body)):

@@ -13,13 +13,14 @@ from paxos_engine import (
     ClusterConfig,
     SafetyChecker,
     judge_trace,
+    read_trace,
     write_trace,
 )
 from paxos_engine.checks import offline, safety
 from paxos_engine.checks.agreement import ONE_VALUE
 from paxos_engine.checks.promises import NEVER_LESS
 from paxos_engine.roles.events import Entry, Header, Skipped, Violation
-from paxos_engine.roles.history.machine import Outcome
+from paxos_engine.roles.history.machine import KeyValueStore, Outcome
 from paxos_engine.trace.recording.json_codec import to_line
 from paxos_engine.trace.recording.recorder import TraceWriter
 from paxos_tui.commands.reports.check import lines
@@ -227,6 +228,46 @@ def test_of_a_state_machine_of_ones_own_linearizability_is_not_asked(tmp_path: P
     report = verdict(path)
     assert report["verdict"] == "safe"
     assert report["checks_left_out"] == [LINEARIZABLE.name]
+
+
+def filled_store() -> KeyValueStore:
+    store = KeyValueStore()
+    store.apply("set k 0")
+    return store
+
+
+class StoreWithoutChanges(KeyValueStore):
+    """A machine of the user's that answers like the store."""
+
+
+@pytest.mark.parametrize(
+    ("machine", "is_own"),
+    [(Shouting, True), (StoreWithoutChanges, True), (KeyValueStore, False), (filled_store, False)],
+)
+def test_a_correct_machine_is_named_and_safe_in_each_start(machine, is_own, tmp_path) -> None:
+    path = tmp_path / "t.jsonl"
+    for _ in range(2):
+        config = ClusterConfig(machine=machine, record=path, data_dir=tmp_path / "data")
+        with new_cluster(config) as cluster:
+            for command in ("get k", "set k 1", "get k"):
+                cluster.submit(command).result(60)
+        assert read_trace(path).header.has_own_machine is is_own
+        report = verdict(path)
+        assert (report["verdict"], bool(report["other_machine"])) == ("safe", machine is Shouting)
+
+
+def test_a_stale_read_in_the_store_is_not_taken_for_another_machine(tmp_path, monkeypatch) -> None:
+    path = tmp_path / "t.jsonl"
+    with monkeypatch.context() as patch, new_cluster(ClusterConfig(record=path)) as cluster:
+        patch.setattr(KeyValueStore, "_put", lambda *_: Outcome("ok"))
+        for command in ("set k 1", "get k"):
+            cluster.submit(command).result(60)
+    assert verdict(path)["violation"]["rule"] == LINEARIZABLE.name
+    header, rest = path.read_text().split("\n", 1)
+    older = json.loads(header)
+    del older["has_own_machine"]
+    path.write_text(f"{json.dumps(older)}\n{rest}")
+    assert verdict(path)["other_machine"] == "'get k' returned '(none)'"
 
 
 def test_events_that_are_unknown_here_are_counted(tmp_path: Path) -> None:
