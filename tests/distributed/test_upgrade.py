@@ -31,6 +31,7 @@ RELEASES = {
     "0.8.0": "4b1b5e8",
     "0.9.0": "a37b528",
     "1.0.0": "6d71244",
+    "1.1.0": "99eb4a3",
 }
 REPOSITORY = Path(__file__).parents[2]
 
@@ -189,7 +190,7 @@ def hand_lead_to(machine: Machine) -> None:
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("version", ["0.8.0", "0.9.0", "1.0.0"])
+@pytest.mark.parametrize("version", ["0.8.0", "0.9.0", "1.0.0", "1.1.0"])
 def test_a_rolling_upgrade_answers_every_command_once(tmp_path: Path, version: str) -> None:
     old = Release(version, tmp_path)
     directory = init_three_machines(old, tmp_path)

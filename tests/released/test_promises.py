@@ -13,6 +13,7 @@ from unittest.mock import patch
 
 import pytest
 
+from examples import locks
 from paxos_engine import (
     RIGHT,
     ClusterConfig,
@@ -195,7 +196,7 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 @pytest.mark.slow
 @each_release_with(
     "nodes.tar.xz",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244"),
+    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
     soak=("b7d54aa",),
 )
 @pytest.mark.real_time
@@ -282,7 +283,7 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 @pytest.mark.slow
 @each_release_with(
     "unsafe.py.txt",
-    soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244"),
+    soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
@@ -290,7 +291,8 @@ def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> No
 
 
 @each_release_with(
-    "right-log.py.txt", slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244")
+    "right-log.py.txt",
+    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
 )
 @pytest.mark.parametrize(
     ("name", "verdict"),
@@ -329,6 +331,23 @@ def test_logs_with_the_fields_of_a_logger_keep_their_verdict(release, tmp_path, 
     extract(release / "logger-logs.tar.xz", tmp_path)
     files = sorted(map(str, (tmp_path / verdict).glob("*.jsonl")))
     assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
+
+
+@each_release_with("plain-safe.jsonl")
+@pytest.mark.parametrize("verdict", ["safe", "violated"])
+def test_plain_logs_keep_their_verdict(release, verdict):
+    log = release / f"plain-{verdict}.jsonl"
+    assert json.loads(call("check", str(log), "--json").stdout)["verdict"] == verdict
+
+
+@each_release_with("own-machine.tar.xz")
+def test_a_directory_that_names_its_machine_opens_without_a_warning(release, tmp_path, caplog):
+    extract(release / "own-machine.tar.xz", tmp_path)
+    config = ClusterConfig(**SHAPE, data_dir=tmp_path / "locks", machine=locks.Locks)
+    with new_cluster(config) as cluster:
+        assert locks.call(cluster, "holder", "lock0") == "1 owner"
+        assert locks.call(cluster, "acquire", "new", "owner") == str(KEYS * ROUNDS + 1)
+    assert caplog.messages == []
 
 
 @each_release_with("bookmarks.json")

@@ -25,6 +25,7 @@ from urllib.parse import urlsplit
 
 from benchmarks.grading.log_variants import UNSAFE, log_variant
 from benchmarks.grading.paxos_variants import USUAL_BUGS, variant
+from examples import locks
 from paxos_engine import Cluster, ClusterConfig, Connection, Lab, StateReached, connect, scenarios
 from paxos_engine.distributed.spec import Options
 from paxos_engine.faults.profiles import LinkFaults
@@ -114,6 +115,7 @@ def main(folder: Path) -> None:
         _write_finished_course(folder, Path(scratch) / "finished")
         _write_saved_memory(folder, Path(scratch) / "memory")
         _write_new_disks(folder, Path(scratch) / "renewed")
+        _write_own_machine(folder, Path(scratch) / "locks")
         _write_backup(folder, Path(scratch) / "saved")
         _write_class(folder, Path(scratch) / "class")
         write_site(folder, Path(scratch) / "host")
@@ -123,6 +125,7 @@ def main(folder: Path) -> None:
     _write_logs(folder)
     _write_variants(folder)
     _write_process_logs(folder)
+    _write_plain_logs(folder)
     unsafe = variant(USUAL_BUGS["it proposes its own value"])
     (folder / "unsafe.py.txt").write_text(unsafe, encoding="utf-8")
 
@@ -158,6 +161,16 @@ def _write_new_disks(folder: Path, directory: Path) -> None:
         wait_for(lambda: cluster.applied("L1")[0] >= last)
     with tarfile.open(folder / "renewed.tar.xz", "w:xz") as archive:
         archive.add(directory, "renewed", filter=_without_owner)
+
+
+def _write_own_machine(folder: Path, directory: Path) -> None:
+    """Archive a data directory that has the name and a snapshot of a user's state machine."""
+    config = ClusterConfig(**SHAPE, data_dir=directory, machine=locks.Locks, snapshot_every=KEYS)
+    with Cluster(config) as cluster:
+        for n in range(KEYS * ROUNDS):
+            locks.call(cluster, "acquire", f"lock{n}", "owner")
+    with tarfile.open(folder / "own-machine.tar.xz", "w:xz") as archive:
+        archive.add(directory, "locks", filter=_without_owner)
 
 
 def _write_resent_values(folder: Path) -> None:
@@ -329,6 +342,14 @@ def _write_process_logs(folder: Path) -> None:
             for file in logs.iterdir():
                 _rewrite_as_a_logger_would(file)
             logger_archive.add(logs, name, filter=_without_owner)
+
+
+def _write_plain_logs(folder: Path) -> None:
+    """Copy the README's plain log, with and without the last line, which breaks a rule."""
+    readme = Path("README.md").read_text(encoding="utf-8").splitlines(keepends=True)
+    lines = [line for line in readme if line.startswith('{"node"')]
+    (folder / "plain-safe.jsonl").write_text("".join(lines[:-1]), encoding="utf-8")
+    (folder / "plain-violated.jsonl").write_text("".join(lines), encoding="utf-8")
 
 
 def _rewrite_as_a_logger_would(file: Path) -> None:

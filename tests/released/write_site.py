@@ -35,7 +35,7 @@ async def _visit(site: str, scratch: Path) -> dict[str, object]:
         profile = await browser.new_profile(scratch)
         page = await browser.open(profile, f"{site}#course", (1366, 768), KEEP_TERMINAL)
         await _solve_first_lesson(page)
-        await _go_to(page, f"lesson={LAST_LESSON}", "(?i)lesson 4 of")
+        await _go_to(page, f"lesson={LAST_LESSON}", "lesson 4 ")
         link = await _link_to_branch(page)
         code = {}
         earlier = {}
