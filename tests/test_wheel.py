@@ -72,7 +72,7 @@ def test_the_benchmarks_stay_in_the_checkout_and_it_says_so(
     )  # fmt: skip
     assert done.returncode == 2
     (line,) = done.stderr.splitlines()
-    assert "bench needs a checkout of paxos-tui" in line
+    assert "in a checkout, run make bench" in line
 
 
 def test_the_installed_program_brings_its_scenarios(installed: Path, tmp_path: Path) -> None:

@@ -46,9 +46,10 @@ def bench(
     "paxos-tui help bench" explains the output. The exit code is 1 if something could not be
     measured.
     """
-    if not in_checkout():
+    if not in_checkout() or not importlib.util.find_spec("psutil"):
         raise click.ClickException(
-            "bench needs a checkout of paxos-tui, which has the benchmarks: run it there"
+            "the benchmarks are not installed: in a checkout, run make bench, "
+            "with any options as in make bench ARGS=--list"
         )
     from benchmarks import runner, suite  # only a checkout has them
 

@@ -64,12 +64,17 @@ def test_an_unknown_name_gives_a_one_line_error() -> None:
     assert line.startswith("Error: --only: no benchmark 'speed': choose from floor, latency")
 
 
-def test_outside_a_checkout_it_says_what_it_needs(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(bench, "BENCHMARKS_DIR", Path("/nowhere/benchmarks"))
+@pytest.mark.parametrize("missing", ["checkout", "extra"])
+def test_without_the_benchmarks_it_names_the_command_that_installs_them(monkeypatch, missing):
+    if missing == "checkout":
+        monkeypatch.setattr(bench, "BENCHMARKS_DIR", Path("/nowhere/benchmarks"))
+    else:
+        monkeypatch.setitem(sys.modules, "psutil", None)
     done = CliRunner().invoke(bench.bench, ["--list"])
     assert done.exit_code == 1
     assert done.output.strip() == (
-        "Error: bench needs a checkout of paxos-tui, which has the benchmarks: run it there"
+        "Error: the benchmarks are not installed: in a checkout, run make bench, "
+        "with any options as in make bench ARGS=--list"
     )
 
 
