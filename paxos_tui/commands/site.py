@@ -31,5 +31,6 @@ def site(out: Path, course: Path | None) -> None:
     except BuildError as error:
         fail("\n".join(map(readable, str(error).splitlines())))
     except OSError as error:
-        fail(readable(f"cannot write the site to {out}: {error.strerror or error}"))
+        place = f"{error.filename}: " if error.filename else ""
+        fail(readable(f"cannot build the site: {place}{error.strerror or error}"))
     click.echo(readable(f"Wrote {out}. Put this folder on a web host."))

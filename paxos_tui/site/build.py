@@ -92,13 +92,15 @@ def build_site(out: Path, course: Course, report: Callable[[str], None]) -> None
 
 
 def _copy_folder(source: Path, target: Path) -> None:
-    shutil.copytree(
-        source,
-        target,
-        ignore=lambda _, names: [name for name in names if is_system_file(name)],
-        copy_function=shutil.copyfile,
-        dirs_exist_ok=True,
-    )
+    """Copy a folder without its permissions, because the installation may be read-only."""
+    target.mkdir(parents=True, exist_ok=True)
+    for path in source.iterdir():
+        if is_system_file(path.name):
+            continue
+        if path.is_dir():
+            _copy_folder(path, target / path.name)
+        else:
+            shutil.copyfile(path, target / path.name)
 
 
 def _copy_course(course: Course, target: Path) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import stat
 
 import pytest
 
@@ -38,6 +39,27 @@ def test_a_new_version_replaces_the_old_one_and_nothing_else(tmp_path):
     assert new != old
     assert set(files_in(out)) == {"CNAME", "index.html", new, "paxos-manual/tour.html"}
     assert (out / "paxos-manual/tour.html").read_text() == "2"
+
+
+def test_the_copy_of_a_read_only_installation_is_writable(tmp_path):
+    installed = tmp_path / "installed"
+    (installed / "roles").mkdir(parents=True)
+    (installed / "roles/leader.py").write_text("pass")
+    for path in [*installed.rglob("*"), installed]:
+        path.chmod(0o555)
+    copy = tmp_path / "copy"
+    build._copy_folder(installed, copy)
+    assert files_in(copy) == {"roles/leader.py": b"pass"}
+    assert all(path.stat().st_mode & stat.S_IWUSR for path in [copy, *copy.rglob("*")])
+
+
+def test_an_error_names_the_file_that_has_it_and_not_the_output(tmp_path, monkeypatch):
+    missing = tmp_path / "missing"
+    monkeypatch.setattr(build.parts, "fetch", lambda work: missing.read_bytes())
+    code, _, error = call("site", str(tmp_path / "public"))
+    assert code == 2
+    assert f"{missing}: No such file" in error
+    assert "public" not in error
 
 
 def test_links_to_the_manual_of_0_6_0_lead_to_the_new_one_after_every_publication(tmp_path):
