@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 REQUIREMENTS: Final = {
-    "dask": ("distributed>=2024.8",),
+    "dask": ("dask[distributed]>=2024.8",),
     "web": ("aiohttp>=3.12", "psutil>=5.9", "textual-serve==1.1.3"),
 }
 """The extras for users, as in `pyproject.toml`. Installing them needs no checkout and no wheel."""
@@ -21,6 +21,8 @@ def install_command(extra: str) -> str:
     environment = Path(sys.prefix)
     if (environment / "pipx_metadata.json").exists():
         installer = ["pipx", "inject", environment.name]
+        if extra == "dask":  # its command starts the scheduler and the workers
+            installer.insert(-1, "--include-apps")
     elif find_spec("pip"):
         installer = [sys.executable, "-m", "pip", "install"]
     else:  # uv makes environments without pip

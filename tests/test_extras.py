@@ -21,7 +21,7 @@ def test_the_requirements_are_those_of_the_package():
     ("installer", "command"),
     [
         ("pip", "'/my env/python' -m pip install"),
-        ("pipx", "pipx inject paxos-tui"),
+        ("pipx", "pipx inject --include-apps paxos-tui"),
         ("uv", "uv pip install --python '/my env/python'"),
     ],
 )
@@ -33,4 +33,4 @@ def test_the_command_installs_beside_the_running_program(tmp_path, monkeypatch, 
     monkeypatch.setattr(sys, "prefix", str(environment))
     monkeypatch.setattr(sys, "executable", "/my env/python")
     monkeypatch.setattr(extras, "find_spec", lambda name: installer != "uv")
-    assert extras.install_command("dask") == f"{command} 'distributed>=2024.8'"
+    assert extras.install_command("dask") == f"{command} 'dask[distributed]>=2024.8'"
