@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection
 from typing import Final
 
 from paxos_engine.faults.profiles import describe_delay
+from paxos_engine.roles.values import ZERO
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.incidents.causes import Mechanism
 from paxos_engine.trace.view.incidents.kinds import (
@@ -33,8 +34,10 @@ def fault_cause(wait: WaitContext) -> Cause | None:
 
 def _no_quorum(wait: WaitContext) -> Cause:
     view = wait.view
+    newest_first = sorted(wait.up, key=lambda node: node.number or ZERO, reverse=True)
+    primaries = [node for node in newest_first if node.is_primary]
     if any(fault.kind in BARRIERS for fault in wait.faults) and wait.up:
-        best = max(wait.up, key=lambda it: (it.is_primary, len(wait.reachability.acceptors(it))))
+        best = max(primaries or wait.up, key=lambda it: len(wait.reachability.acceptors(it)))
         return _with_whole_cause(wait, wait.reach_reason("cut off", best))
     unavailable = [node for node in view.acceptors if not node.may_take_part]
     count = count_live_acceptors(view)
@@ -44,7 +47,7 @@ def _no_quorum(wait: WaitContext) -> Cause:
     details = list(status_reasons(unavailable))
     if _nodes_of(wait.faults) != {node.name for node in unavailable}:
         details.append(_whole_cause(wait))
-    if leader := next((node for node in wait.up if node.is_primary), None):
+    for leader in primaries[:1]:
         reached = tuple(node.name for node in wait.reachability.acceptors(leader))
         details.append(because("reaches", leader=leader.name, acceptors=reached))
     return Cause(reason, _remedy_or_admission(view, unavailable, needed - count), tuple(details))

@@ -46,6 +46,14 @@ def test_a_command_is_under_way_at_first_and_nothing_waits_once_it_is_answered(
         ),
         ([("network", ev.FaultsChanged(GROUPS, ""))], "L2 reaches 1 of 3 acceptors, 2 needed"),
         (
+            [
+                ("L1", ev.BecamePrimary(ProposalNumber(2, 1), "takeover")),
+                ("L2", ev.BecamePrimary(ProposalNumber(3, 2), "takeover")),
+                ("network", ev.FaultsChanged(GROUPS, "")),
+            ],
+            "L2 reaches 1 of 3 acceptors, 2 needed",
+        ),
+        (
             [("network", ev.FaultsChanged({"groups": [["L2"]]}, ""))],
             "L2 is cut off, and nobody has taken over yet",
         ),
