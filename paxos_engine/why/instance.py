@@ -4,16 +4,28 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from typing import Final
 
 from paxos_engine.caller import check_instance
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.values import ProposalNumber, Value, commands_of
 from paxos_engine.trace.nack_causes import common_verb
+from paxos_engine.trace.view.reachability import Reachability
 from paxos_engine.why.broken_rules import broken_rules
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.proposed import why_proposed, why_reproposed
 from paxos_engine.why.reason import Explanation, Reason, because
 from paxos_engine.why.unseen import qualified, unseen_instance
+
+_ACCEPTOR_KINDS: Final = (
+    "votes so far",
+    "vote unsynced",
+    "away from it",
+    "will refuse",
+    "accepts blocked",
+    "can still vote",
+)
+"""The sentences about the acceptors of an open instance, in order."""
 
 
 @qualified
@@ -206,13 +218,15 @@ def explain_open(evidence: Evidence, instance: int) -> Explanation:
         entries = [proposal[0]] if proposal is not None else []
         title = because("proposed only", entries, leader=number.leader, **fields)
     reasons = list(why_proposed(evidence, proposal)) if proposal is not None else []
-    for kind in ("votes so far", "vote unsynced", "away from it", "will refuse", "can still vote"):
+    for kind in _ACCEPTOR_KINDS:
         if names := groups[kind]:
             shown = [votes[name].accepted for name in names if name in votes]
             if kind == "away from it":
                 shown = [entry for name in names if (entry := view.nodes[name].changed)]
             cause = {}
-            if kind == "will refuse":
+            if kind == "accepts blocked":
+                cause["leader"] = number.leader
+            elif kind == "will refuse":
                 cause["bound"] = common_verb(
                     evidence.how_bound(name, evidence.promised_by(name, instance)) for name in names
                 )
@@ -260,6 +274,8 @@ def _classify_acceptors(
             kind = "vote unsynced"
         elif evidence.promised_by(node.name, instance) > number:
             kind = "will refuse"
+        elif not Reachability(view).reaches(number.leader, node.name):
+            kind = "accepts blocked"
         else:
             kind = "can still vote"
         found[kind].append(node.name)

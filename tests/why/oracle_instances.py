@@ -302,6 +302,16 @@ def _will_refuse(moment: TracePrefix, given: SentenceFields) -> bool:
     return all(number > given["number"] for number in bound)
 
 
+@confirms("accepts blocked")
+def _accepts_blocked(moment: TracePrefix, given: SentenceFields) -> bool:
+    return all(_is_blocked(moment, given["leader"], name) for name in given["acceptors"])
+
+
+def _is_blocked(moment: TracePrefix, sender: str, to: str) -> bool:
+    is_split = any((sender in side) != (to in side) for side in moment.faults.get("groups", ()))
+    return is_split or (sender, to) in map(tuple, moment.faults.get("cuts", ()))
+
+
 @confirms("can still vote")
 def _can_still_vote(moment: TracePrefix, given: SentenceFields) -> bool:
     names = set(given["acceptors"])
@@ -309,7 +319,8 @@ def _can_still_vote(moment: TracePrefix, given: SentenceFields) -> bool:
     free = all(moment.highest_number(name, instance) <= given["number"] for name in names)
     votes = moment.votes(instance, given["number"], given["value"])
     able = names <= set(moment.header.acceptors) - set(votes)
-    return free and able and all(moment.is_up(name) for name in names)
+    is_blocked = any(_is_blocked(moment, given["number"].leader, name) for name in names)
+    return free and able and not is_blocked and all(moment.is_up(name) for name in names)
 
 
 # --- what several of them ask ----------------------------------------------------------------

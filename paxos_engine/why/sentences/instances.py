@@ -96,6 +96,7 @@ SENTENCES: Final = {
     "vote unsynced": "{acceptors} accepted {value}, which is not on disk yet and does not count.",
     "away from it": "{acceptors} cannot vote now (down or paused).",
     "will refuse": "{acceptors} {bound} a higher number after that, and must refuse {value}.",
+    "accepts blocked": "The network keeps {leader}'s accepts from reaching {acceptors}.",
     "can still vote": "{acceptors} can still vote for {value}.",
     # --- what a breach led to ------------------------------------------------------------
     "relied on": (
