@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
@@ -79,7 +80,7 @@ class TaskAdvisor:
     def paragraphs(self, moves: tuple[str, ...]) -> Iterator[Paragraph]:
         """Yield the advice after `moves`: at most one remark, and then the way out, if any."""
         assessment = self._assessments[self._last_assessed(moves)]
-        way_out = _way_out(assessment, moves)
+        way_out = self._way_out(assessment, moves)
         aside = assessment.aside
         if aside and assessment.lost_at and not aside.setback:
             aside = None  # it may tell the student to go on
@@ -91,6 +92,41 @@ class TaskAdvisor:
             yield Paragraph("The checker has noticed the wrong rule. The task needs more.")
         if way_out is not None:
             yield way_out
+
+    def _way_out(self, assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None:
+        """Warn if the task is lost. If it only may be, offer to go back."""
+        if lost_at := assessment.lost_at:
+            first = self._first_to_undo(moves[:lost_at])
+            warning = f"The goal has been out of reach since {_name_move(lost_at, moves)}"
+            what = "that move" if first == lost_at else f"move {first} too"
+            undo = _undo_advice(first, moves, what)
+            return Paragraph(f"{warning} {assessment.loss} {undo}", "fault")
+        if setback_at := assessment.setback_at:
+            first = self._first_to_undo(moves[:setback_at])
+            if first < setback_at:
+                opening = "You left the path of the hints"
+            elif first == assessment.aside_at:
+                opening = "The setback came"
+            else:
+                opening = "The first setback came"
+            undo = _undo_advice(first, moves, "that move")
+            return Paragraph(f"{opening} with {_name_move(first, moves)} {undo}", "primary")
+        return _offer(assessment, moves)
+
+    def _first_to_undo(self, moves: tuple[str, ...]) -> int:
+        """Return the number of a move that led the student astray, preferably the last."""
+        last = len(moves)
+        if last == 1 or not self._is_astray(moves[:-1]):
+            return last
+        # Each position costs several plays of the solution, so only a few are tried.
+        return bisect_left(range(last), True, lo=1, key=lambda n: self._is_astray(moves[:n]))
+
+    def _is_astray(self, moves: tuple[str, ...]) -> bool:
+        """Return whether anything tells the student to go back after `moves`, even a hint."""
+        assessment = self._assessments[moves]
+        if assessment.lost_at or assessment.setback_at or _offer(assessment, moves):
+            return True
+        return not self._hints.lead_to_goal(moves)
 
     def _assess(self, lab: Lab) -> Assessment:
         """Assess a position, given the assessment of the one before it."""
@@ -125,17 +161,10 @@ class TaskAdvisor:
         return self._lab
 
 
-def _way_out(assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None:
-    """Warn if the task is lost. If it only may be, offer to go back."""
-    if lost_at := assessment.lost_at:
-        warning = f"The goal has been out of reach since {_name_move(lost_at, moves)}"
-        return Paragraph(f"{warning} {assessment.loss} {_undo_advice(lost_at, moves)}", "fault")
+def _offer(assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None:
+    """Offer a way back after a needless move, or if the student seems stuck."""
     if assessment.needless_at == len(moves) > 0:
         return Paragraph("The task does not need that move. Backspace takes it back.", "primary")
-    if setback_at := assessment.setback_at:
-        subject = "The setback" if setback_at == assessment.aside_at else "The first setback"
-        setback = f"{subject} came with {_name_move(setback_at, moves)}"
-        return Paragraph(f"{setback} {_undo_advice(setback_at, moves)}", "primary")
     is_slow = len(moves) - assessment.progress_at >= MAX_MOVES_WITHOUT_PROGRESS
     if is_slow or not assessment.has_choices:
         offers = f"H gives a hint, Backspace takes a move back, and {RESTART}"
@@ -150,8 +179,8 @@ def _name_move(number: int, moves: tuple[str, ...]) -> str:
     return f"move {number}: {as_clause(describe_move(moves[number - 1]))}"
 
 
-def _undo_advice(number: int, moves: tuple[str, ...]) -> str:
-    """Say how to get to the position before a move."""
+def _undo_advice(number: int, moves: tuple[str, ...], what: str) -> str:
+    """Say how to get to the position before move `number`, which the sentence calls `what`."""
     presses = len(moves) - number + 1
     times = "" if presses == 1 else f" {presses} times"
-    return f"Press Backspace{times} to undo that move. {RESTART}"
+    return f"Press Backspace{times} to undo {what}. {RESTART}"

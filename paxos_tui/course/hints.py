@@ -33,6 +33,10 @@ class Hints:
         """Whether the student has asked for a hint."""
         return self._index is not None
 
+    def lead_to_goal(self, moves: tuple[str, ...]) -> bool:
+        """Return whether some rest of the solution meets the goal after `moves`."""
+        return self._next_move(moves) is not None
+
     def advance(self, moves: tuple[str, ...]) -> None:
         """Go to the next hint that `moves` leave open; after the last, offer the solution."""
         count = len(self._puzzle.hints)

@@ -17,7 +17,10 @@ from tests.tui.lessons import COURSE, at_task, attempt
 from tests.work_budget import seeds
 
 WARNING = "out of reach"
-NAMED_MOVE = re.compile(r"move (?P<number>\d+): .* Press Backspace (?:(?P<presses>\d+) times )?to")
+NAMED_MOVE = re.compile(
+    r"move (?P<number>\d+): .* Press Backspace (?:(?P<presses>\d+) times )?"
+    r"to undo (?:that move|move (?P<first>\d+) too)"
+)
 NAMES = [lesson.scenario.id for lesson in COURSE.lessons]
 RANDOM_KEYS = [*"....>>>>lLT*", "down", "down", "right", "backspace"]
 
@@ -97,7 +100,12 @@ def test_the_warning_says_what_the_move_did(name, keys, move, harm):
     session = at_task(name)
     for key in keys.split():
         press(session, key)
-    assert f"{move}. {harm}. Press Backspace to undo that move." in said(session)
+    undo = {
+        "replace": "3 times to undo move 1 too",
+        "gap": "2 times to undo move 1 too",
+        "figure-8": "2 times to undo move 2 too",
+    }.get(name, "to undo that move")
+    assert f"{move}. {harm}. Press Backspace {undo}." in said(session)
 
 
 @pytest.mark.quick_one_in(13)
@@ -117,14 +125,15 @@ def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds
         text = said(session)
         assert (WARNING in text) >= session.lesson.is_out_of_reach(lab), seed
         if found := NAMED_MOVE.search(text):
-            named = lab.moves[int(found["number"]) - 1]
+            *before, named = lab.moves[: int(found["number"])]
             assert describe_move(named).lower() in text.lower(), seed
             for _ in range(int(found["presses"] or 1)):
                 press(session, "backspace")
-            assert len(lab.moves) == int(found["number"]) - 1, seed
+            assert len(lab.moves) == int(found["first"] or found["number"]) - 1, seed
             assert WARNING not in said(session), seed
+            assert "setback" not in said(session), seed
+            lab.go_to(before)
             assert not session.lesson.is_out_of_reach(lab), seed
-            assert WARNING in text or "setback" not in said(session), seed
             lab.do(named)
             assert session.lesson.is_out_of_reach(lab) == (WARNING in text), seed
         else:
@@ -132,10 +141,10 @@ def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds
 
 
 def test_a_setback_names_its_move_too():
-    session = at_task("replace")
-    for key in ">>.":
+    session = at_task("overlap")
+    for key in "..":
         press(session, key)
-    assert "The setback came with move 2: deliver promise" in said(session)
+    assert "The setback came with move 1: deliver accept" in said(session)
     assert "Press Backspace 2 times" in said(session)
 
 

@@ -206,6 +206,60 @@ def test_from_any_position_the_hints_lead_to_the_goal_and_never_into_a_dead_end(
         assert session.is_solved, (seed, start, lab.moves)
 
 
+def go_back_as_advised(session):
+    """Press Backspace as often as the screen says; return whether it says so."""
+    advice = re.search(r"Press Backspace (?:(\d+) times )?to undo", said(session))
+    if advice is None:
+        return False
+    for _ in range(int(advice[1] or 1)):
+        press(session, "backspace")
+    return True
+
+
+@pytest.mark.quick_one_in(12)
+@pytest.mark.parametrize("name", READINGS)
+@seeds(3, many=20)
+def test_going_back_as_advised_ends_the_warning_and_the_hints_then_solve_the_task(name, seeds):
+    for seed in seeds:
+        rng = random.Random(f"{name} {seed}")
+        session = at_task(name)
+        lab = session.timeline.lab
+        wander(session, rng)
+        for _ in range(rng.randint(3, 9)):
+            press(session, rng.choice("...>>>>lLT"))
+        play = (seed, lab.moves)
+        if session.is_solved or not go_back_as_advised(session):
+            continue
+        assert not re.search("Backspace|Home", said(session)), play
+        for _ in range(40):
+            if session.is_solved:
+                break
+            session.give_hint()
+            assert not re.search("Press Backspace|after Home", said(session)), play
+            follow_hint(session)
+        assert session.is_solved, play
+
+
+@pytest.mark.parametrize(
+    ("name", "keys", "advice"),
+    [
+        ("overlap", "...", "Press Backspace 3 times to undo move 1 too."),
+        ("no-op", "LpT>>", "You left the path of the hints with move 1: lose accept"),
+        ("commands", ">>>", "all three first. You left the path of the hints with move 1: deliver"),
+        ("commands", "l>>>", "A2 was not lost. The task is to lose all three first. You left"),
+        ("commands", ">>>s>>>", "no accept was lost. You left the path of the hints"),
+    ],
+)
+def test_the_advice_names_the_first_mistake(name, keys, advice):
+    session = at_task(name)
+    for key in keys:
+        if key in "ps":
+            obey(session, key)
+        else:
+            press(session, key)
+    assert advice in said(session)
+
+
 def test_each_hint_that_gives_orders_names_its_moves():
     for lesson in COURSE.lessons:
         gives_orders = list(map(bool, READINGS[lesson.scenario.id]))
