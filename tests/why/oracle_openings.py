@@ -134,7 +134,7 @@ class Reading:
         """Yield what the events show, and no sentence has said."""
         expected = {"repeat": sum(bool(self._same_link(it)) for it in self.group)}
         if self.is_arrival:
-            expected["again"] = sum(map(self._is_second_copy, self.group))
+            expected["again"] = sum(bool(self._later_copies(sent)) for sent in self.group)
         else:
             refused = [it for it in self.group if self.steps(it, ev.Refused)]
             expected["arrived"] = sum(bool(self.steps(it, ev.Delivered)) for it in self.group)
@@ -193,9 +193,9 @@ class Reading:
             lambda it, found: len(self.steps(it, ev.Delivered)) == int(found[2] or 2) > 1,
         )
         yield (
-            rf"had arrived before: .*duplicate(?: after {SECONDS})?",
+            rf"had arrived before: .*duplicate(?: {SECONDS} after (?:it was|they were) sent)?",
             "again",
-            lambda it, _: self._is_second_copy(it),
+            self._arrived_again,
         )
         yield (
             r"w\w+ duplicated by the network",
@@ -281,8 +281,11 @@ class Reading:
         copies = 1 + len(self.steps(sent, ev.Duplicated)) - len(self.steps(sent, ev.Lost))
         return copies > 0 and not self.steps(sent, ev.Delivered)
 
-    def _is_second_copy(self, sent: ev.Entry) -> bool:
-        return any(e in self.deliveries for e in self.steps(sent, ev.Delivered)[1:])
+    def _later_copies(self, sent: ev.Entry) -> list[ev.Entry]:
+        return [e for e in self.steps(sent, ev.Delivered)[1:] if e in self.deliveries]
+
+    def _arrived_again(self, sent: ev.Entry, found: re.Match) -> bool:
+        return any(_is_within(copy.t - sent.t, found) for copy in self._later_copies(sent))
 
     def _lost(self, sent: ev.Entry, found: re.Match) -> bool:
         words = [LOSS_WORDS.get(e.event.reason, "down") for e in self.steps(sent, ev.Lost)]

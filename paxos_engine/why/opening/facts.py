@@ -51,6 +51,7 @@ def joined(facts: Iterable[Fact], journeys: Sequence[Journey]) -> Iterator[Reaso
             detail=detail,
             s="s" if is_one else "",
             after=duration and f" after {duration}",
+            since_sent=duration and f" {duration} after {'it was' if is_one else 'they were'} sent",
             late_by=duration and f", after {duration}",
             by=duration and f" by {duration}",
         )

@@ -58,7 +58,7 @@ def fate_of_arrival(evidence: Evidence, journey: Journey, arrival: ev.Entry) -> 
     """Yield how one copy of a message has arrived: as a duplicate, delayed, or as usual."""
     earlier = [found for found in journey.arrivals if found.seq < arrival.seq]
     if earlier:
-        seconds = _seconds(evidence, earlier[0], arrival)
+        seconds = _seconds(evidence, journey.sent, arrival)
         yield Fact(journey, "second copy", [earlier[0], arrival], seconds=seconds)
     else:
         first = _first_arrival(evidence, journey, arrival)

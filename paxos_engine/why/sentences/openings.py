@@ -23,7 +23,7 @@ SENTENCES: Final = {
     "arrived": "{which} arrived[{after}]{detail}.",
     "arrived late": "{which} arrived late[{late_by}]{detail}.",
     "arrived again": "{which} arrived {detail}: the network duplicated {it}.",
-    "second copy": "{which} had arrived before: the network delivered a duplicate[{after}].",
+    "second copy": "{which} had arrived before: the network delivered a duplicate[{since_sent}].",
     "overtaken": "{which} {was} overtaken by {detail}.",
     "not arrived": "{which} {are} in flight{detail}.",
     "still delayed": "{which} {are} in flight: the network delays {it}[{by}].",
