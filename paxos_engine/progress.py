@@ -13,15 +13,12 @@ Progress: TypeAlias = Callable[[int, int], object]
 CHUNK: Final = 2_000
 """Entries between two reports of progress."""
 
-MIN_TOTAL: Final = 1_000
-"""A stage with fewer steps is scaled up, or rounding would move it out of its part of the bar."""
-
 
 def ignore_progress(done: int, total: int) -> None:
     """Do nothing, for work that nobody watches."""
 
 
-def stages(progress: Progress | None, *weights: float) -> list[Progress]:
+def stages(progress: Progress | None, *weights: int) -> list[Progress]:
     """Return a callback for each stage of some work, so that only the last one fills the bar.
 
     Args:
@@ -29,12 +26,14 @@ def stages(progress: Progress | None, *weights: float) -> list[Progress]:
         weights: roughly how long each stage takes. One without a total stays at its start.
     """
     report = progress or ignore_progress
+    scale = 0  # the largest total so far, because a stage of few steps would round too coarsely
 
-    def stage(before: float, weight: float) -> Progress:
+    def stage(before: int, weight: int) -> Progress:
         def report_stage(done: int, total: int) -> None:
+            nonlocal scale
+            scale = max(scale, total)
             share = min(1, done / total) if total else 0
-            total = max(total, MIN_TOTAL)
-            report(round(total * (before + weight * share) / sum(weights)), total)
+            report(int(scale * (before + weight * share) / sum(weights)), scale)
 
         return report_stage
 
@@ -49,6 +48,6 @@ def reporting(items: Iterable[T], total: int, progress: Progress) -> Iterator[T]
             progress(done, total)
 
 
-def unfinished_percent(done: int, total: int) -> int:
+def unfinished_percent(done: float, total: int = 1) -> int:
     """Return the percentage to show while work goes on, which is never 100."""
-    return min(99, 100 * done // max(1, total))
+    return min(99, int(100 * done / max(1, total)))

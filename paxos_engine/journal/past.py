@@ -8,7 +8,7 @@ import threading
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice, takewhile
+from itertools import count, islice, takewhile
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.journal.blocks import Stamps, pack_block, stamps_of, unpack_block
@@ -327,7 +327,7 @@ class Past:
     def inputs_after(self, index: int, start: NodeStart) -> Iterator[Input]:
         """Yield one node's inputs after a checkpoint, up to the first missing block."""
         with contextlib.suppress(LookupError):
-            for number in range(start.block, len(self._blocks)):
+            for number in count(start.block):
                 own = [item for at, item in self.read(number)[0] if at == index]
                 yield from own[start.inputs_before if number == start.block else 0 :]
 

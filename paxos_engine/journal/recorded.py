@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from paxos_engine.caller import user_path
+from paxos_engine.journal.blocks import Stamps
 from paxos_engine.journal.codec import (
     JournalError,
+    NodeInput,
     compress_block,
     decode,
     decompress_block,
     encode,
     version_error,
 )
-from paxos_engine.journal.input_queue import QueueItem
-from paxos_engine.journal.past import CHECKPOINT_SPACING, Past, starting_at
+from paxos_engine.journal.past import Past, starting_at
 from paxos_engine.journal.replay import Hole, InputPosition
 from paxos_engine.journal.run_config import RunConfig, wrong_rules
 from paxos_engine.node.inputs import MISSED
+from paxos_engine.progress import CHUNK, Progress, ignore_progress
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry, Header, Skipped, TurnsTaken
@@ -32,54 +35,148 @@ UNLIMITED_BYTES: Final = 1 << 40
 """A size limit so high that no block of a recording is ever dropped."""
 
 
+class _BlockReader:
+    """Reads a recording up to one `turns` line at a time. A cancelled read loses nothing."""
+
+    def __init__(self, path: Path, name: str) -> None:
+        self.file = PinnedFile(path)
+        self.recording = Recording(file_lines(self.file), name)
+        self._entries = self.recording.with_skips()
+        self._pending: list[Entry] = []
+
+    def read(self, progress: Progress, goal: int | None) -> tuple[list[Entry], TurnsTaken | None]:
+        """Return the next entries, and the inputs in the last of them; None at the file's end.
+
+        `progress` counts towards the entry `goal`, or towards the end if that comes first.
+        """
+        turns = None
+        for entry in self._entries:
+            self._pending.append(entry)
+            if isinstance(entry.event, TurnsTaken):
+                turns = entry.event
+                break
+            if entry.seq % CHUNK == 0 and self.file.position:
+                estimated_end = entry.seq * self.file.size // self.file.position
+                total = min(goal or estimated_end, estimated_end)
+                progress(min(entry.seq, total), total)
+        entries = self._pending
+        self._pending = []
+        return entries, turns
+
+
 class RecordedPast(Past):
-    """The past of a recording. Events that cannot be replayed are read from the recording.
+    """The past of a recording, which is read only as far as it is needed.
+
+    Events that cannot be replayed are read from the recording again.
 
     Args:
-        setting: the run configuration.
-        reread: returns the recorded entries from the start.
+        path: the recording.
+        known: the rules that it may have used.
+        name: what errors call it.
+        progress: called on the way to the first inputs. A simulated run has them at its end.
+
+    Raises:
+        JournalError, TraceFormatError, OSError: as for `read_past`.
     """
 
-    def __init__(self, setting: RunConfig, reread: Callable[[], Iterable[Entry]]) -> None:
-        super().__init__(setting, UNLIMITED_BYTES, prove=True)
-        self._reread = reread
+    def __init__(
+        self, path: Path, known: Sequence[Rules], name: str, progress: Progress = ignore_progress
+    ) -> None:
+        self._reader = _BlockReader(path, name)
+        recording = self._reader.recording
+        entries, turns = self._reader.read(progress, None)
+        if turns is None or turns.setting is None:
+            raise _without_turns(name, recording, entries)
+        rules = _rules_played(recording.header, turns.setting.get("wrong_rules"), known)
+        super().__init__(RunConfig.from_plain(turns.setting, rules), UNLIMITED_BYTES, prove=True)
+        self._name = name
+        self._reader_lock = threading.Lock()
+        self._is_read = False  # to its end, or to damage
+        self._undecodable = ""  # why inputs that were reached cannot be used
         self._last_event = 0
+        self._last_inputs = -1  # the `seq` of the last `turns` line that was not empty
+        self._append(entries, turns)
 
     @property
     def last_event(self) -> int:
         """The `seq` of the last event, ignoring the `TurnsTaken` entries that store inputs."""
+        self._read_until(lambda: False)
         return self._last_event
 
     def ends_at(self, seq: int) -> bool:
         """Return whether only stored inputs (`TurnsTaken`) follow entry `seq`."""
-        return seq >= self._last_event
+        return not self._read_until(lambda: self._last_event > seq)
 
     def wait_for(self, seq: int) -> bool:
         """Return whether the recording reaches entry `seq`."""
-        return seq <= self.newest
+        return self._read_until(lambda: self.newest >= seq)
 
-    def take(self, written: Sequence[QueueItem], entries: Sequence[Entry]) -> None:
-        """Append one block."""
-        super().take(written, entries)
-        events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
-        self._last_event = next(events, self._last_event)
+    def entries(self, first: int, last: int) -> Iterator[Entry]:
+        """Yield the entries from number `first` to number `last`, or to the recording's end."""
+        while first <= last and self.wait_for(first):
+            end = min(last, self.newest)
+            yield from super().entries(first, end)
+            first = end + 1
 
-    def append_turns(self, turns: TurnsTaken, entries: list[Entry]) -> None:
-        """Append a block with the node inputs in `turns` and the preceding trace `entries`."""
-        inputs = decode(decompress_block(turns.data))
+    def read(self, number: int) -> tuple[list[NodeInput], list[Stamps]]:
+        """Return a block's inputs and stamps. LookupError if the recording has no such block."""
+        self._read_until(lambda: len(self._blocks) > number)
+        return super().read(number)
+
+    def load(self, seq: int | None, progress: Progress = ignore_progress) -> None:
+        """Read up to the first inputs after entry `seq`, or to the end for None.
+
+        Raises:
+            JournalError: this version cannot decode the inputs up to there.
+        """
+        while seq is None or self._last_inputs < seq:
+            if self._undecodable:
+                raise JournalError(self._undecodable)
+            # The recording of a saved branch has all inputs at its end.
+            if not self._read_block(progress, seq if self._last_inputs >= 0 else None):
+                return
+
+    def _read_until(self, holds: Callable[[], bool]) -> bool:
+        """Read blocks until a condition holds or none is left; return whether it holds."""
+        while not holds() and self._read_block():
+            pass
+        return holds()
+
+    def _read_block(self, progress: Progress = ignore_progress, goal: int | None = None) -> bool:
+        """Append the next block; return False if none was left."""
+        with self._reader_lock:
+            if self._is_read:
+                return False
+            entries, turns = self._reader.read(progress, goal)
+            try:
+                self._append(entries, turns)
+            except JournalError as error:
+                self._undecodable = str(error)
+                self.error = self._undecodable
+            if damage := self._reader.recording.damage:
+                self.error = f"{self._name} is {damage}"
+            self._is_read = turns is None or bool(self._undecodable)
+            return True
+
+    def _append(self, entries: list[Entry], turns: TurnsTaken | None) -> None:
+        inputs = decode(decompress_block(turns.data)) if turns else []
         nodes = range(len(self._node_index))
         if any(at not in nodes for at, _ in inputs):
             raise version_error("an input of an unknown node")
-        if _has_skips(entries):  # a `turns` line may be among the missing ones
+        if turns and _has_skips(entries):  # a `turns` line may be among the missing ones
             inputs = [(at, MISSED) for at in nodes]
         self.take(inputs, entries)
+        events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
+        self._last_event = next(events, self._last_event)
+        if inputs:
+            self._last_inputs = self.newest
 
     def _older_entries(self, first: int) -> Iterator[Entry]:
         with contextlib.suppress(JournalError):
             for entry in super()._older_entries(first):
                 first = entry.seq + 1
                 yield entry
-        yield from starting_at(self._reread(), first)
+        yield from starting_at(Recording(file_lines(self._reader.file)).with_skips(), first)
 
 
 def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
@@ -100,46 +197,8 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
     """
     if not isinstance(rules, Rules):
         raise TypeError(f"rules is {rules!r:.40}: give Rules, such as WRONG_RULES[name].rules")
-    return load_past(path, [rules], lambda seq: None, str(path))
-
-
-def load_past(
-    path: Path | str, known: Sequence[Rules], progress: Callable[[int], object], name: str
-) -> Past:
-    """Like `read_past`, under any `known` rules; reports the entries read. Errors say `name`."""
-    file = PinnedFile(user_path(path))
-    recording = Recording(file_lines(file), name)
-    past: RecordedPast | None = None
-    entries: list[Entry] = []
-    for entry in recording.with_skips():
-        entries.append(entry)
-        if entry.seq % CHECKPOINT_SPACING == 0:
-            progress(entry.seq)
-        if not isinstance(entry.event, TurnsTaken):
-            continue
-        if past is None:
-            if entry.event.setting is None:
-                break
-            rules = _rules_played(recording.header, entry.event.setting.get("wrong_rules"), known)
-            setting = RunConfig.from_plain(entry.event.setting, rules)
-            past = RecordedPast(setting, lambda: Recording(file_lines(file)).with_skips())
-        past.append_turns(entry.event, entries)
-        entries = []
-    if past is None:
-        cause = (
-            "it was written by an earlier version, by the lab, by attach,"
-            " or with a state machine of its own"
-        )
-        if recording.damage:
-            cause = f"it is {recording.damage}"
-        elif _has_skips(entries):
-            cause = "some of its lines are missing"
-        raise JournalError(
-            f"{name} does not have the turns of its nodes, so they cannot be played again: {cause}"
-        )
-    past.take((), entries)
-    if recording.damage:
-        past.error = f"{name} is {recording.damage}"
+    past = RecordedPast(user_path(path), [rules], str(path))
+    past.load(None)
     return past
 
 
@@ -171,6 +230,20 @@ def recording_of(past: Past, last: int, positions: Sequence[InputPosition]) -> I
                 kept.append((index, item))
         turns = TurnsTaken(compress_block(encode(kept)), None if number else setting)
         yield Entry(last + 1 + number, now, "cluster", turns)
+
+
+def _without_turns(name: str, recording: Recording, entries: Iterable[Entry]) -> JournalError:
+    cause = (
+        "it was written by an earlier version, by the lab, by attach,"
+        " or with a state machine of its own"
+    )
+    if recording.damage:
+        cause = f"it is {recording.damage}"
+    elif _has_skips(entries):
+        cause = "some of its lines are missing"
+    return JournalError(
+        f"{name} does not have the turns of its nodes, so they cannot be played again: {cause}"
+    )
 
 
 def _rules_played(header: Header, classes: object, known: Sequence[Rules]) -> Rules:

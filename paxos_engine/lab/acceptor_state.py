@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Collection
 from typing import NamedTuple
 
+from paxos_engine.progress import Progress
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.events import Delivered, Entry
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
@@ -58,12 +59,15 @@ class AcceptorHistory:
     Args:
         performance: the scenario and its rules.
         instances: the instances to follow.
+        progress: as for `perform`.
     """
 
-    def __init__(self, performance: Performance, instances: Collection[int]) -> None:
+    def __init__(
+        self, performance: Performance, instances: Collection[int], progress: Progress | None = None
+    ) -> None:
         self._instances = instances
         self._changes: defaultdict[int, list[_Change]] = defaultdict(list)
-        inspect_nodes(performance.scenario, performance.wrong, self._sample)
+        inspect_nodes(performance.scenario, performance.wrong, self._sample, progress)
 
     def at(self, seq: int, instance: int) -> list[AcceptorState] | None:
         """Return the state after event `seq`; None within an earlier run that is continued."""

@@ -146,6 +146,7 @@ class Lab:
         wrong_rule: str = "",
         *,
         revision: int | None = None,
+        progress: Progress | None = None,
     ) -> Lab:
         """Continue a scenario, by default before its first step. Its message rules end there.
 
@@ -156,13 +157,15 @@ class Lab:
             wrong: whether the scenario runs under its own wrong rule.
             wrong_rule: the name of a wrong rule to switch to.
             revision: the revision of the protocol; by default the scenario's own.
+            progress: as for `from_past`, if the scenario continues a recording.
         """
         try:
             if not isinstance(scenario, Scenario):
                 scenario = shipped_scenario(str(scenario)) or read_scenario(scenario)
             if revision is not None:
                 scenario = scenario.with_revision(known_revision(revision))
-            return cls._at(scenario_origin(scenario, at, after, wrong), wrong_rule)
+            origin = scenario_origin(scenario, at, after, wrong, progress=progress)
+            return cls._at(origin, wrong_rule)
         except ScenarioError as error:
             raise LabError(str(error)) from error
 

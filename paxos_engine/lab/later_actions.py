@@ -44,13 +44,12 @@ class LaterActions:
         lab: the lab at the cut.
         entries: the original run from there on.
         is_scripted: whether it is a scenario, which picks each command's leader and forces claims.
-        progress: called while reading and repeating.
+        progress: called while reading.
     """
 
     def __init__(
         self, lab: Lab, entries: Iterable[ev.Entry], is_scripted: bool, progress: Progress
     ) -> None:
-        self._progress = progress
         self._is_scripted = is_scripted
         self._suspecting: set[str] = set()  # leaders whose own timer has started a pre-vote
         self._faults = lab.faults.rules
@@ -59,14 +58,14 @@ class LaterActions:
         self._first_asked: dict[tuple[str, int], str] = {}  # (client, sequence) -> leader
         self._commands = 0
         self._impossible: dict[int, str] = {}  # position in `_actions` -> reason
-        self._limit = self._read(entries, lab.now + MAX_SECONDS)
+        self._limit = self._read(entries, lab.now + MAX_SECONDS, progress)
 
-    def repeat(self, lab: Lab) -> None:
+    def repeat(self, lab: Lab, progress: Progress) -> None:
         """Repeat the actions on a fault-free network, and run until every command is answered."""
         if lab.faults.profile != "calm":
             lab.do("network calm")
         for position, (t, action) in enumerate(self._actions):
-            self._progress(position, len(self._actions))
+            progress(position, len(self._actions))
             # Whole milliseconds, because a message needs one to arrive.
             if (seconds := round(t - lab.now, 3)) > 0:
                 lab.do(f"run-on {seconds:.3f} s")
@@ -93,11 +92,11 @@ class LaterActions:
             notes.append(f"{len(self._impossible):,} of them could not be repeated: {reason}.")
         return notes
 
-    def _read(self, entries: Iterable[ev.Entry], end: float) -> str:
+    def _read(self, entries: Iterable[ev.Entry], end: float, progress: Progress) -> str:
         """Collect the actions; return why reading stopped early, or ""."""
         for done, entry in enumerate(entries):
             if done % CHUNK == 0:
-                self._progress(done, 0)
+                progress(self._commands, MAX_COMMANDS)
             match entry.event:
                 case _ if entry.t > end:
                     return f"the limit is {MAX_SECONDS} s"

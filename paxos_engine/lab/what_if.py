@@ -6,6 +6,7 @@ and a real clock, so it would differ even if nothing were lost.
 
 from __future__ import annotations
 
+import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -16,12 +17,13 @@ from typing import Final, NamedTuple
 
 from paxos_engine.caller import user_path
 from paxos_engine.journal.past import Past
+from paxos_engine.journal.recorded import RecordedPast
 from paxos_engine.lab.branches import Difference, decisions
 from paxos_engine.lab.choices import move_for
 from paxos_engine.lab.lab import Lab
 from paxos_engine.lab.later_actions import LaterActions
 from paxos_engine.lab.shrink import client_violation, violation_of
-from paxos_engine.progress import CHUNK, Progress
+from paxos_engine.progress import CHUNK, Progress, ignore_progress, stages
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Envelope
 from paxos_engine.scenarios.model import Scenario
@@ -91,35 +93,38 @@ def what_if(
         LabError: a message is unknown, all were lost anyway, or the run cannot be continued there.
     """
     ids = {message_ids} if isinstance(message_ids, str) else set(message_ids)
-    report = progress or (lambda done, total: None)
     if not ids:
         raise LabError("choose a message first")
     if isinstance(source, Lab):
-        return _in_lab(source.fork(), ids, at, report)
+        return _in_lab(source.fork(), ids, at, progress or ignore_progress)
     if isinstance(source, Scenario):
-        entries = perform(source, wrong).entries
-        return _in_run(
-            _find(entries, ids, report),
-            partial(Lab.from_scenario, source, wrong=wrong),
-            lambda lab: LaterActions(lab, (e for e in entries if e.seq > lab.begins), True, report),
-        )
-    past = source if isinstance(source, Past) else recorded_past(user_path(source), None, report)
-    last = past.newest
-    return _in_run(
-        _find(past.entries(at, last), ids, report),
-        partial(Lab.from_past, past, progress=progress),
-        lambda lab: LaterActions(lab, past.entries(lab.begins + 1, last), False, report),
-    )
+        playing, finding, entering, repeating = stages(progress, 4, 0, 4, 1)
+        entries = perform(source, wrong, progress=playing).entries
+        messages = _find(entries, ids, finding)
+        enter = partial(Lab.from_scenario, source, wrong=wrong, progress=entering)
+        lab = _enter_before_delivery(messages, enter)
+        following = (entry for entry in entries if entry.seq > lab.begins)
+        return _in_run(lab, messages, following, repeating, is_scripted=True)
+    reading, finding, entering, repeating = stages(progress, 1, 0, 3, 6)
+    past = source if isinstance(source, Past) else recorded_past(user_path(source), at, reading)
+    last = sys.maxsize if isinstance(past, RecordedPast) else past.newest
+    messages = _find(past.entries(at, last), ids, finding)
+    lab = _enter_before_delivery(messages, partial(Lab.from_past, past, progress=entering))
+    return _in_run(lab, messages, past.entries(lab.begins + 1, last), repeating, is_scripted=False)
 
 
 def _in_run(
+    lab: Lab,
     messages: Sequence[_Message],
-    enter: Callable[[int], Lab],
-    read_later: Callable[[Lab], LaterActions],
+    following: Iterable[ev.Entry],
+    progress: Progress,
+    *,
+    is_scripted: bool,
 ) -> WhatIf:
-    lab = _enter_before_delivery(messages, enter)
-    later = read_later(lab)
-    later.repeat(lab)
+    """Repeat the actions in the entries `following` the lab's start, with and without the loss."""
+    reading, keeping, losing = stages(progress, 1, 6, 6)
+    later = LaterActions(lab, following, is_scripted, reading)
+    later.repeat(lab, keeping)
     kept = _outcome(lab)
     held = [message.envelope for message in messages if message.seq <= lab.begins]
     unsent = _counterparts(
@@ -129,7 +134,7 @@ def _in_run(
         raise LabError("the run cannot be stopped while this message is under way: try a neighbour")
     lab.rewind(0)
     lab.do(move_for("drop", held + unsent))  # also covers duplicates and unsent messages
-    later.repeat(lab)
+    later.repeat(lab, losing)
     return _compare(lab, kept, [*_loss_notes(lab, held + unsent, len(messages)), *later.notes()])
 
 

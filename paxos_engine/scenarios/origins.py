@@ -15,9 +15,9 @@ from paxos_engine.checks.safety import SafetyChecker
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.journal.codec import JournalError
 from paxos_engine.journal.past import Past
-from paxos_engine.journal.recorded import load_past
+from paxos_engine.journal.recorded import RecordedPast
 from paxos_engine.journal.replay import InputPosition
-from paxos_engine.progress import Progress
+from paxos_engine.progress import Progress, ignore_progress, stages
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, RuleSet
 from paxos_engine.roles.assembly.variant import Variant
@@ -37,7 +37,7 @@ from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
-_last_recording: Final[dict[tuple[object, ...], Past]] = {}
+_last_recording: Final[dict[tuple[object, ...], RecordedPast]] = {}
 """The recording that was last cut. Its checkpoints make the next cut of it quick."""
 
 
@@ -154,15 +154,18 @@ def past_origin(
     Raises:
         LabError: the run cannot be continued there.
     """
-    progress = progress or (lambda done, total: None)
+    progress = progress or ignore_progress
     if not past.run_config.tells_messages:
         raise LabError("this run does not trace its messages, so it cannot be continued")
-    if not past.wait_for(max(at or 0, 0)) or past.header is None or (at or 0) < 0:
+    if at is not None and at < 0:
+        raise LabError(f"there is no event {at:,}: the first is 0")
+    if not past.wait_for(at or 0) or past.header is None:
         raise LabError(past.error or f"there is no event {at or 0:,}: the last is {past.newest:,}")
     note = ""
     if at is None:
         at = past.last_event
-        network = network_at(past, at, progress)
+        to_the_end, progress = stages(progress, 9, 1)  # the cut then starts at a checkpoint
+        network = network_at(past, at, to_the_end)
         is_quiet = all(type(e.message) in HOUSEKEEPING for e in network.in_flight())
         if is_quiet and network.last_accept > past.oldest:
             at = network.last_accept
@@ -181,7 +184,8 @@ def recording_origin(
     path: Path, at: int | None, progress: Progress | None = None, code: RuleSet | None = None
 ) -> Origin:
     """Like `past_origin`, for a recording made under any built-in rules, or the variant `code`."""
-    return past_origin(recorded_past(path, at, progress, code=code), at, progress, code)
+    reading, replaying = stages(progress, 1, 3)
+    return past_origin(recorded_past(path, at, reading, code=code), at, replaying, code)
 
 
 def recorded_past(
@@ -191,16 +195,15 @@ def recorded_past(
     name: str = "",
     code: RuleSet | None = None,
 ) -> Past:
-    """Load a recording's journal, reporting progress towards `at`. A LabError calls it `name`."""
+    """Return a recording's journal, read up to `at` or its end. A LabError calls it `name`."""
     rules = [rule_set.classes for rule_set in rule_sets(code).values()]
-    report = progress or (lambda done, total: None)
+    report = progress or ignore_progress
     name = name or str(path)
     try:
         stat = path.stat()
         version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns, code)
-        past = _last_recording.get(version) or load_past(
-            path, rules, lambda seq: report(min(seq, at or seq), at or 0), name
-        )
+        past = _last_recording.get(version) or RecordedPast(path, rules, name, report)
+        past.load(at, report)
     except OSError as error:
         raise LabError(f"{name} cannot be read: {error.strerror or error}") from error
     except (JournalError, TraceFormatError) as error:

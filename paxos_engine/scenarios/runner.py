@@ -10,6 +10,7 @@ import os
 import shlex
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -17,6 +18,7 @@ from paxos_engine.checks.explain import explain
 from paxos_engine.checks.linearizability import check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.safety import SafetyChecker
+from paxos_engine.progress import Progress, reporting, stages
 from paxos_engine.roles.assembly.config import RIGHT
 from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.roles.events import Entry, Header, Sent, Violation
@@ -59,13 +61,21 @@ MAX_ENTRIES: Final = 100_000
 """Trace length at which a scenario is aborted as too long to follow."""
 
 
-def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ()) -> Performance:
+def perform(
+    scenario: Scenario,
+    wrong: bool = False,
+    sinks: Iterable[Sink] = (),
+    *,
+    progress: Progress | None = None,
+) -> Performance:
     """Play a scenario in the simulator.
 
     Args:
         scenario: the scenario.
         wrong: whether to use the scenario's wrong rule.
         sinks: callbacks for each trace entry as it happens, starting with the header.
+        progress: called with the work done and its total, while a recording that the scenario
+            continues is replayed. It may raise to cancel.
 
     Raises:
         ValueError: `wrong` is set, but the scenario has no wrong rule.
@@ -73,7 +83,7 @@ def perform(scenario: Scenario, wrong: bool = False, sinks: Iterable[Sink] = ())
     """
     if wrong and not scenario.wrong_rule:
         raise ValueError(f"{scenario.id} has no wrong rule")
-    return _ScenarioRunner(scenario, wrong, tuple(sinks)).play()
+    return _ScenarioRunner(scenario, wrong, tuple(sinks), progress=progress).play()
 
 
 class VariantRun(NamedTuple):
@@ -110,16 +120,24 @@ def perform_variant(scenario: Scenario, variant: RuleSet, command: str = "") -> 
 
 
 def inspect_nodes(
-    scenario: Scenario, wrong: bool, inspect: Callable[[Entry, SimulatedNodes], None]
+    scenario: Scenario,
+    wrong: bool,
+    inspect: Callable[[Entry, SimulatedNodes], None],
+    progress: Progress | None = None,
 ) -> None:
     """Play a scenario, and call `inspect` with each entry that its nodes add to the trace."""
-    runner = _ScenarioRunner(scenario, wrong, ())
+    runner = _ScenarioRunner(scenario, wrong, (), progress=progress)
     runner.inspect = inspect
     runner.play()
 
 
 def scenario_origin(
-    scenario: Scenario, at: int | None, after: int | None, wrong: bool, depth: int = 0
+    scenario: Scenario,
+    at: int | None,
+    after: int | None,
+    wrong: bool,
+    depth: int = 0,
+    progress: Progress | None = None,
 ) -> Origin:
     """Play a scenario up to event `at` or through step `after`, and return its state there.
 
@@ -131,10 +149,10 @@ def scenario_origin(
         raise LabError(f"{scenario.id} has no wrong rule")
     if not 0 <= (after or 0) <= len(scenario.steps):
         raise LabError(f"{scenario.id} has no step {after}: the last is {len(scenario.steps)}")
-    return _ScenarioRunner(scenario, wrong, (), depth).cut(at, after)
+    return _ScenarioRunner(scenario, wrong, (), depth, progress=progress).cut(at, after)
 
 
-def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
+def source_origin(scenario: Scenario, depth: int = 0, progress: Progress | None = None) -> Origin:
     """Load the origin that `from` names in `[start]`; a path is relative to the scenario."""
     start = scenario.start
     path = Path(scenario.file).resolve().parent / start.source
@@ -148,12 +166,12 @@ def source_origin(scenario: Scenario, depth: int = 0) -> Origin:
             source = (
                 source.under_variant(variant) if variant else replace(source, code=scenario.code)
             )
-            return scenario_origin(source, start.at, start.after, start.wrong, depth + 1)
+            return scenario_origin(source, start.at, start.after, start.wrong, depth + 1, progress)
         if start.after is not None or start.wrong:
             raise LabError("after and wrong need a scenario, and this is none")
         if os.path.exists(path) and not os.path.isfile(path):
             raise LabError(f"{path} is not a regular file")
-        origin = recording_origin(path, start.at, code=scenario.code)
+        origin = recording_origin(path, start.at, progress, scenario.code)
         if start.revision not in (None, origin.revision):
             raise LabError(f"it ran revision {origin.revision}, not {start.revision}")
         return origin
@@ -193,6 +211,7 @@ class _ScenarioRunner:
         *,
         explains: bool = True,
         command: str = "",
+        progress: Progress | None = None,
     ) -> None:
         if scenario.code is None and scenario.code_line is not None:
             raise ScenarioError(f"{scenario.file}:{scenario.code_line}: {NEEDS_CODE}")
@@ -223,8 +242,9 @@ class _ScenarioRunner:
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin: Origin | None = None
+        cutting, emitting = stages(progress, 2, 1)
         if scenario.start.source:
-            self._origin = source_origin(scenario, depth)
+            self._origin = source_origin(scenario, depth, cutting)
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
             plan = plan_of(scenario.start, self._rules.classes)
@@ -233,9 +253,11 @@ class _ScenarioRunner:
                 plan, all_sinks, command, write, has_wrong_rule=self._has_wrong_rule
             )
         else:
-            self._world = self._continue(self._origin, all_sinks, command)
+            self._world = self._continue(self._origin, all_sinks, command, emitting)
 
-    def _continue(self, origin: Origin, sinks: tuple[Sink, ...], command: str) -> LabWorld:
+    def _continue(
+        self, origin: Origin, sinks: tuple[Sink, ...], command: str, progress: Progress
+    ) -> LabWorld:
         """Emit the events of the run that the scenario continues; return a world at its end."""
         world = LabWorld(origin.cut, sinks, self._scenario.code)
         world.interrupt = lambda: self._is_over
@@ -246,7 +268,7 @@ class _ScenarioRunner:
             raise ScenarioError(error)
         rules = code if code and self._scenario.variant_lines else world.rules
         header = origin.header(command, has_wrong_rule=self._has_wrong_rule, rules=rules)
-        for entry in (header, *origin.history(1)):
+        for entry in chain([header], reporting(origin.history(1), origin.cut.seq, progress)):
             for sink in sinks:
                 sink(entry)
         self._max_entries = len(self._entries) + 10 * MAX_ENTRIES  # one run-on can be long

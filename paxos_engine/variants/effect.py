@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from msgspec import Struct
 
+from paxos_engine.progress import Progress
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.scenarios.parser import ScenarioError
@@ -63,14 +64,18 @@ def effect_in(run: Run, variant: Variant) -> Effect | None:
     return None
 
 
-def effect_in_performance(performance: Performance) -> Effect | None:
+def effect_in_performance(
+    performance: Performance, progress: Progress | None = None
+) -> Effect | None:
     """Like `effect_in`, for a scenario that a variant has played."""
     scenario = performance.scenario
     assert scenario.code is not None
     assert isinstance(scenario.code.classes, Variant)
     twin = scenario.code._replace(classes=twin_of(scenario.code.classes))
     try:
-        built_in = perform(replace(scenario, code=twin), performance.wrong).entries
+        built_in = perform(
+            replace(scenario, code=twin), performance.wrong, progress=progress
+        ).entries
     except ScenarioError:
         return Effect("the run that it continues", "the variant gets this far", "it does not")
     return first_difference("this run", performance.entries, built_in)

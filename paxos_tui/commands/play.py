@@ -11,15 +11,18 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from paxos_engine import RecorderError
+from paxos_engine.progress import stages
 from paxos_engine.roles.assembly.rule_set import RuleSet, is_variant_name
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.files import record_option
 from paxos_tui.commands.shared.options import console_options, rule_option
+from paxos_tui.commands.shared.progress import progress_bar
 from paxos_tui.commands.shared.user_code import code_option, load_code, load_rule, variant_failures
 
 if TYPE_CHECKING:
     from paxos_engine.scenarios import Scenario
+    from paxos_tui.timeline.scenario import ScenarioTimeline
 
 
 @click.command()
@@ -57,7 +60,7 @@ def play(
     if not. It is 2 if there is no such scenario or its file has a mistake.
     """
     from paxos_engine.scenarios import ScenarioError
-    from paxos_tui.commands.reports.scenarios import play_all, play_one, run_and_record
+    from paxos_tui.commands.reports.scenarios import play_all, play_one
 
     if headless + ladder + mermaid > 1:
         fail("choose one of --headless, --ladder and --mermaid")
@@ -80,18 +83,27 @@ def play(
         with variant_failures(scenario.code):
             if headless:
                 sys.exit(0 if play_one(scenario, wrong, record) else 1)
-            performance = run_and_record(scenario, wrong, record)
-        if ladder or mermaid:
-            from paxos_tui.commands.reports.ladder import show_scenario
+            if ladder or mermaid:
+                from paxos_tui.commands.reports.ladder import show_scenario
 
-            sys.exit(show_scenario(performance, mermaid, bool(console["plain"])))
+                plain = bool(console["plain"])
+                sys.exit(show_scenario(scenario, wrong, record, mermaid=mermaid, plain=plain))
+            timeline = _timeline(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
+    sys.exit(open_console(prepare_console(**console), timeline=timeline))
+
+
+def _timeline(scenario: Scenario, wrong: bool, record: Path | None) -> ScenarioTimeline:
+    """Play a scenario, and return it as the console shows it."""
+    from paxos_tui.commands.reports.scenarios import run_and_record
     from paxos_tui.timeline.narrated_scenario import NarratedScenario
     from paxos_tui.timeline.scenario import ScenarioTimeline
 
-    timeline = ScenarioTimeline(NarratedScenario(performance))
-    sys.exit(open_console(prepare_console(**console), timeline=timeline))
+    with progress_bar("replaying") as bar:
+        playing, preloading = stages(bar, 5, 2)
+        performance = run_and_record(scenario, wrong, record, playing)
+        return ScenarioTimeline(NarratedScenario(performance).preloaded(preloading))
 
 
 def _find(name: str, code: Path | None, rule: str) -> Scenario:

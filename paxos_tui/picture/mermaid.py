@@ -11,6 +11,7 @@ from paxos_engine.ladder.label_parts import InFlightPart, LabelPart, punctuated
 from paxos_engine.ladder.labels import row_label
 from paxos_engine.ladder.rounds import RESPONSE_KINDS
 from paxos_engine.ladder.rows import Row, RowMessage
+from paxos_engine.progress import Progress, ignore_progress, reporting
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
 from paxos_tui.picture.plain import nodes_of
 from paxos_tui.prose import wrap_prose
@@ -34,7 +35,12 @@ NOTE_WIDTH: Final = 80
 """Characters per line of narration: Mermaid does not wrap notes."""
 
 
-def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Iterator[str]:
+def diagram(
+    header: Header,
+    rows: Sequence[Row],
+    notes: Notes = NO_NOTES,
+    progress: Progress = ignore_progress,
+) -> Iterator[str]:
     """Yield the lines of a diagram of these rows, with their narration."""
     nodes = nodes_of(header, rows)
     yield "sequenceDiagram"
@@ -43,7 +49,7 @@ def diagram(header: Header, rows: Sequence[Row], notes: Notes = NO_NOTES) -> Ite
         yield f"    participant {_id(name)}{alias}"
     omitted: set[str] = set()  # messages without an arrow, whose arrivals are left out too
     previous = OPENING
-    for row in rows:
+    for row in reporting(rows, len(rows), progress):
         yield from _narration(notes.get(previous, ()), nodes)
         previous = row.seq
         pieces = row_label(row, len(header.acceptors))

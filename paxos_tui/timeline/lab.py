@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from paxos_engine import Violation, explain
 from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.ladder.rounds import instances_of
+from paxos_engine.progress import Progress
 from paxos_engine.roles.assembly.rule_set import SOME_WRONG_RULE, RuleSet
 from paxos_engine.trace.wording import counted
 from paxos_tui.timeline.choice_list import ChoiceList
@@ -65,7 +66,7 @@ class LabTimeline(Timeline):
         lab: Lab,
         title: str = "lab",
         known: IndexSnapshot | None = None,
-        progress: Callable[[int, int], None] | None = None,
+        progress: Progress | None = None,
     ) -> None:
         self.lab = lab
         self.is_single = lab.is_single
@@ -85,7 +86,7 @@ class LabTimeline(Timeline):
         self.sync(progress)
         self.remark = lab.note
 
-    def sync(self, progress: Callable[[int, int], None] | None = None) -> None:
+    def sync(self, progress: Progress | None = None) -> None:
         """Catch up with the lab, and move the cursor to its present."""
         lab = self.lab
         self.rules = self.lab.rules
@@ -97,10 +98,11 @@ class LabTimeline(Timeline):
             self._index = LabIndex(self._source, IndexSnapshot.of(self._index), shared)
         self._read_violations()
         self._index.resume()
+        first = self._index.place.line
         while not self._index.at_end:
             self._index.advance(CHUNK)
             if progress is not None:
-                progress(self._index.place.line, self._source.lines)
+                progress(self._index.place.line - first, self._source.lines - first)
         self.cursor = Cursor(self._source, self._index, follows=True)
         self.player = TimelinePlayer(self.cursor, Narration(), self.player.speed)
         self.moves = lab.moves

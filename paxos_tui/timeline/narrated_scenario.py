@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine.lab.instance_tracker import InstanceTracker
+from paxos_engine.progress import CHUNK, Progress, stages
 from paxos_engine.roles.events import (
     Crashed,
     Delayed,
@@ -42,9 +43,17 @@ class NarratedScenario:
 
     Args:
         performance: the result of running the scenario.
+        acceptor_history: by default, it is computed when it is first shown.
     """
 
     performance: Performance
+    acceptor_history: AcceptorHistory | None = None
+
+    def preloaded(self, progress: Progress) -> NarratedScenario:
+        """Return this with its `acceptor_history`, if that would hold up the screen for long."""
+        if self.performance.begins < CHUNK or self.scenario.about != "votes":
+            return self
+        return replace(self, acceptor_history=self._replay_acceptors(progress))
 
     @property
     def scenario(self) -> Scenario:
@@ -201,15 +210,18 @@ class NarratedScenario:
 
     @cached_property
     def _acceptor_history(self) -> AcceptorHistory:
+        return self.acceptor_history or self._replay_acceptors()
+
+    def _replay_acceptors(self, progress: Progress | None = None) -> AcceptorHistory:
         from paxos_engine.lab.acceptor_state import AcceptorHistory  # noqa: PLC0415 - slow to import
 
-        return AcceptorHistory(self.performance, {line.main for line in self._instances})
+        return AcceptorHistory(self.performance, {line.main for line in self._instances}, progress)
 
-    def under_other_rules(self) -> NarratedScenario | None:
-        """Rerun the scenario with its wrong rule toggled; return None if it has none."""
-        if not self.scenario.wrong_rule:
-            return None
-        return NarratedScenario(perform(self.scenario, not self.performance.wrong))
+    def under_other_rules(self, progress: Progress | None = None) -> NarratedScenario:
+        """Rerun a scenario that has a wrong rule, with that rule toggled."""
+        playing, preloading = stages(progress, 1, 1)
+        performance = perform(self.scenario, not self.performance.wrong, progress=playing)
+        return NarratedScenario(performance).preloaded(preloading)
 
 
 def _is_in_turn(entry: Entry, first: Entry) -> bool:

@@ -78,6 +78,11 @@ def write_trace(path: Path | str, entries: Iterable[Entry]) -> None:
     entries = list(entries)  # before the file is replaced, because this may raise
     if not entries or not isinstance(entries[0].event, Header):
         warn_caller(f"the entries do not begin with the header, so {path} will be unreadable")
+    write_entries(path, entries)
+
+
+def write_entries(path: Path | str, entries: Iterable[Entry]) -> None:
+    """Replace a file with `entries`, encoding each as it comes; raise RecorderError on failure."""
     writer = TraceWriter(user_path(path))
     try:
         writer.write(entries)

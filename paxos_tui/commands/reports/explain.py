@@ -27,6 +27,7 @@ from paxos_engine import (
     instance_of,
 )
 from paxos_engine.checks.recording_checker import RecordingChecker
+from paxos_engine.progress import Progress, stages
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
@@ -35,6 +36,7 @@ from paxos_engine.why.journeys import last_consequence, message_of
 from paxos_engine.why.reason import because
 from paxos_engine.why.sentences import breaches, unseen
 from paxos_tui.commands.shared import traces
+from paxos_tui.commands.shared.progress import file_progress, progress_bar
 from paxos_tui.text import visible
 from paxos_tui.wrapping import wrap
 
@@ -43,6 +45,9 @@ EVIDENCE_ENTRIES: Final = 50_000
 
 FATE_ENTRIES: Final = 20_000
 """How far after the event in question the fate of its message is looked for."""
+
+FIRST_TURNS_LINES: Final = 20_000
+"""How far the first `turns` event of a real cluster is looked for."""
 
 _COMMAND: Final = re.compile(
     r"(?:(?P<ours>C\d+(?:-\w+)?)[#. ]+|(?P<other>.*\S) *# *)(?P<sequence>\d{1,20})", re.IGNORECASE
@@ -137,12 +142,14 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     files = traces.pin(paths)
     is_wrong = _names_a_wrong_rule(files)
     place = ""
-    if question.event is not None:
-        last, place = _look_ahead(files, question.event)
-        if question.at is not None:  # the event itself is always part of the answer
-            last = min(last, max(question.at, question.event))
-        question = question._replace(at=last)
-    with traces.read_with_progress(files) as recording:
+    with progress_bar("reading") as bar:
+        looking, folding = stages(bar, 0 if question.event is None else 1, 2)
+        if question.event is not None:
+            last, place = _look_ahead(files, question.event, looking)
+            if question.at is not None:  # the event itself is always part of the answer
+                last = min(last, max(question.at, question.event))
+            question = question._replace(at=last)
+        recording = traces.read(files, file_progress(folding, files.values(), last=question.at))
         checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
         if (
@@ -171,7 +178,7 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
     return Answer(found, notes, is_unseen or is_unsure, place)
 
 
-def _look_ahead(files: traces.Files, seq: int) -> tuple[int, str]:
+def _look_ahead(files: traces.Files, seq: int, progress: Progress) -> tuple[int, str]:
     """Find an event, and follow its message if it has one.
 
     Returns:
@@ -181,17 +188,17 @@ def _look_ahead(files: traces.Files, seq: int) -> tuple[int, str]:
     Raises:
         ClickException: there is no such event.
     """
-    with traces.read_with_progress(files) as recording:
-        entries = dropwhile(lambda entry: entry.seq < seq, recording.with_skips())
-        entry = next(entries, None)
-        if entry is None or entry.seq != seq:
-            causes = "".join(f"; the file {omission}" for omission in recording.omissions)
-            raise click.ClickException(f"there is no event {seq}{causes}")
-        place = recording.place if recording.file else ""
-        message = message_of(entry)
-        if not message:
-            return seq, place
-        ahead = [entry, *islice(entries, FATE_ENTRIES)]
+    recording = traces.read(files, file_progress(progress, files.values(), last=seq + FATE_ENTRIES))
+    entries = dropwhile(lambda entry: entry.seq < seq, recording.with_skips())
+    entry = next(entries, None)
+    if entry is None or entry.seq != seq:
+        causes = "".join(f"; the file {omission}" for omission in recording.omissions)
+        raise click.ClickException(f"there is no event {seq}{causes}")
+    place = recording.place if recording.file else ""
+    message = message_of(entry)
+    if not message:
+        return seq, place
+    ahead = [entry, *islice(entries, FATE_ENTRIES)]
     return last_consequence(ahead, {message}, ahead[-1].seq), place
 
 
@@ -243,11 +250,14 @@ def _lines(answer: Answer) -> Iterator[str]:
 def _names_a_wrong_rule(files: traces.Files) -> bool | None:
     """Return whether the recording names a wrong rule; None if it does not name its rules.
 
-    They are in the first `turns` event, which may be the last line, far beyond the question.
+    They are in the first `turns` event. A simulated run has that in its last line, and any other
+    near its start or not at all.
     """
+    header = traces.read(files).header
+    is_simulated = not (header.is_foreign or any((header.ports or {}).values()))
     for file in files.values():
         with contextlib.suppress(DamagedFile):
-            for line in file_lines(file):
+            for line in islice(file_lines(file), None if is_simulated else FIRST_TURNS_LINES):
                 if b'"wrong_rules":' in line:
                     return _WRONG_RULES.search(line) is not None
     return None

@@ -7,17 +7,20 @@ import sys
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from functools import partial
+from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import click
 
-from paxos_engine import Header, Recording
+from paxos_engine import Entry, Header, Recording
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.ladder.rows import Row
+from paxos_engine.progress import reporting, stages
 from paxos_engine.trace.level import TraceLevel
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.files import INCOMPLETE
+from paxos_tui.commands.shared.progress import file_progress, progress_bar
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
@@ -25,10 +28,13 @@ from paxos_tui.picture.plain import lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
 
 if TYPE_CHECKING:
-    from paxos_engine.scenarios import Performance
+    from paxos_engine.scenarios import Scenario
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
+
+LOOKAHEAD_ENTRIES: Final = 20_000
+"""How far after `--events` the fate of their messages is looked for."""
 
 NO_MESSAGES: Final = (
     "has no messages (level protocol), and the rows of promises and votes are drawn from those;"
@@ -69,17 +75,24 @@ def show(
         return row
 
     with ExitStack() as progress:
+        bar = progress.enter_context(progress_bar("reading"))
+        is_streamed = not (mermaid or instances or events)
+        reading, drawing = stages(bar, 4, 0 if is_streamed else 1)
         is_pipe = not all(file.is_file() for file in files)  # it is printed as it comes
-        pinned = {} if is_pipe else traces.pin(files)
-        recording = progress.enter_context(traces.read_with_progress(pinned or files))
-        reread = None if is_pipe else partial(traces.read, pinned)
+        sources = {file: file for file in files} if is_pipe else traces.pin(files)
+        last = events.last + LOOKAHEAD_ENTRIES if events else None
+        recording = traces.read(
+            sources, file_progress(bar if is_pipe else reading, sources.values(), last=last)
+        )
+        reread = None if is_pipe else partial(traces.read, sources)
         checker = RecordingChecker(recording.header, reread)
-        rows = rows_of(checker.entries_of(recording), checker)
+        rows = rows_of(_up_to(checker.entries_of(recording), last), checker)
         if instances or events:
-            rows = iter(_select_rows(rows, name, recording, instances, events))
+            selected = _select_rows(rows, name, recording, instances, events)
+            rows = iter(selected) if mermaid else reporting(selected, len(selected), drawing)
         rows = map(note_hole, rows)
         if mermaid:
-            text = "\n".join(diagram(recording.header, list(rows))) + "\n"
+            text = "\n".join(diagram(recording.header, list(rows), progress=drawing)) + "\n"
             progress.close()
             click.echo(text, nl=False)
             if warning := length_warning(text):
@@ -100,13 +113,17 @@ def show(
         sys.exit(INCOMPLETE)
 
 
+def _up_to(entries: Iterable[Entry], last: int | None) -> Iterable[Entry]:
+    return entries if last is None else takewhile(lambda entry: entry.seq <= last, entries)
+
+
 def _select_rows(
     rows: Iterable[Row],
     name: str,
     recording: Recording,
     instances: Span | None,
     events: Span | None,
-) -> Iterable[Row]:
+) -> list[Row]:
     rows = select_events(rows, events) if events else rows
     selected = select_instances(rows, instances) if instances else list(rows)
     if not selected:
@@ -120,21 +137,29 @@ def _select_rows(
     return selected
 
 
-def show_scenario(performance: Performance, mermaid: bool, plain: bool) -> int:
-    """Print the ladder rows of a scenario with its narration; return the exit code."""
+def show_scenario(
+    scenario: Scenario, wrong: bool, record: Path | None, *, mermaid: bool, plain: bool
+) -> int:
+    """Play a scenario, and print its ladder rows with the narration; return the exit code."""
+    from paxos_tui.commands.reports.scenarios import run_and_record
     from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
-    header = performance.entries[0].event
-    assert isinstance(header, Header), "a trace begins with its header"
-    rows = list(rows_of(performance.entries))
-    notes = attach_notes(rows, NarratedScenario(performance).transcript)
-    if mermaid:
-        text = "\n".join(diagram(header, rows, notes))
-        if warning := length_warning(text):
-            click.echo(f"paxos-tui: {warning}", err=True)
-    else:
-        width = max(40, shutil.get_terminal_size((WIDTH, 0)).columns)
-        text = "\n".join(lines(header, rows, width, glyphs_for(plain=plain), notes=notes))
+    with progress_bar("replaying") as bar:
+        playing, folding, drawing = stages(bar, 6, 2, 1)
+        performance = run_and_record(scenario, wrong, record, playing)
+        entries = performance.entries
+        header = entries[0].event
+        assert isinstance(header, Header), "a trace begins with its header"
+        rows = list(rows_of(reporting(entries, len(entries), folding)))
+        notes = attach_notes(rows, NarratedScenario(performance).transcript)
+        if mermaid:
+            text = "\n".join(diagram(header, rows, notes, drawing))
+        else:
+            width = max(40, shutil.get_terminal_size((WIDTH, 0)).columns)
+            drawn = reporting(rows, len(rows), drawing)
+            text = "\n".join(lines(header, drawn, width, glyphs_for(plain=plain), notes=notes))
+    if mermaid and (warning := length_warning(text)):
+        click.echo(f"paxos-tui: {warning}", err=True)
     click.echo(text)
     if not performance.good:
         click.echo(f"paxos-tui: {performance.verdict}", err=True)

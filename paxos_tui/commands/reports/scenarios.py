@@ -10,7 +10,8 @@ from typing import Final
 
 import click
 
-from paxos_engine import Header, write_trace
+from paxos_engine import Header
+from paxos_engine.progress import Progress, reporting, stages
 from paxos_engine.scenarios import (
     WRONG_RULES,
     Performance,
@@ -22,8 +23,10 @@ from paxos_engine.scenarios import (
     shipped_scenarios,
 )
 from paxos_engine.scenarios.shipped import scenarios_by_topic
+from paxos_engine.trace.recording.recorder import write_entries
 from paxos_engine.trace.value_text import with_session_names
 from paxos_tui.commands.shared.files import expand_tilde, source
+from paxos_tui.commands.shared.progress import progress_bar
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
 from paxos_tui.wrapping import fit, wrap
@@ -86,25 +89,32 @@ def play_one(scenario: Scenario, wrong: bool, record: Path | None) -> bool:
     Raises:
         RecorderError: the trace cannot be written.
     """
-    performance = run_and_record(scenario, wrong, record)
-    for line in fit(map(readable, report_lines(performance))):
+    with progress_bar("replaying") as bar:
+        playing, comparing = stages(bar, 2, 1 if scenario.plays_variant else 0)
+        performance = run_and_record(scenario, wrong, record, playing)
+        lines = list(report_lines(performance, comparing))
+    for line in fit(map(readable, lines)):
         click.echo(line)
     return performance.good
 
 
-def run_and_record(scenario: Scenario, wrong: bool, record: Path | None) -> Performance:
+def run_and_record(
+    scenario: Scenario, wrong: bool, record: Path | None, progress: Progress | None = None
+) -> Performance:
     """Run a scenario, and write its trace to `record` if given.
 
     Raises:
         RecorderError: the trace cannot be written.
     """
-    performance = perform(scenario, wrong)
+    playing, writing = stages(progress, 3, 1 if record else 0)
+    performance = perform(scenario, wrong, progress=playing)
     header = performance.entries[0].event
     assert isinstance(header, Header), "a trace begins with its header"
     if scenario.code and scenario.code.is_variant and not header.variant_file:
         raise ScenarioError(f"{scenario.file} chooses other rules in a step: leave out --rule")
     if record is not None:
-        write_trace(record, performance.recording)
+        recording = performance.recording
+        write_entries(record, reporting(recording, len(recording), writing))
     return performance
 
 
@@ -127,7 +137,7 @@ def play_all() -> bool:
     return good == len(performances)
 
 
-def report_lines(performance: Performance) -> Iterator[str]:
+def report_lines(performance: Performance, progress: Progress | None = None) -> Iterator[str]:
     """Yield the text report of a scenario run: question, narration, checks and verdict."""
     scenario = performance.scenario
     yield from _labelled(scenario.id, scenario.title)
@@ -147,7 +157,7 @@ def report_lines(performance: Performance) -> Iterator[str]:
     for check in performance.checks:
         yield from _labelled("expected" if check.met else "UNMET", str(check))
     if scenario.plays_variant:
-        yield from _variant_lines(performance)
+        yield from _variant_lines(performance, progress)
     yield from _labelled("verdict", performance.verdict)
     if performance.explanation:
         yield ""
@@ -157,12 +167,12 @@ def report_lines(performance: Performance) -> Iterator[str]:
         yield from _labelled("answer", scenario.answer)
 
 
-def _variant_lines(performance: Performance) -> Iterator[str]:
+def _variant_lines(performance: Performance, progress: Progress | None) -> Iterator[str]:
     """Say where the variant has acted unlike the built-in rules, and which of them it breaks."""
     from paxos_engine.simulation.exhaustive.counterexample import check_entries
     from paxos_engine.variants.effect import effect_in_performance
 
-    effect = effect_in_performance(performance)
+    effect = effect_in_performance(performance, progress)
     no_effect = "none: the variant acts like the built-in rules in this run"
     yield from _labelled("effect", with_session_names(str(effect or no_effect)))
     for warning in check_entries(performance.entries).leads:

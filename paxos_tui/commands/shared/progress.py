@@ -28,9 +28,12 @@ def progress_bar(label: str) -> Iterator[Progress]:
         yield ignore_progress
         return
     display: rich.progress.Progress | None = None
+    is_closed = False  # a reader may go on once its output needs the terminal
 
     def report(done: int, total: int) -> None:
         nonlocal display
+        if is_closed:
+            return
         if display is None:
             display = _new_display()
             display.add_task(label, total=None)
@@ -47,6 +50,7 @@ def progress_bar(label: str) -> Iterator[Progress]:
     try:
         yield report
     finally:
+        is_closed = True
         if display is not None:
             display.stop()
 
@@ -72,15 +76,14 @@ def file_progress(
     """
     files = list(files)
     pinned = [file for file in files if isinstance(file, PinnedFile)]
-    if len(pinned) < len(files):
-        return lambda events: progress(events, last or 0)
+    has_pipe = len(pinned) < len(files)
     before = sum(file.finished_bytes for file in pinned)
 
     def report(events: int) -> None:
         size = max(1, sum(file.size for file in pinned))
         done = sum(file.finished_bytes + file.position for file in pinned) - before
-        if last and events / last > done / size:
-            progress(events, last)
+        if has_pipe or (last and events / last > done / size):
+            progress(events, last or 0)
         elif done <= passes * size:
             progress(done, passes * size)
         else:

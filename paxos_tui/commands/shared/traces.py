@@ -53,14 +53,11 @@ def read(files: Files, progress: Callable[[int], None] | None = None) -> Recordi
 
 
 @contextlib.contextmanager
-def read_with_progress(
-    files: Files | Sequence[Path], last: int | None = None
-) -> Iterator[Recording]:
-    """Open a trace like `read`, and show the progress towards its end, or the event `last`."""
-    if not isinstance(files, Mapping):
-        files = {path: PinnedFile(path) if path.is_file() else path for path in files}
+def read_with_progress(paths: Sequence[Path]) -> Iterator[Recording]:
+    """Open a trace for one pass, and show progress until the context exits."""
+    files = {path: PinnedFile(path) if path.is_file() else path for path in paths}
     with progress_bar("reading") as bar:
-        yield read(files, file_progress(bar, files.values(), last=last))
+        yield read(files, file_progress(bar, files.values()))
 
 
 def omissions(recording: Recording, checker: RecordingChecker) -> list[str]:

@@ -11,6 +11,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 
+from paxos_engine.progress import unfinished_percent
 from paxos_engine.runner import Runner
 from paxos_tui.console.screens.prompt import DialogScreen
 from paxos_tui.console.widgets.lines import Line
@@ -134,6 +135,6 @@ class WorkScreen(DialogScreen[None]):
         done, total = job.progress
         hint = "stopping" if job.is_cancelled else job.hint
         elapsed = Part(f"{job.elapsed():.0f} s")
-        bar = progress_bar(done, total, MAX_BAR) if total else []
-        percent = Part(f"  {min(1, done / total):.0%}" if total else "")
-        self._bar.set_parts([elapsed, *bar, percent, Part(f"  {hint}", "dim")])
+        percent = unfinished_percent(done, total)
+        bar = [*progress_bar(percent, 100, MAX_BAR), Part(f"  {percent}%")] if total else []
+        self._bar.set_parts([elapsed, *bar, Part(f"  {hint}", "dim")])

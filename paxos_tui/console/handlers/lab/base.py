@@ -7,6 +7,7 @@ from concurrent.futures import CancelledError
 from typing import TypeVar
 
 from paxos_engine.lab import Lab, LabError
+from paxos_engine.scenarios import ScenarioError
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.work import Job, WorkScreen
 from paxos_tui.text import sentence, visible
@@ -24,7 +25,7 @@ class JobHandler(Handler):
         def finish(_: object = None) -> None:
             try:
                 result = job.future.result()
-            except LabError as error:
+            except (LabError, ScenarioError) as error:
                 self.refuse(sentence(error))
             except CancelledError:
                 self.dialogs.show_status("Cancelled.")

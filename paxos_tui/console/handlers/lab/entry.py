@@ -7,6 +7,7 @@ from pathlib import Path
 from paxos_engine.lab import Lab
 from paxos_engine.lab.what_if import what_if
 from paxos_engine.ladder.rows import Row
+from paxos_engine.progress import stages
 from paxos_engine.scenarios import Scenario
 from paxos_engine.scenarios.origins import recorded_past
 from paxos_tui.console.handlers.lab.base import JobHandler
@@ -44,15 +45,18 @@ class EntryHandler(JobHandler):
         ids = [message.ident for message in row.messages] if row and at is not None else []
 
         def enter(job: Job[LabTimeline]) -> LabTimeline:
+            rebuilding, indexing = stages(job.report, 9, 1)
             if isinstance(origin, Scenario):
-                lab = Lab.from_scenario(origin, newest if at is None else at, wrong=wrong)
+                seq = newest if at is None else at
+                lab = Lab.from_scenario(origin, seq, wrong=wrong, progress=rebuilding)
             elif isinstance(origin, Path):
-                past = recorded_past(origin, at, job.report, THIS_FILE, timeline.variant)
-                lab = Lab.from_past(past, at, job.report, variant=timeline.variant)
+                reading, replaying = stages(rebuilding, 1, 3)
+                past = recorded_past(origin, at, reading, THIS_FILE, timeline.variant)
+                lab = Lab.from_past(past, at, replaying, variant=timeline.variant)
             else:
                 origin.wait_for(newest)
-                lab = Lab.from_past(origin, at, job.report)
-            opened = LabTimeline(lab, known=known, progress=job.report)
+                lab = Lab.from_past(origin, at, rebuilding)
+            opened = LabTimeline(lab, known=known, progress=indexing)
             opened.choices.select_move(",".join(ids))
             return opened
 
@@ -106,11 +110,12 @@ class EntryHandler(JobHandler):
         known = index_snapshot(timeline)
 
         def compare(job: Job[LabTimeline]) -> LabTimeline:
+            reading, comparing, indexing = stages(job.report, 1, 5, 4)
             run = source
             if isinstance(run, Path):
-                run = recorded_past(run, None, job.report, THIS_FILE, timeline.variant)
-            result = what_if(run, ids, at=at, wrong=wrong, progress=job.report)
-            opened = LabTimeline(result.lab, "what if", known, job.report)
+                run = recorded_past(run, at, reading, THIS_FILE, timeline.variant)
+            result = what_if(run, ids, at=at, wrong=wrong, progress=comparing)
+            opened = LabTimeline(result.lab, "what if", known, indexing)
             details = [line for line in result.lines if line not in result.summary]
             opened.remark = " ".join([result.summary, "Tab compares the branches.", *details])
             return opened
