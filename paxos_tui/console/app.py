@@ -340,6 +340,9 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         is_typing = isinstance(self.focused, Input) or (
             isinstance(self.screen, DialogScreen) and self.screen.TAKES_TEXT
         )
+        is_escape = event.key == "escape" and self.screen is self.main and not is_typing
+        if is_escape and self.time.cancel_seek():
+            return
         action = self._added_keys.action_for(event, is_typing=is_typing)
         if action is None and not is_typing and is_non_latin_letter(event):
             self.dialogs.warn(f"Ignored {event.character}: switch to a Latin keyboard layout.")

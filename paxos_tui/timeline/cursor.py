@@ -37,6 +37,15 @@ MIN_ROWS_ABOVE: Final = 100
 MAX_STEP_ENTRIES: Final = 2_048
 """Entries that a step back applies at once. If it needs more, it goes on as a seek."""
 
+UNCOUNTED_LINES: Final = 5_000
+"""A seek of unknown length reads this far before it counts all lines, to show its share."""
+
+INDEXING_SHARE: Final = 0.95
+"""The part of a seek's progress that stands for indexing, if it needs any."""
+
+SEARCHING: Final = -1
+"""In place of a line: the target is indexed, but its line is not found yet."""
+
 
 class EntryCache:
     """Caches the entries around the cursor, so that stepping does not reread the source.
@@ -92,13 +101,16 @@ class SeekTarget:
 
     Args:
         label: a description for the user.
-        find: returns the target line, None if more indexing is needed, or 0 if there is none.
+        find: returns the target line, `SEARCHING`, None if more indexing is needed, or 0 if there
+            is none.
         noun: the description without an article, to say that there is none.
+        share: returns how much of the way from the start is indexed, if that can be told.
     """
 
     label: str
     find: Callable[[], int | None]
     noun: str
+    share: Callable[[], float] | None = None
 
 
 class Cursor:
@@ -130,6 +142,8 @@ class Cursor:
         self._recent: Checkpoints[ViewCheckpoint] = Checkpoints()  # see `stop_following`
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
+        self.seek_share = 0.0  # how much of the pending seek is done
+        self._is_counted = False  # whether `source.lines` has reached the end of the source
 
     # --- queries -------------------------------------------------------------------------
 
@@ -252,11 +266,13 @@ class Cursor:
     def work(self, max_entries: int) -> bool:
         """Process up to `max_entries` entries; return whether there was any work.
 
-        The source is polled for growth first. A pending seek has priority over indexing.
+        A pending seek has priority over counting the lines of the source, and that over indexing.
         """
-        if self.source.look():
-            self.index.resume()
-            return True
+        if self._needs_count(max_entries):
+            if self.source.look():
+                self.index.resume()
+                return True
+            self._is_counted = True
         if self.target is not None:
             self._seek_step(self.target, max_entries)
             return True
@@ -270,6 +286,10 @@ class Cursor:
         while self.target is not None:
             self.work(NEAR_SPACING)
         return not self.missed
+
+    def cancel_seek(self) -> None:
+        """Give up the pending seek, and stay at the event that the cursor has reached."""
+        self._clear_target()
 
     def go_home(self) -> None:
         """Go to the header."""
@@ -286,17 +306,26 @@ class Cursor:
         def find() -> int | None:
             return self._cache.line_of(seq) or self.index.line_of(seq) or next(search)
 
-        self._set_target(label or f"event {seq:,}", find)
+        name = label or f"event {seq:,}"
+        self._set_target(name, find, share=lambda: self.index.place.entry.seq / (seq or 1))
 
     def go_to_time(self, seconds: float) -> None:
         """Go to the last event at or before `seconds` since the start of the run."""
         search = self._search(lambda entry: entry.t, seconds, None)
-        self._set_target(f"{seconds:g} s", lambda: next(search))
+        self._set_target(
+            f"{seconds:g} s",
+            lambda: next(search),
+            share=lambda: self.index.place.entry.t / (seconds or 1),
+        )
 
     def go_to_instance(self, instance: int) -> None:
         """Go to the first event that names an instance."""
         name = f"instance {instance:,}"
-        self._set_target(name, lambda: self.index.first_line_of.get(instance) or self._end(0))
+        self._set_target(
+            name,
+            lambda: self.index.first_line_of.get(instance) or self._end(0),
+            share=lambda: self.index.view.chosen_count / (instance or 1),
+        )
 
     def go_to_violation(self, rule: str = "") -> None:
         """Go to the first violation of `rule`, or of any invariant if `rule` is empty."""
@@ -324,33 +353,59 @@ class Cursor:
 
     # --- internals -----------------------------------------------------------------------
 
-    def _set_target(self, label: str, find: Callable[[], int | None], noun: str = "") -> None:
+    def _set_target(
+        self,
+        label: str,
+        find: Callable[[], int | None],
+        noun: str = "",
+        share: Callable[[], float] | None = None,
+    ) -> None:
         self._clear_target()
-        self.target = SeekTarget(label, find, noun or label)
+        self.target = SeekTarget(label, find, noun or label, share)
 
     def _clear_target(self) -> None:
         self.moves += 1
         self.target = None
         self._target_line = None
+        self.seek_share = 0.0
         self.missed = ""
+
+    def _needs_count(self, max_entries: int) -> bool:
+        """Return whether to count more lines before the next `max_entries` are processed."""
+        line = self.index.place.line
+        if self.target is None or self.source.lines <= line + max_entries:
+            return True  # counting also finds the places from which the source can be read
+        is_open_ended = self.target.share is None and self._target_line is None
+        return self.index.at_end or (is_open_ended and line > UNCOUNTED_LINES)
 
     def _seek_step(self, target: SeekTarget, max_entries: int) -> None:
         if self._target_line is None:
-            self._target_line = target.find()
-            if self._target_line is None:
-                self.index.advance(max_entries)
+            line = target.find()
+            if line == SEARCHING:
                 return
-            if self._target_line == 0:
+            if line is None:
+                self._index_towards(target, max_entries)
+                return
+            if line == 0:
                 self.target = None
-                self._target_line = None
                 self.missed = target.noun
                 return
-            self._rewind(self._target_line)
+            self._target_line = line
+            self._rewind(line)
+        remaining = self._target_line - self._place.line
         for _ in range(max_entries):
             if not self._advance(self._target_line):
                 self.target = None
                 self._target_line = None
                 return
+        self.seek_share += (1 - self.seek_share) * max_entries / max(1, remaining)
+
+    def _index_towards(self, target: SeekTarget, max_entries: int) -> None:
+        """Index more entries. The seek is over at its target, or else at the source's end."""
+        self.index.advance(max_entries)
+        of_target = target.share() if target.share else 0
+        of_source = self.index.place.line / self.source.lines if self._is_counted else 0
+        self.seek_share = INDEXING_SHARE * min(1, max(of_target, of_source))
 
     def _advance(self, line: int) -> bool:
         """Apply the next entry unless it comes after `line`; return whether it was applied."""
@@ -419,7 +474,7 @@ class Cursor:
     def _search(
         self, key: Callable[[Entry], float], limit: float, fallback: int | None
     ) -> Iterator[int | None]:
-        """Yield None after each bit of work, and then the last line whose key is at most `limit`.
+        """Yield the results of `SeekTarget.find` for the last line whose key is at most `limit`.
 
         If every key is below `limit`, the result is `fallback` if given, else the last line.
         """
@@ -434,7 +489,7 @@ class Cursor:
         while (entry := next(reader, None)) and key(entry) <= limit:
             line = reader.line
             if line % SEARCH_ENTRIES == 0:
-                yield None
+                yield SEARCHING
         yield line
 
 

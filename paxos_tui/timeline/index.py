@@ -242,6 +242,8 @@ class RecordedIndex(TraceIndex):
 
     def advance(self, max_entries: int) -> None:
         """Index and check up to `max_entries` more entries."""
+        if self.at_end:  # to find the end again, a compressed file may have to be read anew
+            return
         if self._ended:
             self._reader = self._source.read(self.place)
             self._ended = False

@@ -21,6 +21,7 @@ from paxos_engine import (
     Violation,
 )
 from paxos_engine.ladder.rows import NOW
+from paxos_engine.progress import unfinished_percent
 from paxos_engine.roles.assembly.rule_set import RIGHT_RULES, SOME_WRONG_RULE, RuleSet
 from paxos_engine.roles.events import Skipped
 from paxos_engine.trace.wording import counted
@@ -28,7 +29,7 @@ from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import sentence, visible
-from paxos_tui.timeline.cursor import Cursor
+from paxos_tui.timeline.cursor import Cursor, SeekTarget
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
 from paxos_tui.timeline.player import Narration, TimelinePlayer
@@ -253,10 +254,10 @@ class Timeline:
         """Status notes on seeking, indexing and trace damage, most important first."""
         cursor = self.cursor
         index = self.cursor.index
-        percent = f"{100 * index.place.line // max(1, cursor.source.lines)} %"
+        percent = f"{unfinished_percent(index.place.line, cursor.source.lines)} %"
         notes = []
         if cursor.target is not None:
-            notes.append(f"going to {cursor.target.label} ({percent} read)")
+            notes.append(self._seek_note(cursor.target))
         elif self.is_opening and not cursor.is_indexed:
             notes.append(f"looking for a violation ({percent} read)")
         elif not cursor.is_indexed:
@@ -266,6 +267,14 @@ class Timeline:
         if index.has_unknown_events:
             notes.append("unknown events are left out")
         return notes
+
+    def _seek_note(self, target: SeekTarget) -> str:
+        return f"going to {target.label} ({self.seek_percent} %): escape cancels"
+
+    @property
+    def seek_percent(self) -> int:
+        """How much of the pending seek is done."""
+        return unfinished_percent(self.cursor.seek_share)
 
     @property
     def transcript(self) -> list[tuple[int, str]]:
@@ -361,6 +370,10 @@ class Timeline:
     def finish_seek(self) -> None:
         """Complete the pending seek at once."""
         self.cursor.finish_seek()
+
+    def cancel_seek(self) -> None:
+        """Give up the pending seek."""
+        self.cursor.cancel_seek()
 
     def pop_missed_target(self) -> str:
         """Return and forget the label of a seek target that does not exist; else ""."""
@@ -485,7 +498,7 @@ class LiveTimeline(Timeline):
     def notes(self) -> list[str]:
         """Status notes on a pending seek, on display lag, and on logs that were moved."""
         cursor = self.cursor
-        notes = [f"going to {cursor.target.label}"] if cursor.target is not None else []
+        notes = [self._seek_note(cursor.target)] if cursor.target is not None else []
         if self.index.lag >= 0.5:
             notes.append(f"screen {self.index.lag:.1f} s behind")
         return notes + self._moved_log_notes()

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
+from paxos_engine.progress import unfinished_percent
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.widgets.instances import Instances, InstanceTable
-
-_DONE: Final = object()
 
 
 class Reading(Handler):
@@ -16,7 +14,8 @@ class Reading(Handler):
 
     def __init__(self, ui: Ui) -> None:
         super().__init__(ui)
-        self._steps: Iterator[None] | None = None
+        self._steps: Iterator[float] | None = None
+        self._share = 0.0
         self._is_for_key = False
 
     @property
@@ -29,11 +28,13 @@ class Reading(Handler):
         """The status note on the task, if there is one."""
         if not self.is_busy:
             return []
-        return ["reading old events" + (": any key cancels" if self._is_for_key else "")]
+        note = f"reading old events ({unfinished_percent(self._share)} %)"
+        return [note + (": any key cancels" if self._is_for_key else "")]
 
-    def start_for_key(self, steps: Iterator[None]) -> None:
+    def start_for_key(self, steps: Iterator[float]) -> None:
         """Replace the task with that of a key."""
         self._steps = steps
+        self._share = 0.0
         self._is_for_key = True
 
     def cancel_key(self) -> None:
@@ -49,11 +50,16 @@ class Reading(Handler):
         if isinstance(table, Instances) and table.stretch_at_cursor and not table.has_open_stretch:
             return
         self._steps = self.timeline.read_evicted(table.instance_at_cursor)
+        self._share = 0.0
         self._is_for_key = False
 
     def step(self) -> None:
         """Do a bit of the task."""
-        if self._steps is not None and next(self._steps, _DONE) is _DONE:
+        if self._steps is None:
+            return
+        try:
+            self._share = next(self._steps)
+        except StopIteration:
             self._steps = None
             if isinstance(table := self.main.table(), InstanceTable):
                 table.invalidate()

@@ -6,7 +6,7 @@ import asyncio
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from paxos_engine import Entry
 from paxos_tui.console.handlers.base import Handler, Ui
@@ -14,6 +14,9 @@ from paxos_tui.console.handlers.reading import Reading
 from paxos_tui.console.widgets.instances import InstanceTable
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.scenario import ScenarioTimeline
+
+if TYPE_CHECKING:
+    from paxos_tui.timeline.narrated_scenario import NarratedScenario
 
 MAX_WAIT_SECONDS: Final = 0.1
 """The CPU time for which a key holds up later keys. The rest of its work runs in slices."""
@@ -195,10 +198,18 @@ class SeekHandler(Handler):
         if narrated is None:
             self.dialogs.warn("Only scenarios have a wrong rule. Press o to list them.")
             return
-        other = narrated.under_other_rules()
-        if other is None:
+        if not narrated.scenario.wrong_rule:
             self.dialogs.warn("This scenario has no wrong rule.")
             return
+        from paxos_tui.console.handlers.lab.base import JobHandler  # noqa: PLC0415 - slow to import
+        from paxos_tui.console.screens.work import Job  # noqa: PLC0415
+
+        def play(job: Job[NarratedScenario]) -> NarratedScenario:
+            return narrated.under_other_rules(job.report)
+
+        JobHandler(self.ui).run(Job("Playing the scenario again.", play), self._show_scenario)
+
+    def _show_scenario(self, other: NarratedScenario) -> None:
         self.viewer.switch(ScenarioTimeline(other))
         self.dialogs.show_status(f"Now playing under the {other.performance.rules.label}.")
 
@@ -216,6 +227,8 @@ class SeekHandler(Handler):
         if not self._reach_shown and (reach := timeline.describe_reach()):
             self._reach_shown = True
             self.dialogs.show_status(visible(sentence(reach), full=True), background=True)
+        if self._waiting_key is not None:
+            self._show_waiting()
         self.reading.start_for_selection()
         if not self._slice_scheduled:
             self._work()
@@ -237,10 +250,25 @@ class SeekHandler(Handler):
             self.viewer.repaint()
         if self.timeline.is_seeking:
             self._waiting_key = retry
-            self.dialogs.show_status("The cursor is still on its way. Wait, or any key cancels.")
+            self._show_waiting()
         return not self.timeline.is_seeking
 
-    def read(self, steps: Iterator[None]) -> None:
+    def _show_waiting(self) -> None:
+        way = f"The cursor is still on its way ({self.timeline.seek_percent} %)."
+        self.dialogs.show_status(f"{way} Wait, or any key cancels.")
+
+    def cancel_seek(self) -> bool:
+        """Give up a pending seek, unless it takes only a moment; return whether it did."""
+        if self.timeline.is_seeking:
+            self._hold_keys_while(lambda: self.timeline.is_seeking)
+        if not self.timeline.is_seeking:
+            return False
+        with self._moving_cursor():
+            self.timeline.cancel_seek()
+            self.dialogs.show_status("Cancelled.")
+        return True
+
+    def read(self, steps: Iterator[float]) -> None:
         """Do the work of a key: at once if it is quick, or else in slices until other input."""
         self.reading.start_for_key(steps)
         self._hold_keys_while(lambda: self.reading.is_busy)
@@ -300,6 +328,8 @@ class SeekHandler(Handler):
         end = self.clock() + seconds
         while self.timeline.is_seeking and self.clock() < end:
             self._work_once()
+        if self.timeline.is_seeking:
+            self.dialogs.clear_status()  # a message would hide the progress
         self._schedule_slice(self.timeline.is_seeking)
         self.viewer.repaint()
 

@@ -101,6 +101,17 @@ async def test_keys_act_while_the_survey_goes_on_and_q_leaves() -> None:
         assert not console.app.timeline.cursor.is_indexed
 
 
+async def test_escape_cancels_the_way_to_the_end() -> None:
+    async with opening(LongTrace()) as console:
+        for _ in range(2):  # the message of the first time must not hide the second
+            await console.tap("end")
+            assert "going to the end (0 %): escape cancels" in console.status()
+            await console.tap("escape")
+            assert "Cancelled." in console.status()
+            assert not console.app.timeline.is_seeking
+            assert console.position == 0
+
+
 @pytest.mark.parametrize("moved", [False, True], ids=["not moved", "moved"])
 async def test_a_violation_that_is_found_is_gone_to_unless_the_person_has_moved(
     moved: bool,

@@ -158,6 +158,7 @@ async def test_a_slow_explanation_says_so_and_gives_way_to_the_next_key(next_key
         monkeypatch.setattr(seek, "SLICE_SECONDS", 0.0)
         await console.tap("enter")
         assert "reading old events" in console.status()
+        await console.until(lambda: re.search(r"old events \([1-9]\d? %\)", console.status()))
         if next_key:
             await console.tap(next_key)
         await console.until(lambda: "reading" not in console.status())

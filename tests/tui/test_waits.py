@@ -1,0 +1,314 @@
+"""Going to a moment of a recording reads only that far, and long work shows its true share."""
+
+from __future__ import annotations
+
+import contextlib
+import gzip
+import io
+import os
+import random
+import re
+from concurrent.futures import CancelledError
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from paxos_engine import ClusterConfig, read_past, read_trace, write_trace
+from paxos_engine.journal.codec import JournalError
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.what_if import what_if
+from paxos_engine.roles.events import Entry, Sent, TurnsTaken
+from paxos_engine.roles.messages import Accept
+from paxos_engine.scenarios import origins
+from paxos_tui.cli import cli
+from paxos_tui.commands.replay import open_timeline
+from paxos_tui.commands.shared.progress import progress_bar
+from tests.runtime.driving import new_cluster
+from tests.virtual_time import current_runner
+
+EARLY = 200
+
+SMALL_LIMITS = {
+    "paxos_engine.journal.past.CACHED_ENTRIES": 300,
+    "paxos_engine.journal.recorded.CHUNK": 50,
+    "paxos_engine.lab.later_actions.MAX_COMMANDS": 3,
+    "paxos_engine.progress.CHUNK": 50,
+    "paxos_engine.simulation.past_cut.CHUNK": 50,
+    "paxos_engine.trace.recording.files.MAX_UNVERIFIED_BYTES": 2_048,
+    "paxos_engine.trace.recording.files.READ_BYTES": 2_048,
+    "paxos_engine.trace.recording.plain_log.PROGRESS_EVERY": 50,
+    "paxos_tui.commands.reports.explain.FATE_ENTRIES": 100,
+    "paxos_tui.commands.reports.explain.FIRST_TURNS_LINES": 300,
+    "paxos_tui.commands.reports.ladder.LOOKAHEAD_ENTRIES": 100,
+    "paxos_tui.commands.shared.traces.UPDATE_EVERY": 50,
+    "paxos_tui.timeline.cursor.SEARCH_ENTRIES": 20,
+    "paxos_tui.timeline.cursor.UNCOUNTED_LINES": 1_000,
+    "paxos_tui.timeline.timeline.CHUNK": 50,
+}
+"""With these, a few thousand events behave like a long recording."""
+
+
+@pytest.fixture(scope="module")
+def lines(tmp_path_factory) -> list[bytes]:
+    path = tmp_path_factory.mktemp("waits") / "run.jsonl"
+    with new_cluster(ClusterConfig(acceptors=3, record=path, seed=1)) as cluster:
+        for number in range(70):
+            cluster.submit(f"set k {number}").result(30)
+            current_runner().sleep(0.03)
+    return path.read_bytes().splitlines(keepends=True)
+
+
+@pytest.fixture(autouse=True)
+def small_limits(monkeypatch, tmp_path) -> None:
+    monkeypatch.chdir(tmp_path)
+    for name, value in SMALL_LIMITS.items():
+        monkeypatch.setattr(name, value)
+
+
+@pytest.fixture
+def reads(monkeypatch) -> list[int]:
+    """Return the offsets at which files are read."""
+    offsets = []
+    pread = os.pread
+
+    def noting(descriptor: int, size: int, offset: int) -> bytes:
+        offsets.append(offset)
+        return pread(descriptor, size, offset)
+
+    monkeypatch.setattr(os, "pread", noting)
+    return offsets
+
+
+@pytest.fixture
+def shares(monkeypatch) -> list[float]:
+    """Return the shares that commands pass to their bar."""
+    found = []
+    bar = contextlib.nullcontext(lambda done, total: found.append(done / total))
+    reports = (f"reports.{name}" for name in ("check", "explain", "ladder", "scenarios"))
+    for module in ("shared.traces", *reports):
+        monkeypatch.setattr(f"paxos_tui.commands.{module}.progress_bar", lambda label: bar)
+    return found
+
+
+def write(lines: list[bytes], form=bytes, at: int = EARLY) -> Path:
+    """Write the finished recording `run`, and `branch.toml`, which continues it `at` an event."""
+    origins._last_recording.clear()
+    Path("branch.toml").write_text(
+        'id = "b"\ntitle = "t"\nquestion = "q"\nanswer = "a"\n'
+        f'[start]\nfrom = "run"\nat = {at}\n[[step]]\ndo = "fail A1"\nsay = "s"\n[expect]\n',
+        encoding="utf-8",
+    )
+    path = Path("run")
+    path.write_bytes(form(b"".join(lines)))
+    os.utime(path, (0, 0))
+    return path
+
+
+def run(command: str) -> str:
+    result = CliRunner().invoke(cli, command.split())
+    assert result.exit_code == 0, result.output
+    return result.output
+
+
+def seek(method: str, target: float) -> int:
+    timeline = open_timeline([Path("run")])
+    getattr(timeline, method)(target)
+    timeline.finish_seek()
+    return timeline.seq
+
+
+def lose_an_accept(progress=None) -> list[str]:
+    sent = (it for it in read_trace("run") if it.seq > EARLY and isinstance(it.event, Sent))
+    accept = next(it for it in sent if isinstance(it.event.body, Accept))
+    return what_if("run", accept.event.message, progress, at=accept.seq).lines
+
+
+def assert_rises(shares: list[float]) -> None:
+    """Assert that a bar moves from its start to its end, and is full at most once."""
+    assert shares == pytest.approx(sorted(shares), abs=0.02)
+    assert shares[0] < 0.2
+    assert shares[-1] > 0.7
+    assert max(shares[:-1]) < 1
+
+
+EARLY_JOBS = {
+    "lab": lambda: Lab.from_recording("run", EARLY).chosen(),
+    "what if": lose_an_accept,
+    "play": lambda: run("play branch.toml --headless"),
+    "explain --at": lambda: run(f"explain run --node A1 --at {EARLY}"),
+    "explain --event": lambda: run(f"explain run --event {EARLY}"),
+    "ladder": lambda: run(f"replay run --ladder --events 1-{EARLY}"),
+    "event": lambda: seek("go_to_event", EARLY),
+    "time": lambda: seek("go_to_time", 0.4),
+    "instance": lambda: seek("go_to_instance", 3),
+    "notable event": lambda: seek("go_to_event_of_interest", 1),
+}
+
+
+@pytest.mark.parametrize("job", EARLY_JOBS)
+def test_what_follows_a_moment_is_not_read(job, lines, reads):
+    outcomes = []
+    for length in (len(lines) // 2, len(lines)):
+        write(lines[:length])
+        reads.clear()
+        outcomes.append((EARLY_JOBS[job](), len(reads)))
+    assert reads
+    assert outcomes[0] == outcomes[1]
+
+
+def test_explain_does_not_search_a_whole_file_for_its_rules(lines, reads):
+    path = write([line.replace(b"wrong_rules", b"other") for line in lines])
+    EARLY_JOBS["explain --at"]()
+    assert max(reads) < path.stat().st_size / 4
+
+
+def test_a_jump_in_one_gzip_block_does_not_look_for_its_end_again(lines, reads):
+    path = write(lines, gzip.compress)
+    timeline = open_timeline([path])
+    while timeline.work_once():
+        pass
+    reads.clear()
+    timeline.go_to_event(EARLY)
+    timeline.finish_seek()
+    timeline.log.go_to_row_of_instance(3)
+    assert max(reads) < path.stat().st_size * 0.7
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_lab_is_the_same_as_after_reading_everything(seed, lines):
+    rng = random.Random(seed)
+    path = write(lines[: rng.randrange(700, 1_000)])
+    whole = read_past(path)
+    for at in rng.sample(range(500), 2):
+        labs = [Lab.from_recording(path, at), Lab.from_past(whole, at)]
+        for lab in labs:
+            lab.do("power-cut A1", "restart A1", "run-on")
+        assert labs[0].entries == labs[1].entries
+
+
+@pytest.mark.parametrize("damage", [b'{"seq": 9', b"\x00\xff\n"])
+def test_damage_is_named_when_the_reading_arrives_there(damage, lines):
+    path = write([*lines[:900], damage])
+    assert Lab.from_recording(path, EARLY).begins >= EARLY
+    with pytest.raises(LabError, match=r"run is .*line 901"):
+        Lab.from_recording(path, 950)
+
+
+def test_undecodable_inputs_are_named_each_time_that_they_are_reached(lines):
+    path = write(lines)
+    entries = list(read_trace(path))
+    late = next(it for it in entries[900:] if isinstance(it.event, TurnsTaken))
+    entries[late.seq] = Entry(late.seq, late.t, late.node, TurnsTaken(b"no block"))
+    write_trace(path, entries)
+    with pytest.raises(JournalError) as whole:
+        read_past(path)
+    assert Lab.from_recording(path, EARLY).begins >= EARLY
+    for at in (1_500, None):
+        with pytest.raises(LabError, match=re.escape(str(whole.value))):
+            Lab.from_recording(path, at)
+
+
+def test_a_cancelled_reading_can_go_on(lines):
+    def cancel(done: int, total: int) -> None:
+        raise CancelledError
+
+    path = write(lines)
+    Lab.from_recording(path, EARLY)
+    with pytest.raises(CancelledError):
+        Lab.from_recording(path, 900, cancel)
+    assert Lab.from_recording(path, 900).chosen() == Lab.from_past(read_past(path), 900).chosen()
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "explain run --node A1",
+        "explain run --event 600",
+        "replay run --chart",
+        "replay run --ladder",
+        "replay run --mermaid --events 1-600",
+        "play branch.toml --headless --record copy",
+        "play branch.toml --ladder",
+    ],
+)
+def test_a_command_has_one_bar(command, lines, shares):
+    write(lines[:1_200], at=800)
+    run(command)
+    assert_rises(shares)
+
+
+@pytest.mark.parametrize(
+    "form", [bytes, gzip.compress, lambda data: data.decode().encode("utf-16")]
+)
+def test_the_bar_follows_any_form_of_file(form, lines, shares):
+    write(lines, form)
+    run("check run")
+    assert_rises(shares)
+
+
+def test_the_bar_spans_both_passes_over_plain_logs(shares):
+    vote = '{"node": "%s", "event": "accepted", "instance": %d, "ballot": 1, "value": "x"}\n'
+    for node in "abc":
+        Path(node).write_text("".join(vote % (node, n) for n in range(300)), encoding="utf-8")
+    run("check a b c")
+    assert_rises(shares)
+
+
+@pytest.mark.parametrize(
+    "job",
+    [
+        lambda progress: Lab.from_recording("run", 800, progress),
+        lambda progress: Lab.from_recording("run", None, progress),
+        lambda progress: Lab.from_scenario("branch.toml", progress=progress),
+        lose_an_accept,
+    ],
+    ids=["moment", "end", "branch", "what if"],
+)
+def test_the_lab_has_one_bar(job, lines):
+    write(lines[:1_200], at=800)
+    found = []
+    job(lambda done, total: found.append(done / total))
+    assert_rises(found[:-1])  # the turn at the cut may reach into one more chunk
+
+
+def test_a_seek_shows_its_own_share(lines):
+    timeline = open_timeline([write(lines[:1_500])])
+    timeline.halt()
+    for target in (700, None, 450):
+        if target:
+            timeline.go_to_event(target)
+        else:
+            timeline.go_to_now()
+        found = []
+        while timeline.is_seeking:
+            found.append(timeline.seek_percent / 100)
+            timeline.work_once()
+        assert_rises(found)
+
+
+class FakeTerminal(io.StringIO):
+    """Text in memory that claims to be a terminal."""
+
+    def isatty(self) -> bool:
+        return True
+
+
+@pytest.mark.real_time
+@pytest.mark.parametrize(
+    ("reports", "shown"),
+    [([(5, 5)], "99%"), ([(4, 5), (1, 5)], "reading again"), ([(2_000, 0)], "2,000 events")],
+)
+def test_only_a_terminal_gets_the_bar_and_only_until_it_is_closed(reports, shown, monkeypatch):
+    monkeypatch.setenv("TERM", "xterm")
+    terminal = FakeTerminal()
+    pipe = io.StringIO()
+    for stream in (terminal, pipe):
+        with contextlib.redirect_stderr(stream):
+            with progress_bar("reading") as bar:
+                for report in reports:
+                    bar(*report)
+            bar(1, 2)
+    assert shown in terminal.getvalue()
+    assert "50%" not in terminal.getvalue()
+    assert not pipe.getvalue()
