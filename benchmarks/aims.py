@@ -15,6 +15,7 @@ from benchmarks.measuring.versions import BASELINE
 from benchmarks.protocol import congestion, latency, throughput, wide_links
 from benchmarks.report import Results, format_spread, markdown, number
 from benchmarks.systems import compared, syncobj
+from benchmarks.traces import lab
 from benchmarks.ui import console, console_memory, jumps, keys, old_moments, sizes
 from paxos_tui.console.handlers.submit import MAX_RATE
 
@@ -119,6 +120,7 @@ def _backup(unit: str) -> Metric:
     return Metric("a backup of 50 MB", "backup", backup.TITLE, "50 MB", unit)
 
 
+EARLY_LAB: Final = Metric(lab.EARLY_TITLE, "lab", lab.EARLY_TITLE, lab.LONG, "CPU ms")
 STATE_TAKEOVERS: Final = Metric(
     "snapshots of 50 MB", "state", large_state.TITLE, "50 MB", large_state.TAKEOVERS
 )
@@ -191,6 +193,7 @@ AIMS: Final = (
         Aim(_looking_back(row, old_moments.AGE_RATIO), "at most", 2)
         for row in (old_moments.FAULT, old_moments.ENTER, old_moments.MOMENT)
     ),
+    Aim(EARLY_LAB, "at most", 1.3, lab.SHORT),
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
     Aim(FETCH, "at most", 10),

@@ -1,13 +1,17 @@
-"""The time to enter the lab from a live cluster, to make a move, and to undo one."""
+"""The time to enter the lab from a cluster or a recording, to make a move, and to undo one."""
 
 from __future__ import annotations
 
+import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
 from typing import Final
 
-from benchmarks.measuring.harness import Progress, Sample, Table, make_rows
+from benchmarks.measuring import versions
+from benchmarks.measuring.harness import Progress, Sample, Table, interleave, make_rows
 from benchmarks.measuring.isolation import run_isolated
 from benchmarks.measuring.scale import Scale
 from benchmarks.systems import ours
@@ -22,9 +26,15 @@ MOVES: Final = 26
 
 AIMS_MS: Final = {"enter": 500, "step": 16, "undo": 200}
 
+RECORDED_COMMANDS: Final = 30_000
+EARLY_EVENT: Final = 500
+EARLY_TITLE: Final = f"the lab at event {EARLY_EVENT} of a recording"
+SHORT: Final = "its first tenth"
+LONG: Final = "the whole file"
+
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Yield the table of the three times."""
+    """Yield the table of the three times, and that of a recording."""
     commands = min(COMMANDS, scale.commands) if scale.is_quick else COMMANDS
     table = Table(f"the lab after {commands:,} commands, with all checks")
     for outstanding in OUTSTANDING:
@@ -36,6 +46,37 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     table.notes.append("each includes the list of choices and the state of the acceptors")
     table.notes.append("aims: " + ", ".join(f"{case} {ms} ms" for case, ms in AIMS_MS.items()))
     yield table
+    yield _measure_early_event(scale, progress)
+
+
+def _measure_early_event(scale: Scale, progress: Progress) -> Table:
+    """Compare the same moment in a recording, and in one that is ten times as long."""
+    commands = RECORDED_COMMANDS // 10 if scale.is_quick else RECORDED_COMMANDS
+    table = Table(EARLY_TITLE)
+    with tempfile.TemporaryDirectory() as directory:
+        long = Path(directory, "long.jsonl")
+        short = Path(directory, "short.jsonl")
+        progress(f"recording {commands:,} commands")
+        versions.time_command(
+            versions.ROOT, "run", "--commands", str(commands), "--record", str(long)
+        )
+        lines = long.read_bytes().splitlines(keepends=True)
+        short.write_bytes(b"".join(lines[: len(lines) // 10]))
+        samplers = {
+            LONG: partial(run_isolated, enter_early, str(long)),
+            SHORT: partial(run_isolated, enter_early, str(short)),
+        }
+        table.rows += make_rows(interleave(samplers, scale.rounds, progress), [SHORT])
+    table.notes.append(f"the whole file has {commands:,} commands")
+    return table
+
+
+def enter_early(path: str) -> Sample:
+    """Return the time to open the lab at `EARLY_EVENT` of a recording."""
+    relax_collector()
+    start = time.process_time()
+    Lab.from_recording(path, EARLY_EVENT).choices()
+    return {"CPU ms": (time.process_time() - start) * 1e3}
 
 
 def use_lab(commands: int, outstanding: int) -> dict[str, list[Sample]]:
