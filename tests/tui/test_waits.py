@@ -187,6 +187,12 @@ def test_a_lab_is_the_same_as_after_reading_everything(seed, lines):
         assert labs[0].entries == labs[1].entries
 
 
+def test_inputs_are_found_however_late_they_were_recorded(lines):
+    lab = Lab.from_recording(write(lines), 900)
+    _, saved = lab.save(Path("saved"))  # all its inputs come after its last event
+    assert Lab.from_recording(saved, 700).chosen() == Lab.from_recording("run", 700).chosen()
+
+
 @pytest.mark.parametrize("damage", [b'{"seq": 9', b"\x00\xff\n"])
 def test_damage_is_named_when_the_reading_arrives_there(damage, lines):
     path = write([*lines[:900], damage])
