@@ -59,8 +59,7 @@ class Lab:
             is run. The grader passes the user's code.
         acceptors: the number of acceptors.
         leaders: the number of leaders.
-        revision: the revision of the protocol; by default the current one. Up to version 1.0.0,
-            labs ran revision 3.
+        revision: the revision of the protocol; by default the current one.
     """
 
     def __init__(
