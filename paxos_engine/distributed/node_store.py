@@ -249,6 +249,10 @@ class NodeStore:
             raise self.missing_disk()
         return state or NodeState(self._spec.identity)
 
+    def make_data_dir(self) -> None:
+        """Create the directory of the WAL, in which a state machine may keep files too."""
+        self._make_private(self._data_dir)
+
     def create(self, records: Sequence[Record] = ()) -> None:
         """Create the WAL with `records` in it, and then the state. Clients have no WAL."""
         state = NodeState(self._spec.identity)

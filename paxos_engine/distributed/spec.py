@@ -33,7 +33,7 @@ from paxos_engine.roles.assembly.parameters import node_names
 from paxos_engine.roles.clients.flow import MAX_IN_FLIGHT_BYTES
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
 from paxos_engine.runtime.config import MAX_NODES, ClusterConfig, ConfigError
-from paxos_engine.runtime.machine_check import machine_mistakes
+from paxos_engine.runtime.machine_check import MachineFactory, machine_mistakes
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 
 CLUSTER_FILE: Final = "cluster.toml"
@@ -216,7 +216,7 @@ class ClusterSpec:
         """Import the state machine, which may be installed or lie beside the cluster file.
 
         Raises:
-            ConfigError: it cannot be imported or created, or lacks a method.
+            ConfigError: it cannot be imported.
         """
         if not self.machine:
             return KeyValueStore
@@ -224,19 +224,35 @@ class ClusterSpec:
             sys.path.append(directory)
         try:
             factory: Callable[[], StateMachine] = pkgutil.resolve_name(self.machine)
-            machine = factory()
         except (Exception, SystemExit) as error:
-            hint = f"; install it, or put it in {self.directory}"
-            raise ConfigError(
-                f"the machine {self.machine} cannot be loaded: {error_text(error)}"
-                + (hint if isinstance(error, ModuleNotFoundError) else "")
-            ) from error
+            raise self._load_error(error) from error
+        return factory
+
+    def make_first_machine(self, make: Callable[[], StateMachine]) -> MachineFactory:
+        """Make and check a machine of `load_machine`, once a leader's directory is locked.
+
+        Raises:
+            ConfigError: it cannot be made, or lacks a method.
+        """
+        try:
+            return MachineFactory(make, self._check_methods)
+        except ConfigError:
+            raise
+        except (Exception, SystemExit) as error:
+            raise self._load_error(error) from error
+
+    def _load_error(self, error: BaseException) -> ConfigError:
+        problem = f"the machine {self.machine} cannot be loaded: {error_text(error)}"
+        if isinstance(error, ModuleNotFoundError):
+            problem += f"; install it, or put it in {self.directory}"
+        return ConfigError(problem)
+
+    def _check_methods(self, machine: StateMachine) -> None:
         for method in ("apply", "snapshot", "restore"):
             if not callable(getattr(machine, method, None)):
                 raise ConfigError(f"the machine {self.machine} has no method {method}")
         for mistake in machine_mistakes(machine):
             _log.warning("%s", mistake)
-        return factory
 
     def to_toml(self) -> str:
         """Return the text of the cluster file."""

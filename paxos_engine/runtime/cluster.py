@@ -38,7 +38,7 @@ class Cluster:
     process, make a new one. Unless a method says otherwise, an unknown node raises KeyError.
 
     A mistake that need not stop the program gives a RuntimeWarning at the caller's line. Examples
-    are a wait for a command before `start`, and a machine whose `snapshot` returns text.
+    are a wait for a command before `start`, and a machine without `snapshot`.
 
     Args:
         config: its size and options; by default two leaders and five acceptors.

@@ -98,14 +98,14 @@ class Disks:
             StorageError: the copy cannot be made.
         """
         log = next((log for log in logs if log.restore_in_doubt), None)
-        if self._data is None or log is None or log.snapshot is None:
+        if self._data is None or log is None:
             return
         doubt = restore_doubt(log)
         try:
-            copy = self._data.keep_copy(f"before-restore-{log.snapshot.applied}")
+            copy = self._data.keep_copy(f"before-restore-{log.restored_at}")
         except OSError as error:
             raise StorageError(f"{doubt}, and no copy can be kept: {error}") from error
-        warn_caller(f"{doubt}. {copy} is a copy of the data directory, for a corrected class")
+        _log.warning("%s. %s is a copy of the data directory, for a corrected class", doubt, copy)
 
     def record_machine(self) -> None:
         """Record the machine in the data directory. Raises StorageError if its disk hangs."""

@@ -1,4 +1,4 @@
-"""Finds the mistakes in a user's state machine that would otherwise show at its first snapshot."""
+"""Makes, names and checks a user's state machine, without calling any of its methods."""
 
 from __future__ import annotations
 
@@ -10,27 +10,35 @@ from typing import Final
 from paxos_engine.caller import warn_caller
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.log import ReplicatedLog
-from paxos_engine.roles.history.machine import KeyValueStore, StateMachine, error_text
+from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 
 _ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
 """The methods of a machine, and the arguments with which they are called."""
 
 
+def _warn_of_mistakes(machine: StateMachine) -> None:
+    for mistake in machine_mistakes(machine):
+        warn_caller(mistake)
+
+
 class MachineFactory:
-    """Makes state machines. The first is made at once, to warn the caller of its mistakes.
+    """Makes state machines. The first is made at once and given to `check`, so lock the data first.
 
     That one is also the first to be handed out, because a program may count or keep its machines.
     """
 
-    def __init__(self, make: Callable[[], StateMachine]) -> None:
+    def __init__(
+        self,
+        make: Callable[[], StateMachine],
+        check: Callable[[StateMachine], None] = _warn_of_mistakes,
+    ) -> None:
         self._make = make
         first = make()
         self._unused = [first]
         self.name = machine_name(first)
         self.extends_store = isinstance(first, KeyValueStore)
-        for mistake in machine_mistakes(first):
-            warn_caller(mistake)
+        check(first)
 
     def install(self, protocol: ProtocolConfig) -> ProtocolConfig:
         """Return `protocol` with this factory in place of a user's own."""
@@ -50,9 +58,8 @@ def machine_name(machine: object) -> str:
 
 
 def machine_mistakes(machine: StateMachine) -> list[str]:
-    """Return a line for each method of a new machine that cannot work. It calls only `snapshot`."""
+    """Return a line for each method of a machine that cannot be called."""
     problems = {method: _call_problem(machine, method) for method in _ARGUMENTS}
-    problems["snapshot"] = problems["snapshot"] or _snapshot_problem(machine)
     consequences = {
         "apply": "every leader will break at the first command",
         "snapshot": "every leader will break at its first snapshot",
@@ -67,12 +74,12 @@ def machine_mistakes(machine: StateMachine) -> list[str]:
 
 def restore_doubt(log: ReplicatedLog) -> str:
     """Return a warning if `log` seems to have lost the state of its stored snapshot, or ""."""
-    if not log.restore_in_doubt or log.snapshot is None:
+    if not log.restore_in_doubt:
         return ""
     return (
-        f"{type(log.machine).__name__}.restore() seems to have had no effect on the machine."
-        f" Unless the state was empty at instance {log.snapshot.applied}, the next snapshot"
-        " erases it"
+        f"{type(log.machine).__name__}.restore() had no effect on any existing attribute, and"
+        f" snapshot() did not give back what was stored at instance {log.restored_at}. Unless the"
+        " state was empty there, or is kept elsewhere, the machine has lost it"
     )
 
 
@@ -90,16 +97,4 @@ def _call_problem(machine: StateMachine, name: str) -> str:
         return f"cannot be called as {name}({', '.join(_ARGUMENTS[name])})"
     except ValueError:  # a method in C may have no signature
         pass
-    return ""
-
-
-def _snapshot_problem(machine: StateMachine) -> str:
-    try:
-        state = machine.snapshot()
-    except Exception as error:
-        return f"raises {error_text(error)}"
-    try:
-        memoryview(state).release()
-    except TypeError:
-        return f"returns {type(state).__name__} instead of bytes"
     return ""

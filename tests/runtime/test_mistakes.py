@@ -103,10 +103,6 @@ def test_a_callback_that_waits_for_an_answer_is_warned_of(unstarted):
         assert returned.wait(WAIT_TIMEOUT)
 
 
-def refuse(self):
-    raise NotImplementedError
-
-
 async def restore_later(self, snapshot):
     pass
 
@@ -114,9 +110,6 @@ async def restore_later(self, snapshot):
 @pytest.mark.parametrize(
     ("methods", "warning"),
     [
-        ({"snapshot": lambda self: "0"}, r"snapshot\(\) returns str instead of bytes"),
-        ({"snapshot": lambda self: None}, r"snapshot\(\) returns NoneType"),
-        ({"snapshot": refuse}, r"snapshot\(\) raises NotImplementedError"),
         ({"snapshot": b""}, r"snapshot\(\) is missing"),
         ({"restore": None}, r"restore\(\) is missing"),
         ({"restore": StateMachine.restore}, r"restore\(\) is missing"),
@@ -283,10 +276,11 @@ def test_a_program_without_logging_shows_a_violation():
 
 
 def test_a_cluster_of_processes_logs_the_mistakes_of_its_machine(tmp_path, caplog, monkeypatch):
-    monkeypatch.setattr(Total, "snapshot", lambda self: "0")
+    monkeypatch.setattr(Total, "snapshot", lambda self, file: None)
     monkeypatch.setattr(sys, "path", sys.path.copy())
-    plan_cluster(tmp_path, machine="tests.runtime.mistakes:Total").load_machine()
-    assert "Total.snapshot() returns str instead of bytes" in caplog.text
+    spec = plan_cluster(tmp_path, machine="tests.runtime.mistakes:Total")
+    spec.make_first_machine(spec.load_machine())
+    assert "Total.snapshot() cannot be called as snapshot()" in caplog.text
 
 
 @pytest.mark.slow

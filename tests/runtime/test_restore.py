@@ -2,14 +2,18 @@
 
 import itertools
 import json
+import logging
 import random
+import re
+import threading
+from collections import defaultdict
 
 import pytest
 
 from paxos_engine import ClusterConfig, StateMachineError
 from paxos_engine.roles.history.restore_check import restore_machine
 from tests.runtime.driving import new_cluster
-from tests.runtime.mistakes import warns_once
+from tests.runtime.mistakes import Total
 
 stamps = itertools.count()
 
@@ -122,23 +126,32 @@ def test_a_restore_that_cannot_take_effect_is_refused(tmp_path, machine, mistake
 
 
 @pytest.mark.parametrize("machine", [Ignores, Misspells, StampedReturns])
-def test_a_restore_in_doubt_leaves_a_copy_for_the_corrected_class(tmp_path, machine):
+def test_a_restore_in_doubt_leaves_a_copy_for_the_corrected_class(tmp_path, machine, caplog):
     run(machine, tmp_path, "a", "b")
-    with warns_once("no effect.*before-restore-"):
-        run(machine, tmp_path, "list")
+    run(machine, tmp_path, "list")
+    (message,) = caplog.messages
+    assert re.search("no effect.*before-restore-", message)
     (copy,) = tmp_path.glob("before-restore-*")
     assert run(Notes, copy, "list") == "a b"
 
 
-def test_an_empty_state_in_an_old_format_still_opens(tmp_path):
+def test_an_empty_state_in_an_old_format_still_opens(tmp_path, caplog):
     class MigratesInPlace(Migrates):
         def restore(self, snapshot):
             self.notes.extend(json.loads(snapshot))
             return len(self.notes)
 
     run(Notes, tmp_path, "list")
-    with warns_once("Unless the state was empty"):
-        assert run(MigratesInPlace, tmp_path, "a") == "a"
+    assert run(MigratesInPlace, tmp_path, "a") == "a"
+    assert caplog.text.count("Unless the state was empty") == 1
+
+
+def test_a_restore_that_returns_a_number_is_doubted_but_not_refused():
+    class Counts(Notes):
+        def restore(self, snapshot):
+            return len(snapshot)
+
+    assert not restore_machine(Counts(), b'["a"]')
 
 
 @pytest.mark.parametrize("kind", [Notes, Stamped, Migrates, InPlace, Slotted])
@@ -154,7 +167,7 @@ def test_a_correct_restore_is_not_doubted(kind):
 
 
 @pytest.mark.parametrize("kind", [Notes, InPlace])
-def test_the_check_takes_no_snapshot_of_the_restored_state(kind):
+def test_the_check_takes_no_snapshot_of_a_correct_machine(kind):
     sizes = []
 
     class Watched(kind):
@@ -163,4 +176,33 @@ def test_the_check_takes_no_snapshot_of_the_restored_state(kind):
             return super().snapshot()
 
     assert restore_machine(Watched(), b'["a"]')
-    assert not any(sizes)
+    assert sizes == []
+
+
+class Nested:
+    """Keeps its state in another object, beside things that are no state."""
+
+    def __init__(self):
+        self.inner = InPlace()
+        self.inner.owner = self
+        self.lock = threading.Lock()
+        self.log = logging.getLogger(__name__)
+        self.counts = defaultdict(lambda: 0)
+
+    def snapshot(self):
+        return self.inner.snapshot()
+
+    def restore(self, snapshot):
+        self.inner.restore(snapshot)
+
+
+@pytest.mark.parametrize(
+    ("kind", "older_format"), [(Nested, b'[ "a" ]'), (Slotted, b'[ "a" ]'), (Total, b'{"sum":"2"}')]
+)
+def test_the_check_sees_inner_objects_slots_and_class_attributes(kind, older_format):
+    class Forgets(kind):
+        def restore(self, snapshot):
+            pass
+
+    assert restore_machine(kind(), older_format)
+    assert not restore_machine(Forgets(), older_format)

@@ -25,6 +25,7 @@ from paxos_engine.distributed.init.successor import (
     plan_after,
     repeatable,
     resume,
+    try_machine,
     write_pending,
 )
 from paxos_engine.distributed.keys import KEY_FILE
@@ -66,13 +67,13 @@ def restore_cluster(directory: Path, backup: Backup, **options: Any) -> Successo
             raise ConfigError(f"{directory / KEY_FILE} exists: remove it to get a new key")
         history = history_of(backup)
         try:
-            history.apply(spec.load_machine())
+            doubts = try_machine(spec, spec.load_machine(), history)
         except StateMachineError as error:
             raise ConfigError(f"{error}; use the code that the original cluster ran") from error
         with repeatable(directory):
             write_pending(spec, history)
             activate(spec)
-    return Successor(spec, history.last, warnings)
+    return Successor(spec, history.last, (*warnings, *doubts))
 
 
 def history_of(backup: Backup) -> History:

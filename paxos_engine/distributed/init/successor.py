@@ -13,7 +13,7 @@ So the two clusters can never both run, and a repetition simply starts again at 
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -40,9 +40,10 @@ from paxos_engine.distributed.spec import (
     parse_spec,
     read_small_file,
 )
-from paxos_engine.roles.history.machine import StateMachineError
+from paxos_engine.roles.history.machine import StateMachine, StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
+from paxos_engine.runtime.machine_check import restore_doubt
 from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.machine_record import (
@@ -102,7 +103,7 @@ def create_successor(
         modules = _machine_modules(old.directory, spec)
         try:
             home = replace(spec, directory=old.directory) if modules else spec
-            history.apply(home.load_machine())
+            old.warnings += try_machine(spec, home.load_machine(), history)
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
         with repeatable(directory):
@@ -253,6 +254,22 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
         for path in (*without_system_files(sorted(others)), *own)
         if not (spec.directory / path.name).exists()
     ]
+
+
+def try_machine(spec: ClusterSpec, make: Callable[[], StateMachine], history: History) -> list[str]:
+    """Apply `history` as the first leader of the new cluster will; return any warning.
+
+    Raises:
+        ConfigError: the machine cannot be made, or lacks a method.
+        StateMachineError: it fails on the history.
+    """
+    with ExitStack() as lock:
+        if spec.machine:  # the key-value store uses no files
+            with repeatable(spec.directory):
+                store = lock.enter_context(NodeStore(spec, spec.leaders[0]))
+                store.make_data_dir()
+        doubt = restore_doubt(history.apply(spec.make_first_machine(make)))
+    return [f"{doubt}: check restore() before you run paxos-tui up"] if doubt else []
 
 
 @contextmanager

@@ -155,10 +155,6 @@ class NodeProcess:
         protocol = replace(
             spec.protocol, run=secrets.token_hex(6), rules=Rules(client=RenewingClient)
         )
-        if name in spec.leaders:
-            protocol = replace(
-                protocol, rules=Rules(machine=spec.load_machine(), log=CheckpointedLog)
-            )
         store = resources.enter_context(contextlib.closing(NodeStore(spec, name)))
         listeners = resources.enter_context(contextlib.closing(Listeners(launch.key)))
         self._reserve = listeners.reserve
@@ -169,6 +165,9 @@ class NodeProcess:
             name, spec, launch.key, listeners, events.publish, self._flush_events, disks=guard
         )
         self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
+        if name in spec.leaders:
+            machine = spec.make_first_machine(spec.load_machine())
+            protocol = replace(protocol, rules=Rules(machine=machine, log=CheckpointedLog))
         running = RunningNode(
             partial(protocol.make, name, launch.incarnation, spec.options.written_off),
             disk,

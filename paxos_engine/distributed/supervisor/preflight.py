@@ -295,7 +295,16 @@ def prepare_disks(
         raise LostDisk(
             f"{no_disk}: add --new only for the very first start; after a lost disk", *names
         )
-    if missing and any(store.name in spec.leaders for store in stores):
-        spec.load_machine()  # its name cannot be corrected once a disk exists
+    if missing:
+        _check_machine(spec, stores)
     for store in missing:
         store.create()
+
+
+def _check_machine(spec: ClusterSpec, stores: Sequence[NodeStore]) -> None:
+    """Refuse a state machine that cannot run. Its name cannot be corrected once a disk exists."""
+    if leaders := [store for store in stores if store.name in spec.leaders]:
+        make = spec.load_machine()
+        for store in leaders:
+            store.make_data_dir()
+        spec.make_first_machine(make)

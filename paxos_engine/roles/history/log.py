@@ -75,6 +75,7 @@ class ReplicatedLog:
         self.applied_up_to = 0
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
+        self.restored_at = 0  # the instance of the last `install`
         self.restore_in_doubt = False  # whether the last `install` seems to have lost the state
         self.size_error: StateMachineError | None = None  # set while the state is too large
         self._out_of_order: dict[int, Chosen] = {}
@@ -207,6 +208,7 @@ class ReplicatedLog:
             self.restore_error = _machine_error("restore()", snapshot.applied, error)
             return False
         self.machine = machine
+        self.restored_at = snapshot.applied
         self.restore_in_doubt = not took_effect
         self._sessions = sessions
         self._digest = bytes.fromhex(snapshot.state)

@@ -1,19 +1,31 @@
 """Calls `restore` on a new state machine, and notices if it has had no effect.
 
-Comparing the restored machine's snapshot with the given one would be wrong: equal states may give
-different bytes, and `restore` may migrate an old format. So the machine is compared with itself
-as it was before the call.
+The machine gets no call before `restore`, because it may cache what it computes. Nor can a second
+machine stand in for the empty one, because the two may share a file or an object. So the check
+only looks at the attributes, and says nothing of a machine that may keep its state elsewhere.
 """
 
 from __future__ import annotations
 
+import gc
 import inspect
+import logging
+import re
+import threading
 from collections import deque
+from collections.abc import Iterable, Iterator
+from itertools import zip_longest
+from types import FunctionType, MemberDescriptorType, NoneType
 from typing import Final
 
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 
-_CONTAINERS: Final = (list, dict, set, deque, bytearray)
+_CONTAINERS: Final = (list, tuple, dict, set, frozenset, deque)
+_DATA: Final = (NoneType, int, float, str, bytes, *_CONTAINERS)
+_LOCKS: Final = (type(threading.Lock()), type(threading.RLock()))
+_STATELESS: Final = (type, FunctionType, logging.Logger, re.Pattern, *_LOCKS)
+
+_ABSENT: Final = object()
 
 
 def restore_machine(machine: StateMachine, snapshot: bytes) -> bool:
@@ -22,37 +34,37 @@ def restore_machine(machine: StateMachine, snapshot: bytes) -> bool:
     False is no proof of a mistake: `snapshot` may hold the empty state in other bytes.
 
     Raises:
-        TypeError: it had no effect, and `restore` returned the state or has no `self`.
+        TypeError: it had no effect, and `restore` returned the state or another machine.
         Exception: whatever `restore` raises.
     """
     if type(machine) is KeyValueStore:
         machine.restore(snapshot)
         return True
-    empty = _snapshot_of(machine)
-    is_comparable = empty is not None and empty == _snapshot_of(machine)
-    attributes = _attributes(machine)
+    names = _attribute_names(machine)
+    before = _visible_state(machine, names)
     returned: object = machine.restore(snapshot)  # type: ignore[func-returns-value]
-    # This usually settles it, and spares a snapshot of the whole state.
-    if snapshot == empty or _has_changed(machine, attributes):
+    if before is None or not _are_same(before, _contents(machine, names)):
+        return True
+    state = _snapshot_of(machine)
+    if state == snapshot:
         return True
     mistake = _mistake(machine, returned)
-    if not is_comparable:
+    if state is None or state != _snapshot_of(machine):  # then other bytes prove nothing
         return not mistake
-    if _snapshot_of(machine) != empty:
-        return True
     if mistake:
         raise TypeError(f"it {mistake}, and leaves the machine empty: assign the state to self")
     return False
 
 
 def _mistake(machine: StateMachine, returned: object) -> str:
-    """Return what would explain a `restore` without effect, or ""."""
+    """Say why `restore` had no effect if it returned the state. A number may be only a count."""
+    is_state = isinstance(returned, (type(machine), *_CONTAINERS)) and not _is_empty(returned)
+    if returned is machine or not is_state:
+        return ""
     method = inspect.getattr_static(machine, "restore", None)
     if isinstance(method, classmethod | staticmethod):
         return f"is a {type(method).__name__}"
-    is_status = returned is None or returned is machine or isinstance(returned, bool)
-    is_empty = isinstance(returned, (int, float, str, bytes, tuple, *_CONTAINERS)) and not returned
-    return "" if is_status or is_empty else f"returns a value ({type(returned).__name__})"
+    return f"returns a value ({type(returned).__name__})"
 
 
 def _snapshot_of(machine: StateMachine) -> bytes | None:
@@ -63,20 +75,55 @@ def _snapshot_of(machine: StateMachine) -> bytes | None:
         return None  # this is reported when a snapshot is due
 
 
-def _attributes(machine: StateMachine) -> dict[str, tuple[object, int]]:
-    """Return the value and the length of each instance attribute."""
-    values = getattr(machine, "__dict__", {})
-    return {name: (value, _length(value)) for name, value in values.items()}
+def _attribute_names(machine: StateMachine) -> list[str]:
+    """Return the attributes that may hold state. One that `restore` adds may be a misspelling."""
+    names = list(getattr(machine, "__dict__", ()))
+    for base in type(machine).__mro__:
+        for name, value in vars(base).items():
+            if isinstance(value, (*_DATA, MemberDescriptorType)) and not name.startswith("__"):
+                names.append(name)
+    return names
 
 
-def _has_changed(machine: StateMachine, before: dict[str, tuple[object, int]]) -> bool:
-    """Return whether an attribute was replaced or filled. A new one may be a misspelling."""
-    values = getattr(machine, "__dict__", {})
-    return any(
-        values.get(name) is not value or _length(value) != length
-        for name, (value, length) in before.items()
-    )
+def _visible_state(machine: StateMachine, names: list[str]) -> list[object] | None:
+    """Return the contents of a new machine, or None if `restore` could fill it unseen."""
+    if not _is_plain_object(machine):
+        return None
+    contents = []
+    for value in _contents(machine, names):
+        if not (isinstance(value, _DATA + _STATELESS) or _is_plain_object(value)):
+            return None  # such as a file, a path or a connection to a database
+        contents.append(value)
+    # With nothing to fill, the attributes are only settings, and the state is somewhere else.
+    return contents if any(map(_is_empty, contents)) else None
 
 
-def _length(value: object) -> int:
-    return len(value) if isinstance(value, _CONTAINERS) else 0
+def _contents(machine: StateMachine, names: list[str]) -> Iterator[object]:
+    """Yield the named attributes and all that they refer to, without running the user's code."""
+    waiting = deque(_attribute(machine, name) for name in names)
+    seen = set()
+    while waiting:
+        value = waiting.popleft()
+        yield value
+        if id(value) not in seen and not isinstance(value, _STATELESS):
+            seen.add(id(value))
+            waiting.extend(gc.get_referents(value))
+
+
+def _attribute(machine: StateMachine, name: str) -> object:
+    value = inspect.getattr_static(machine, name, _ABSENT)
+    is_slot = isinstance(value, MemberDescriptorType)
+    return getattr(machine, name, _ABSENT) if is_slot else value
+
+
+def _are_same(before: Iterable[object], after: Iterable[object]) -> bool:
+    return all(old is new for old, new in zip_longest(before, after, fillvalue=_ABSENT))
+
+
+def _is_plain_object(value: object) -> bool:
+    """Return whether `value` consists of its attributes alone, unlike an object written in C."""
+    return type(value).__new__ is object.__new__
+
+
+def _is_empty(value: object) -> bool:
+    return isinstance(value, _DATA) and not isinstance(value, bool) and not value
