@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
+import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -26,9 +27,10 @@ from paxos_engine.storage.disk import (
     DamagedLog,
     Disk,
     InUse,
+    MissingLog,
     StorageError,
     empty_disk_records,
-    without_new_disk,
+    with_new_disk_advice,
 )
 from paxos_engine.storage.high_water import NAME as REACHED
 from paxos_engine.storage.high_water import HighWaterMarks
@@ -372,6 +374,7 @@ class DataDir:
 
     def _open(self, allow_empty: bool) -> None:
         problems = {}
+        lost = set()
         for node in self._visit(self._nodes):
             try:
                 self.disks[node] = self._open_existing(node, allow_empty)
@@ -379,16 +382,19 @@ class DataDir:
                 raise
             except StorageError as error:
                 problems[node] = str(error)
+                if isinstance(error, DamagedLog | MissingLog):
+                    lost.add(node)
             except OSError as error:
                 problems[node] = f"{self.path / node} cannot be used: {error.strerror or error}"
-        self._require_quorum(problems)
+        self._require_quorum(problems, has_lost_logs=bool(lost))
         for node in self._visit(self.disks):
             mark_outdated(self.path / node, self._device)
         for node, problem in problems.items():
-            self.broken[node] = self._with_saved_memory(problem, [node])
+            advised = with_new_disk_advice(problem, node) if node in lost else problem
+            self.broken[node] = self._with_saved_memory(advised, [node])
             self.disks[node] = BrokenDisk(self.broken[node])
 
-    def _require_quorum(self, problems: dict[str, str]) -> None:
+    def _require_quorum(self, problems: dict[str, str], *, has_lost_logs: bool) -> None:
         """Raise StorageError if too few nodes are left without those that have `problems`."""
         waiting = {node: f"the new disk of {node} has not been admitted" for node in self._joining}
         unusable = problems | waiting
@@ -399,10 +405,15 @@ class DataDir:
             problem = (
                 f"{acceptors} of {len(self._acceptors)} acceptors and {leaders} of"
                 f" {len(self._leaders)} leaders can be used, and {needed} and 1 are needed: "
-                + "; ".join(map(without_new_disk, unusable.values()))
+                + "; ".join(unusable.values())
             )
             if not leaders:
                 problem += ". Only a leader's disk holds the history that has been compacted"
+            if has_lost_logs:
+                problem += (
+                    ". An older copy of a log is no substitute. To save what is left in a cluster"
+                    f" of processes, run paxos-tui init NEW --from {shlex.quote(str(self.path))}"
+                )
             raise StorageError(self._with_saved_memory(problem, problems))
 
     def _with_saved_memory(self, problem: str, nodes: Iterable[str]) -> str:
@@ -461,7 +472,7 @@ class DataDir:
         if (found := disk_of(record.disks, node)) < newest:
             raise DamagedLog(
                 f"{path} is from disk {found} of {node}, which disk {newest} has replaced:"
-                f" put back the very log that it wrote last, or give {node} a new disk"
+                " put back the very log that it wrote last"
             )
         return record.is_joining
 

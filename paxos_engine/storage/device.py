@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
-from paxos_engine.storage.disk import InUse, StorageError
+from paxos_engine.storage.disk import InUse, MissingLog, StorageError
 
 UNSUPPORTED: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL})
 """The errno values of a file system that does not support `F_FULLFSYNC`."""
@@ -145,20 +145,26 @@ def lock_directory(directory: Path, node: str) -> int:
     try:
         descriptor = os.open(directory / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
     except FileNotFoundError as error:
-        raise StorageError(
+        raise MissingLog(
             f"{directory} is missing, and {node} is known in this cluster: it may have voted"
             " or led before and forgotten it, so it does neither; put back its very disk (never"
-            f" an older copy), give {node} a new disk, or use the unsafe --allow-empty-disk"
+            " an older copy), or use the unsafe --allow-empty-disk"
         ) from error
     except OSError as error:
         raise StorageError(f"{directory} cannot be used: {error.strerror}") from error
     try:
         # Two processes with the same log would overwrite each other's votes.
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except OSError as error:
+    except (BlockingIOError, PermissionError) as error:  # SMB reports a held lock as EACCES
         os.close(descriptor)
         raise InUse(
             f"{directory} is in use by another cluster: stop that one, or give another --data-dir"
+        ) from error
+    except OSError as error:
+        os.close(descriptor)
+        raise StorageError(
+            f"{directory} cannot be locked ({error.strerror or error}): keep it on a file system"
+            " whose locks work"
         ) from error
     return descriptor
 

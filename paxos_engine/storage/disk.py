@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final, Literal, NamedTuple, Protocol
@@ -14,15 +13,10 @@ from paxos_engine.roles.new_disks.disks import FIRST_DISK
 EMPTY_NOTE: Final = "UNSAFE: an empty disk under a known id, by --allow-empty-disk"
 """The trace warning for a node that restarts empty and may have forgotten its votes."""
 
-_NEW_DISK_ADVICE: Final = re.compile(
-    r", (or )?give \w+ a new disk|(?<=; )give the node a new disk, or "
-    r"|leave it down or give it a new disk: "
-)
 
-
-def without_new_disk(problem: str) -> str:
-    """Return a node's `problem` without the remedy that only a running cluster can offer."""
-    return _NEW_DISK_ADVICE.sub("", problem)
+def with_new_disk_advice(problem: str, node: str) -> str:
+    """Add the remedy for a damaged or missing log that only a running cluster can offer."""
+    return f"{problem}. To go on safely without that log, give {node} a new disk"
 
 
 def empty_disk_records(node: str, number: int) -> list[Record]:
@@ -39,6 +33,10 @@ class StorageError(Exception):
 
 class InUse(StorageError):
     """Another cluster holds the lock on the directory."""
+
+
+class MissingLog(StorageError):
+    """The directory of a known node is missing, or holds no log."""
 
 
 class DamagedLog(StorageError):

@@ -36,7 +36,7 @@ def stale_log_message(location: str, node: str, found: int, expected: int) -> st
         f"{describe_shortfall(location, node, found, expected)}:"
         " it was put back from an older copy, or lost its end."
         " It may have voted or led with what is missing, so it does"
-        f" neither; put back the very log that it wrote last, or give {node} a new disk"
+        " neither; put back the very log that it wrote last"
     )
 
 

@@ -34,9 +34,6 @@ from paxos_engine.storage.disk import DamagedLog, StorageError
 
 FORMAT_VERSION: Final = 1
 
-ADVICE: Final = "leave it down or give it a new disk: an older copy lacks what it voted on"
-"""The remedy quoted in error messages about a damaged WAL."""
-
 FILE_MAGIC: Final = b"PAXOSLOG"
 FRAME_MAGIC: Final = b"\xa5PXR"
 END_MARK: Final = b"\xe5"
@@ -196,7 +193,7 @@ def read_header(data: bytes, path: str) -> tuple[FileHeader, int]:
         DamagedLog: it is damaged.
     """
     if len(data) < _FILE.size or not data.startswith(FILE_MAGIC):
-        raise DamagedLog(f"{path} does not begin like a log of this program; {ADVICE}")
+        raise DamagedLog(f"{path} does not begin like a log of this program")
     _, version, length, crc = _FILE.unpack_from(data)
     if version > FORMAT_VERSION:
         raise StorageError(
@@ -244,8 +241,7 @@ def read_log(data: bytes, path: str, *, accept_damaged_tail: bool = False) -> Lo
     if contents.frames < header.checkpoint:
         raise DamagedLog(
             f"{path} is damaged at offset {offset}, in its checkpoint, which was on disk before the"
-            " file got its name, so this node does not vote;"
-            f" {ADVICE}"
+            " file got its name, so this node does not vote"
         )
     _classify_tail(data, offset, path, contents, len(batch), accept_damaged_tail)
     return contents
@@ -258,8 +254,7 @@ def _classify_tail(
     if _has_later_batch(data, offset, contents.batches + 1):
         raise DamagedLog(
             f"{path} is damaged at offset {offset}, and later records are good: something changed"
-            " it after it was synced, so this node does not vote;"
-            f" {ADVICE}"
+            " it after it was synced, so this node does not vote"
         )
     rest = data[offset:].rstrip(b"\0")
     if not valid_frames and _is_empty(rest):
@@ -273,8 +268,8 @@ def _classify_tail(
     else:
         raise DamagedLog(
             f"{path} is damaged at offset {offset}, in its last batch: a power cut may have torn"
-            " it, or it rotted; give the node a new disk, or use the unsafe --accept-damaged-tail"
-            " to go on without that batch, on which answers may rest"
+            " it, or it rotted; the unsafe --accept-damaged-tail goes on without that batch, on"
+            " which answers may rest"
         )
 
 

@@ -41,7 +41,7 @@ def test_a_directory_in_use_names_the_argument(config):
 def test_a_node_without_its_disk_names_the_argument(config, caplog):
     shutil.rmtree(config.data_dir / "A1")
     with new_cluster(config) as cluster:
-        advice = "give A1 a new disk, or use the unsafe allow_empty_disk=True"
+        advice = "allow_empty_disk=True. To go on safely without that log, give A1 a new disk"
         assert advice in cluster.why_down("A1")
         assert advice in caplog.text
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import dataclasses
+import errno
+import fcntl
 import json
 import os
 import re
@@ -230,3 +232,14 @@ def test_a_fresh_volume_may_hold_the_files_of_its_system(tmp_path: Path, folder:
         data = open_dir(tmp_path)
         data.close()
         assert not data.broken
+
+
+@pytest.mark.parametrize("code", [errno.ENOLCK, errno.ENOSYS, errno.EOPNOTSUPP, errno.EIO])
+def test_a_lock_that_fails_is_not_blamed_on_another_cluster(path, monkeypatch, code):
+    def fail(descriptor, operation):
+        raise OSError(code, os.strerror(code))
+
+    monkeypatch.setattr(fcntl, "flock", fail)
+    with pytest.raises(StorageError, match=f"cannot be locked .{os.strerror(code)}") as refusal:
+        open_dir(path)
+    assert not isinstance(refusal.value, InUse)
