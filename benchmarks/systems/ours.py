@@ -50,6 +50,7 @@ def running(setup: Setup) -> Iterator[Cluster]:
         with Cluster(ClusterConfig(**options)) as cluster:
             cluster.submit("first").result(TIMEOUT)
             yield cluster
+            cluster.stop()  # a load leaves commands unanswered on purpose, so log nothing
 
 
 def value_of(size: int) -> str:

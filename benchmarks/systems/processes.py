@@ -10,7 +10,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -69,7 +69,7 @@ def running(options: Options) -> Iterator[tuple[ClusterSpec, Connection, int]]:
         assert up.stdout is not None
         if not up.stdout.readline():
             raise RuntimeError(Path(log.name).read_text(encoding="utf-8").strip())
-        connection = stack.enter_context(connect(spec.directory, timeout=ours.TIMEOUT))
+        connection = stack.enter_context(closing(connect(spec.directory, timeout=ours.TIMEOUT)))
         connection.submit("first").result(ours.TIMEOUT)
         yield spec, connection, up.pid
 

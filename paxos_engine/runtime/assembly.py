@@ -194,7 +194,7 @@ class Assembly:
         make_error: Callable[[], OutcomeUnknown] | None = self.failures.fatal
         if make_error is None and self.errors:
             make_error = partial(OutcomeUnknown, f"the cluster has stopped ({self.errors[0]})")
-        self.submissions.close(make_error)
+        self.submissions.close(make_error, self.lifecycle.ending)
 
     def _fail_waiters(self) -> None:
         """End all commands and subscriptions, because too few nodes are left to answer."""

@@ -7,17 +7,21 @@ import logging
 import os
 import sys
 import threading
+import weakref
 from collections.abc import Callable, Sequence
 from typing import Final
 
 from paxos_engine.runner import HAS_THREADS
 from paxos_engine.runtime.leader_logs import LeaderLogs
 from paxos_engine.runtime.loop import NodeLoop
+from paxos_engine.runtime.submissions import PROGRAM_EXITS
 
 SLOW_STOP_SECONDS: Final = 10.0
 """How long `stop` waits before it logs a warning."""
 
 _log = logging.getLogger(__name__)
+
+_unstarted: weakref.WeakSet[Lifecycle] = weakref.WeakSet()
 
 
 class Lifecycle:
@@ -28,6 +32,9 @@ class Lifecycle:
         end: stops everything, and waits for all threads; also without a start. Must not raise.
         loops: the node loops, whose threads run the reply callbacks.
         histories: the subscriptions, whose threads run the subscriber callbacks.
+
+    Attributes:
+        ending: what stops the cluster, for `log_unanswered`; empty if the program has asked for it.
     """
 
     def __init__(
@@ -37,6 +44,7 @@ class Lifecycle:
         loops: Sequence[NodeLoop],
         histories: LeaderLogs,
     ) -> None:
+        self.ending = ""
         self._begin = begin
         self._end = end
         self._loops = loops
@@ -47,6 +55,7 @@ class Lifecycle:
         self._stopping = False
         self._stopped = threading.Event()
         self._owner: int | None = None  # the thread that is running `begin` or `end`
+        _unstarted.add(self)
 
     def start(self) -> None:
         """Start the cluster, unless it is already running.
@@ -61,7 +70,8 @@ class Lifecycle:
             if self._started:
                 return
             self._started = True
-            atexit.register(self.stop)
+            _unstarted.discard(self)
+            atexit.register(self.stop_at_exit)
             self._owner = threading.get_ident()
             try:
                 self._begin()
@@ -70,6 +80,16 @@ class Lifecycle:
                 raise
             finally:
                 self._owner = None
+
+    def note_ending(self, ending: str) -> None:
+        """Set `ending`, unless the cluster is stopping already."""
+        if not self._stopping:
+            self.ending = ending
+
+    def stop_at_exit(self) -> None:
+        """Stop a cluster that the program has left behind."""
+        self.note_ending(PROGRAM_EXITS)
+        self.stop()
 
     def stop(self) -> None:
         """Stop the cluster and wait for it; from a callback, stop it in the background.
@@ -112,7 +132,7 @@ class Lifecycle:
                 self._end()
             finally:
                 self._owner = None
-            atexit.unregister(self.stop)
+            atexit.unregister(self.stop_at_exit)
             self._stopped.set()
 
     def _refuse_restart(self) -> None:
@@ -126,3 +146,10 @@ class Lifecycle:
                 f"this cluster runs in process {self._pid}, from which this one was forked:"
                 " make a new cluster here"
             )
+
+
+@atexit.register
+def _stop_unstarted() -> None:
+    """Report the commands that still wait for a start."""
+    for lifecycle in list(_unstarted):
+        lifecycle.stop_at_exit()

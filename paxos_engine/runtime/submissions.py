@@ -8,7 +8,7 @@ from __future__ import annotations
 import logging
 import threading
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from functools import partial
 from typing import Final, TypeAlias
@@ -24,6 +24,9 @@ from paxos_engine.runtime.waits import ReplyFuture
 
 CLIENT: Final = "C1"
 """The client of a running cluster."""
+
+BLOCK_ENDS: Final = "the with block ends"
+PROGRAM_EXITS: Final = "the program exits"
 
 _log = logging.getLogger(__name__)
 
@@ -69,6 +72,21 @@ def start_command(callback: OutcomeCallback) -> bool:
 def is_cancelled(callback: OutcomeCallback) -> bool:
     """Return whether the command's future has been cancelled."""
     return type(callback) is FutureCallback and callback.future.cancelled()
+
+
+def log_unanswered(ending: str, queued: Iterable[OutcomeCallback], sent: int) -> None:
+    """Log the commands that an `ending` such as `BLOCK_ENDS` leaves without a reply, if any."""
+    unsent = sum(not is_cancelled(callback) for callback in queued)
+    if unsent or sent:
+        _log.warning(
+            "%s with %d unanswered %s (never sent: %d, outcome unknown: %d): first call result()"
+            " on the futures that submit returns",
+            ending,
+            unsent + sent,
+            "command" if unsent + sent == 1 else "commands",
+            unsent,
+            sent,
+        )
 
 
 class Submissions:
@@ -188,19 +206,25 @@ class Submissions:
         else:
             deliver_outcome(callback, OutcomeUnknown(f"outcome unknown: {event.result}"))
 
-    def close(self, make_error: Callable[[], OutcomeUnknown] | None = None) -> None:
+    def close(
+        self, make_error: Callable[[], OutcomeUnknown] | None = None, ending: str = ""
+    ) -> None:
         """End all unanswered and all later commands; `make_error` replaces the usual exception.
 
-        Call this on the client's loop, or once the client takes no more turns.
+        Call this on the client's loop, or once the client takes no more turns. With an `ending`
+        for `log_unanswered`, the commands are logged too.
         """
         with self._lock:
             self._refusal = make_error or partial(OutcomeUnknown, "the cluster has stopped")
             waiting = self._callbacks
             self._callbacks = {}  # so that no callback runs twice
+        queued = self._drain_queued()
+        if ending:
+            log_unanswered(ending, queued, len(waiting))
         make_error = make_error or partial(OutcomeUnknown, "the cluster stopped before the answer")
         for callback in waiting.values():
             deliver_outcome(callback, make_error())
-        for callback in self._drain_queued():
+        for callback in queued:
             deliver_outcome(callback, not_sent(make_error()))
 
     def _drain_queued(self) -> list[OutcomeCallback]:

@@ -59,8 +59,8 @@ def warn_on_thread(callback_thread: weakref.ref[threading.Thread]) -> None:
 class WaitGuard:
     """Notices a wait on a cluster that has not been started, or in a callback.
 
-    A program may submit first and start afterwards, so only waiting is a mistake. Some waits cannot
-    be seen, such as those of asyncio. For these, a command that stays unsent is logged.
+    A program may submit first and start afterwards, so only waiting is a mistake, and only if it
+    blocks the thread that made the cluster. Any other wait is logged if the start does not follow.
 
     Futures outlive their cluster and refer to this, so it must not refer to the cluster.
 
@@ -71,17 +71,22 @@ class WaitGuard:
     def __init__(self) -> None:
         self.loops: weakref.WeakSet[NodeLoop] = weakref.WeakSet()
         self._awaits_start = True
+        self._creator = threading.get_ident()
         self._reminder: threading.Timer | None = None
         self._lock = threading.Lock()
 
     def on_submit(self) -> None:
         """Log a reminder with the caller's line, unless the cluster is started soon."""
-        if not (self._awaits_start and HAS_THREADS):
+        if self._awaits_start:
+            self._remind("this command")
+
+    def _remind(self, waiter: str) -> None:
+        if not HAS_THREADS:
             return
         with self._lock:
             if self._awaits_start and self._reminder is None:
                 site = call_site()
-                text = f"{site.file}:{site.line}: this command waits, because {NOT_STARTED}"
+                text = f"{site.file}:{site.line}: {waiter} waits, because {NOT_STARTED}"
                 self._reminder = threading.Timer(REMINDER_SECONDS, _log.warning, ("%s", text))
                 self._reminder.name = "paxos-reminder"
                 self._reminder.daemon = True
@@ -89,16 +94,29 @@ class WaitGuard:
 
     def before_wait(self) -> None:
         """Warn at the caller's line if it is about to wait in vain."""
-        if self._awaits_start:
+        if not self._awaits_start:
+            if any(loop.is_current for loop in self.loops):
+                warn_caller(IN_CALLBACK)
+        elif self._holds_up_start():
             self._cancel_reminder()
             warn_caller(NOT_STARTED)
-        elif any(loop.is_current for loop in self.loops):
-            warn_caller(IN_CALLBACK)
+        else:
+            self._remind("this call")
 
     def warn_unless_started(self) -> None:
-        """Warn at the caller's line if the cluster has been neither started nor stopped."""
-        if self._awaits_start:
+        """Warn at the caller's line if it should have started the cluster first."""
+        if self._awaits_start and self._holds_up_start():
             warn_caller(NOT_STARTED)
+
+    def _holds_up_start(self) -> bool:
+        """Return whether the caller made the cluster, and no other task can start it meanwhile."""
+        import asyncio  # noqa: PLC0415 - slow, and most programs start before they wait
+
+        try:
+            asyncio.get_running_loop()
+        except RuntimeError:
+            return threading.get_ident() == self._creator
+        return False
 
     def on_start_or_stop(self) -> None:
         """Note that commands no longer wait for the start."""

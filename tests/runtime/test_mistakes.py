@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 import warnings
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import pytest
@@ -60,9 +61,24 @@ def test_relying_on_a_cluster_that_was_not_started_is_warned_of(unstarted, wait)
 
 
 @pytest.mark.real_time
-async def test_awaiting_a_subscription_before_the_start_is_warned_of(unstarted):
-    with pytest.warns(RuntimeWarning, match="not been started"), pytest.raises(TimeoutError):
+async def test_a_task_that_waits_long_for_the_start_is_logged(unstarted, caplog, monkeypatch):
+    monkeypatch.setattr(waits, "REMINDER_SECONDS", 0.0)
+    with pytest.raises(TimeoutError):
         await next_item(unstarted.subscribe())
+    until(lambda: "has not been started" in caplog.text)
+
+
+@pytest.mark.real_time
+def test_a_reader_thread_may_begin_before_the_start(unstarted, caplog, monkeypatch):
+    monkeypatch.setattr(waits, "REMINDER_SECONDS", WAIT_TIMEOUT)
+    history = unstarted.subscribe()
+    with ThreadPoolExecutor(1) as reader:
+        assert reader.submit(history.get, 0.001).result() is None
+        reader.submit(unstarted.status, "L1").result()
+        first = reader.submit(history.get, WAIT_TIMEOUT)
+        unstarted.start().submit("x")
+    assert first.result().value == "x"
+    assert caplog.messages == []
 
 
 @pytest.mark.real_time

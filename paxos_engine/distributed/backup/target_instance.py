@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Sequence
+from contextlib import closing
 
 from paxos_engine.distributed.client.connection import Connection
 from paxos_engine.distributed.client.read_index import ReadIndex
@@ -91,7 +92,7 @@ def _read_through_log(spec: ClusterSpec, key: ClusterKey, timeout: float, old: l
         )
     deadline = time.monotonic() + timeout
     problem = "no answer came"
-    with Connection(spec, key, timeout) as connection:
+    with closing(Connection(spec, key, timeout)) as connection:  # we report a timeout ourselves
         while (remaining := deadline - time.monotonic()) > 0:
             try:
                 return connection.submit("get backup").result(remaining).instance

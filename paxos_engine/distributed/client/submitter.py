@@ -42,9 +42,11 @@ from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.failures import ClusterFailed, NotSent, OutcomeUnknown, not_sent
 from paxos_engine.runtime.submissions import (
+    PROGRAM_EXITS,
     OutcomeCallback,
     deliver_outcome,
     is_cancelled,
+    log_unanswered,
     start_command,
 )
 from paxos_engine.runtime.waits import warn_on_thread
@@ -117,6 +119,7 @@ class Submitter:
     ) -> None:
         greenlets.check_patching()
         self.last_instance = 0  # the highest instance of any reply
+        self.ending = ""  # if set, `close` logs the unanswered commands
         self._spec = spec
         self._timeout = timeout
         self._eager = eager
@@ -187,19 +190,11 @@ class Submitter:
         """End the thread once every command has its outcome. A finalizer may call this."""
         self._is_released = True
 
-    def warn_of_unanswered(self) -> None:
-        """Log the commands that the exit of this process leaves without an outcome."""
-        if os.getpid() != self._pid:
-            return
-        unsent = sum(not is_cancelled(callback) for _, callback, _ in self._queue.copy())
-        unknown = sum(len(link.pending) for link in self._links)
-        if unsent or unknown:
-            _log.warning(
-                "the program exits with unanswered commands (never sent: %d, outcome unknown: %d):"
-                " wait for the futures that submit returns",
-                unsent,
-                unknown,
-            )
+    def warn_of_unanswered(self, ending: str) -> None:
+        """Log the commands of this process that have no outcome; see `log_unanswered`."""
+        if os.getpid() == self._pid:
+            queued = [callback for _, callback, _ in self._queue.copy()]
+            log_unanswered(ending, queued, sum(len(link.pending) for link in self._links))
 
     def _wake(self) -> None:
         if not self.is_calling:
@@ -216,6 +211,8 @@ class Submitter:
             _log.exception("the connection to the cluster failed")
         with self._lock:
             self._closed = True
+        if self.ending:
+            self.warn_of_unanswered(self.ending)
         self._wake_in.close()
         self._wake_out.close()
         for link in self._links:
@@ -400,4 +397,4 @@ class Submitter:
 @atexit.register
 def _warn_at_exit() -> None:
     for submitter in list(_submitters):
-        submitter.warn_of_unanswered()
+        submitter.warn_of_unanswered(PROGRAM_EXITS)
