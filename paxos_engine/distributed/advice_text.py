@@ -162,6 +162,40 @@ def undo_steps(spec: ClusterSpec, leader: NodeStatus, witnesses: Nodes) -> list[
     ]
 
 
+def restore_doubt_line(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> str:
+    """Return a leader's `restore_doubt` and its steps, in one line."""
+    steps = one_line(restore_steps(spec, leader, nodes))
+    return f"in {leader.name}, {leader.restore_doubt}: {steps}"
+
+
+def restore_steps(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> list[Step]:
+    """Return what helps a leader with a `restore_doubt`, and the way on if nothing was lost."""
+    name = leader.name
+    others = [node for node in nodes if node.name in spec.leaders and not node.restore_doubt]
+    steps = []
+    if running := [node for node in others if node.takes_part]:
+        steps.append(Step(f"keep {_names(running)} running"))
+    correct = f"{_on_host(spec, leader)}correct restore()"
+    stored = f"{name} has replaced that snapshot since: {correct}"
+    if not leader.has_new_snapshot:
+        force = "" if running else " --force"
+        steps.append(Step(f"{correct}, and run", restart_command(spec, [leader]) + force))
+    elif others:
+        status = f"paxos-tui status {_directory(spec)}"
+        steps.append(Step(f"{stored}, move its data/{name} away, and follow", status))
+    else:
+        steps.append(Step(f"{stored}, and recover another leader first, or else a backup"))
+    if leader.has_new_snapshot:
+        go_on = "if nothing was lost, end this warning with"
+        remaining = [leader]
+    else:
+        go_on = (
+            "if nothing was lost, a restart after the next snapshot ends this warning: go on with"
+        )
+        remaining = running or [leader]
+    return [*steps, Step(go_on, f"{restart_command(spec, remaining)} --force")]
+
+
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:
     if hanging := [node for node in advice.nodes if node.hanging_disk]:
         yield Step(f"make the disk of {_names(hanging)} answer again")

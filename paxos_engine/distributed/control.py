@@ -96,6 +96,8 @@ class NodeStatus(Struct, frozen=True):
         wrong_node: whether it is "refused" because another node answers at its address.
         machine: the name of the state machine that a leader has made, as in `machine_record`.
             Versions up to 1.1.0 do not say.
+        restore_doubt: why a leader's state machine seems to have lost its state, if it does.
+        has_new_snapshot: whether a leader has replaced the snapshot that it restored.
     """
 
     name: str
@@ -145,6 +147,8 @@ class NodeStatus(Struct, frozen=True):
     supervisor_id: str = ""
     wrong_node: bool = False
     machine: str = ""
+    restore_doubt: str = ""
+    has_new_snapshot: bool = False
 
     @property
     def takes_part(self) -> bool:

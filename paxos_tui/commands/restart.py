@@ -37,8 +37,8 @@ def restart(directory: Path, names: tuple[str, ...], force: bool, timeout: float
     It also starts a broken node, once you have mended the cause. To load a new version of
     paxos-tui or an edited cluster.toml, restart up instead.
 
-    A leader loads your state machine again. If it then gets other results for the old commands, no
-    further node is restarted.
+    A leader loads your state machine again. If it then gets other results for the old commands, or
+    seems to have lost its state, no further node is restarted.
 
     The exit code is 0 if all are back, 1 if one is not or differs, and 2 if a step was refused.
     """

@@ -293,3 +293,31 @@ def test_versions_fit_80_columns_and_are_not_guessed(address: str, lines: list[s
     assert all(line.endswith(end) for line, end in zip(table, lines, strict=True)), table
     assert max(map(len, table)) <= 80
     assert "too old to report its version" in note
+
+
+DOUBT = {"restore_doubt": "restore() had no effect"}
+
+
+@pytest.mark.parametrize("flags", [[], ["--force"]])
+def test_a_new_doubt_of_a_leaders_state_stops_even_a_forced_restart(cluster, flags):
+    cluster.after_restart = {"L1": DOUBT, "L2": DOUBT}
+    result = run("restart", cluster.directory, "L1", "L2", *flags)
+    assert (result.exit_code, [name for name, _ in cluster.orders]) == (1, ["L1"])
+    warnings = assess(cluster.spec, cluster.poll(0)).warnings
+    assert [risk.nodes for risk in warnings if risk.kind == "restore_in_doubt"] == [("L1",)]
+    assert "keep L2 running" in mistake("restart", cluster.directory, "L2")
+    assert run("restart", cluster.directory, "A1").exit_code == 0
+    assert run("restart", cluster.directory, "L2", "--force").exit_code == 0
+
+
+def test_a_restart_does_not_hide_a_loss_that_a_snapshot_has_stored(cluster):
+    cluster.change(L1=DOUBT | {"has_new_snapshot": True})
+    assert "move its data/L1 away" in mistake("restart", cluster.directory, "L1")
+
+
+def test_the_results_of_leaders_in_doubt_do_not_count_against_a_corrected_one(cluster):
+    lost = DOUBT | {"state_hash": "wrong"}
+    corrected = {"restore_doubt": "", "state_hash": "right"}
+    cluster.change(L1=lost, L2=lost)
+    cluster.after_restart = {"L1": corrected, "L2": corrected}
+    assert run("restart", cluster.directory, "L1", "L2").exit_code == 0

@@ -1,4 +1,4 @@
-"""Finds the leader with the longest history, for a backup without a quorum.
+"""Finds the leaders that a backup should read: without a quorum, those with the longest history.
 
 Whatever a leader has applied was chosen, also if its disk is gone or new. Without a quorum, nobody
 can tell whether more was chosen.
@@ -12,11 +12,12 @@ from typing import Final
 
 import zmq
 
-from paxos_engine.distributed.backup.target_instance import Unavailable
+from paxos_engine.distributed.backup.target_instance import ROUND_SECONDS, Unavailable
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.status import StatusPoller
 from paxos_engine.runtime.config import ConfigError
 
 STRAGGLER_SECONDS: Final = 2.0
@@ -67,3 +68,14 @@ def ask_leaders(spec: ClusterSpec, key: ClusterKey, timeout: float) -> dict[str,
         if applied
         else f"no leader has answered for {timeout:g} s ({addresses_text(waiting)})"
     )
+
+
+def without_lost_state(spec: ClusterSpec, key: ClusterKey, leaders: list[str]) -> list[str]:
+    """Leave out the `leaders` that seem to have lost their state, if another one takes part."""
+    if not spec.machine:
+        return leaders
+    with StatusPoller(spec, key, leaders) as poller:
+        trusted = [node for node in poller.poll(ROUND_SECONDS) if not node.restore_doubt]
+    if any(node.takes_part for node in trusted):
+        return [node.name for node in trusted]
+    return leaders

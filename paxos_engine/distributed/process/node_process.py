@@ -354,6 +354,8 @@ class NodeProcess:
             kept=None if log is None else log.kept,
             earlier_hashes=log.earlier_hashes if isinstance(log, CheckpointedLog) else {},
             machine="" if log is None else machine_name(log.machine),
+            restore_doubt="" if log is None else restore_doubt(log),
+            has_new_snapshot=bool(log and log.snapshot and log.snapshot.applied > log.restored_at),
         )
         if self._name not in self._spec.clients:
             status = _with_log_state(status, self._running.log_watch.fault)

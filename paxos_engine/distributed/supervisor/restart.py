@@ -12,7 +12,13 @@ from typing import Final
 from msgspec.structs import replace
 
 from paxos_engine.distributed.advice import Nodes, compaction_point, lacks_history
-from paxos_engine.distributed.advice_text import Step, restart_command, undo_steps
+from paxos_engine.distributed.advice_text import (
+    Step,
+    restart_command,
+    restore_doubt_line,
+    restore_steps,
+    undo_steps,
+)
 from paxos_engine.distributed.control import Control, Lease, NodeStatus, Restart
 from paxos_engine.distributed.disk_worker import hanging_refusal
 from paxos_engine.distributed.keys import ClusterKey
@@ -51,7 +57,7 @@ class NotBack(Exception):
 
 
 class ResultsDiffer(NotBack):
-    """A restarted leader has got other results than were answered. `steps` say what helps."""
+    """A restarted leader gets other results, or may have lost its state. `steps` say what helps."""
 
     def __init__(self, message: str, steps: Sequence[Step]) -> None:
         super().__init__(message)
@@ -86,6 +92,7 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
         self._notify = notify
         self._lease = Lease(secrets.token_hex(8), LEASE_SECONDS)
         self._had_differed = False  # whether the leader that restarts differed from its peers
+        self._accepts_doubt = False
 
     def __exit__(self, *error: object) -> None:
         with self._poller:
@@ -119,6 +126,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
         nodes = self._check([name])
         node = _find(nodes, name)
         self._had_differed = bool(_differing_peers(nodes, node))
+        # `force` may have been given for another reason, so it covers no doubt that is news.
+        self._accepts_doubt = self._force and any(peer.restore_doubt for peer in nodes)
         try:
             with RpcClient(self._spec, self._key, name) as client:
                 if node.version:
@@ -139,7 +148,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
         Raises:
             NotBack: its new process has ended, or it does not count in time.
-            ResultsDiffer: it is a leader, and its state machine now gives other results.
+            ResultsDiffer: it is a leader, and its state machine now gives other results or seems
+                to have lost its state.
         """
         name = before.name
         deadline = time.monotonic() + self._timeout
@@ -167,9 +177,15 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
 
     def _compare_results(self, nodes: Nodes, node: NodeStatus, before: NodeStatus) -> None:
         """Raise ResultsDiffer unless a restarted leader agrees with its peers and its past."""
+        if node.restore_doubt and not self._accepts_doubt:
+            raise ResultsDiffer(
+                f"in {node.name}, {node.restore_doubt}. No further node was restarted.",
+                restore_steps(self._spec, node, nodes),
+            )
+        trusts_past = not (self._had_differed or before.restore_doubt)
         if peers := _differing_peers(nodes, node):
             witness = " and ".join(peer.name for peer in peers)
-        elif not self._had_differed and differing_instance(node, before) is not None:
+        elif trusts_past and differing_instance(node, before) is not None:
             witness = "before its restart"
         else:
             return
@@ -191,7 +207,8 @@ class Restarter(contextlib.AbstractContextManager["Restarter"]):
                 refusals = (why_needed(self._spec, nodes, target) for target in targets)
                 refusal = next(filter(None, refusals), "")
             if not (refusal or self._force or is_plan):  # an earlier step may end the difference
-                refusal = _why_witness(self._spec, nodes, targets[0])
+                refusal = _why_state_at_risk(self._spec, nodes, targets[0])
+                refusal = refusal or _why_witness(self._spec, nodes, targets[0])
             if not refusal:
                 return nodes
             if time.monotonic() >= deadline:
@@ -257,13 +274,25 @@ def why_needed(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
 
 
 def _differing_peers(nodes: Nodes, node: NodeStatus) -> Nodes:
-    return [peer for peer in nodes if differing_instance(node, peer) is not None]
+    witnesses = [peer for peer in nodes if not peer.restore_doubt]
+    return [peer for peer in witnesses if differing_instance(node, peer) is not None]
+
+
+def _why_state_at_risk(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
+    """Refuse a restart that could spread the loss of a leader's state, or hide it."""
+    if node.restore_doubt:
+        # From its own snapshot it would come back without the state, and without the doubt.
+        return restore_doubt_line(spec, node, nodes) if node.has_new_snapshot else ""
+    doubted = [peer for peer in nodes if peer.restore_doubt]
+    if doubted and node.name in spec.leaders and node.is_running:
+        return restore_doubt_line(spec, doubted[0], nodes)
+    return ""
 
 
 def _why_witness(spec: ClusterSpec, nodes: Nodes, node: NodeStatus) -> str:
     """Refuse to stop a leader that has the answered results, while one with newer code differs."""
     newer = [peer for peer in _differing_peers(nodes, node) if _has_run_longer(node, peer)]
-    if not newer:
+    if not newer or node.restore_doubt:
         return ""
     return (
         f"{newer[0].name} gets other results than {node.name}, which has run for longer: put the"

@@ -1,0 +1,123 @@
+"""`restart` stops at a leader whose `restore` had no effect, and its advice works."""
+
+import re
+import shlex
+
+import pytest
+
+from paxos_engine import connect
+from paxos_engine.distributed.backup.best_leader import without_lost_state
+from paxos_engine.distributed.control import Control
+from paxos_engine.distributed.spec import Options
+from tests.distributed.commands import mistake, run
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+
+pytestmark = pytest.mark.slow
+
+JOBS = """
+import json
+
+class Jobs:
+    def __init__(self):
+        self.waiting = []
+
+    def apply(self, value):
+        if value == "size":
+            return str(len(self.waiting))
+        self.waiting.append(value)
+        return "ok"
+
+    def snapshot(self):
+        return json.dumps(self.waiting).encode()
+
+    def restore(self, snapshot):
+        self.waiting += json.loads(snapshot)
+"""
+
+WITHOUT_SELF = JOBS.replace("self.waiting +=", "waiting =")
+NEW_FORMAT = JOBS.replace(".encode()", ".encode() + b' '")
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    options = Options(snapshot_every=20)
+    cluster = LocalCluster(tmp_path / "c", machine="jobs:Jobs", clients=1, options=options)
+    edit(cluster, JOBS)
+    with cluster:
+        yield cluster
+
+
+def edit(cluster, source):
+    (cluster.directory / "jobs.py").write_text(source, encoding="utf-8")
+
+
+def submit(cluster, value, times=1):
+    with connect(cluster.directory, TIMEOUT) as connection:
+        results = [connection.submit(value).result(TIMEOUT).result for _ in range(times)]
+    return results[-1]
+
+
+def restart_with(cluster, source):
+    """Return the leader at which the restart stops, and the advice."""
+    edit(cluster, source)
+    stopped = run("restart", cluster.directory, "L1", "L2")
+    assert stopped.exit_code == 1
+    (leader,) = re.findall(r"(L\d) is restarting", stopped.stdout)
+    status = run("status", cluster.directory, "--strict")
+    assert status.exit_code == 1
+    assert f"in {leader}, Jobs.restore() had no effect" in status.stderr
+    return leader, stopped.stderr
+
+
+def follow(advice, words):
+    """Run the first command after `words`, and return its output."""
+    command = re.search(rf"(?s){words}.*?paxos-tui ([^;\n]+)", advice)[1]
+    result = run(*shlex.split(command))
+    assert result.exit_code == 0, (result.exception, result.output)
+    return result.output
+
+
+def size_at(cluster, leader):
+    wait_for(lambda: run("status", cluster.directory, "--strict").exit_code == 0)
+    (other,) = {"L1", "L2"} - {leader}
+    cluster.control(other, "kill")
+    return submit(cluster, "size")
+
+
+def test_a_corrected_restore_brings_the_state_back(cluster):
+    submit(cluster, "job", 25)
+    leader, advice = restart_with(cluster, WITHOUT_SELF)
+    edit(cluster, JOBS)
+    follow(advice, "orrect restore")
+    assert size_at(cluster, leader) == "25"
+
+
+def test_a_leader_that_has_stored_its_loss_gets_the_state_from_its_peer(cluster, tmp_path):
+    submit(cluster, "job", 25)
+    leader, _ = restart_with(cluster, WITHOUT_SELF)
+    submit(cluster, "job", 25)
+    wait_for(lambda: cluster.status(leader).has_new_snapshot)
+    (source_of_backups,) = without_lost_state(cluster.spec, cluster.key, ["L1", "L2"])
+    assert source_of_backups != leader
+    assert without_lost_state(cluster.spec, cluster.key, [leader]) == [leader]
+    edit(cluster, JOBS)
+    advice = mistake("restart", cluster.directory, leader)
+    cluster.spec.data_dir(leader).rename(tmp_path / "away")
+    wait_for(lambda: cluster.status(leader).has_log_fault)
+    status = follow(advice, f"move its data/{leader} away")
+    assert f"kill {cluster.status(leader).pid}" in " ".join(status.split())
+    cluster.request(leader, Control("kill"))
+    wait_for(lambda: cluster.status(leader).pid is None)
+    follow(status, "(?=paxos-tui replace)")
+    assert size_at(cluster, leader) == "50"
+
+
+def test_the_restart_goes_on_if_the_state_was_empty(cluster):
+    submit(cluster, "size", 25)
+    leader, advice = restart_with(cluster, NEW_FORMAT)
+    follow(advice, "nothing was lost")
+    submit(cluster, "job", 25)
+    wait_for(lambda: all(cluster.status(name).has_new_snapshot for name in ("L1", "L2")))
+    for warning in run("status", cluster.directory).stderr.splitlines():
+        follow(warning, "nothing was lost")
+    assert size_at(cluster, leader) == "25"
