@@ -12,12 +12,12 @@ from typing import Final
 
 import zmq
 
-from paxos_engine.distributed.backup.target_instance import ROUND_SECONDS, Unavailable
+from paxos_engine.distributed.backup.target_instance import Unavailable
 from paxos_engine.distributed.keys import ClusterKey
 from paxos_engine.distributed.process.history_service import PRESENT, HistoryPage, ReadHistory
 from paxos_engine.distributed.rpc import POLL_MILLISECONDS, RpcClient, RpcError, addresses_text
 from paxos_engine.distributed.spec import ClusterSpec
-from paxos_engine.distributed.status import StatusPoller
+from paxos_engine.distributed.status import ROUND_SECONDS, StatusPoller
 from paxos_engine.runtime.config import ConfigError
 
 STRAGGLER_SECONDS: Final = 2.0

@@ -9,9 +9,6 @@ from __future__ import annotations
 
 import gc
 import inspect
-import logging
-import re
-import threading
 from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import zip_longest
@@ -22,8 +19,9 @@ from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 
 _CONTAINERS: Final = (list, tuple, dict, set, frozenset, deque)
 _DATA: Final = (NoneType, int, float, str, bytes, *_CONTAINERS)
-_LOCKS: Final = (type(threading.Lock()), type(threading.RLock()))
-_STATELESS: Final = (type, FunctionType, logging.Logger, re.Pattern, *_LOCKS)
+
+_STATELESS: Final = {"_thread.lock", "_thread.RLock", "logging.Logger", "re.Pattern"}
+"""Classes that machines often hold beside their state. The roles do not import their modules."""
 
 _ABSENT: Final = object()
 
@@ -91,7 +89,7 @@ def _visible_state(machine: StateMachine, names: list[str]) -> list[object] | No
         return None
     contents = []
     for value in _contents(machine, names):
-        if not (isinstance(value, _DATA + _STATELESS) or _is_plain_object(value)):
+        if not (isinstance(value, _DATA) or _is_stateless(value) or _is_plain_object(value)):
             return None  # such as a file, a path or a connection to a database
         contents.append(value)
     # With nothing to fill, the attributes are only settings, and the state is somewhere else.
@@ -105,7 +103,7 @@ def _contents(machine: StateMachine, names: list[str]) -> Iterator[object]:
     while waiting:
         value = waiting.popleft()
         yield value
-        if id(value) not in seen and not isinstance(value, _STATELESS):
+        if id(value) not in seen and not _is_stateless(value):
             seen.add(id(value))
             waiting.extend(gc.get_referents(value))
 
@@ -118,6 +116,11 @@ def _attribute(machine: StateMachine, name: str) -> object:
 
 def _are_same(before: Iterable[object], after: Iterable[object]) -> bool:
     return all(old is new for old, new in zip_longest(before, after, fillvalue=_ABSENT))
+
+
+def _is_stateless(value: object) -> bool:
+    name = f"{type(value).__module__}.{type(value).__name__}"
+    return name in _STATELESS or isinstance(value, type | FunctionType)
 
 
 def _is_plain_object(value: object) -> bool:
