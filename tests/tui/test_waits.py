@@ -187,7 +187,8 @@ def test_a_lab_is_the_same_as_after_reading_everything(seed, lines):
         assert labs[0].entries == labs[1].entries
 
 
-def test_inputs_are_found_however_late_they_were_recorded(lines):
+def test_inputs_are_found_however_late_they_were_recorded(lines, monkeypatch):
+    monkeypatch.setattr("paxos_engine.simulation.past_cut.MAX_WRITER_LAG", 0)  # no second try
     lab = Lab.from_recording(write(lines), 900)
     _, saved = lab.save(Path("saved"))  # all its inputs come after its last event
     assert Lab.from_recording(saved, 700).chosen() == Lab.from_recording("run", 700).chosen()
