@@ -136,14 +136,16 @@ class ChainSearch(NamedTuple):
                 break
         return result
 
-    def play(self, variant: RuleSet, executor: Executor) -> Iterator[ChainResult | None]:
-        """Yield the result of each chain in order, up to the first harm.
+    def play(
+        self, variant: RuleSet, executor: Executor, start: int = 0
+    ) -> Iterator[ChainResult | None]:
+        """Yield the result of each chain in order, from index `start` up to the first harm.
 
         Raises:
             VariantRaised: the variant raised an exception.
         """
         indexes = range(self.chains)
-        batches = (indexes[first:][:CHAINS_PER_TASK] for first in indexes[::CHAINS_PER_TASK])
+        batches = (indexes[first:][:CHAINS_PER_TASK] for first in indexes[start::CHAINS_PER_TASK])
         for results in executor.map(partial(self._play_batch, variant), batches):
             yield from results
             if results[-1] and results[-1].finding:

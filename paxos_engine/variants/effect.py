@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import chain, islice, zip_longest
 from typing import Final, NamedTuple
 
-from msgspec import Struct
+from msgspec import Struct, structs
 
 from paxos_engine.progress import Progress
 from paxos_engine.roles import events as ev
@@ -130,7 +130,12 @@ def first_difference(
 
 
 def _happenings(entries: Iterable[ev.Entry]) -> Iterator[ev.Entry]:
-    return (entry for entry in entries if not isinstance(entry.event, _ABOUT_THE_RUN))
+    for entry in entries:
+        if isinstance(entry.event, ev.Sent):
+            # `after` is only a label: a node holds back all its messages until the sync.
+            yield structs.replace(entry, event=structs.replace(entry.event, after=0))
+        elif not isinstance(entry.event, _ABOUT_THE_RUN):
+            yield entry
 
 
 def _describe(entry: ev.Entry | None, other: ev.Entry | None, body_of: BodyLookup) -> str:

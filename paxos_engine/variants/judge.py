@@ -1,8 +1,8 @@
 """`VariantJudge`: judges a user's variant by its outcomes.
 
 The built-in scenarios and lessons come first, because they take only seconds. Exhaustive searches
-follow, the smallest first, then chains of takeovers, random runs in growing stages, and the short
-chains. The first harm ends the work, at a point that does not depend on the number of workers.
+follow, the smallest first, then chains of takeovers, random runs in growing stages, and the rest of
+the short chains. The first harm ends the work, at a point that does not depend on the workers.
 Without harm, a last stage finds out whether any of these runs has reached the change at all.
 """
 
@@ -76,6 +76,9 @@ from paxos_engine.variants.scripts import ScriptResult, built_in_scripts, play_s
 FIRST_STAGE: Final = 50
 """The random runs of the first stage. Each later stage doubles the total."""
 
+EARLY_SHORT_CHAINS: Final = 10
+"""These come before the random runs, because they take about a second and often find the harm."""
+
 TRIAL_SEEDS: Final = 3
 """The runs that are played twice in this process, to see that the variant is deterministic."""
 
@@ -131,7 +134,7 @@ class VariantJudge:
             if report.finding is None:
                 self._search_exhaustively(searches, max_states)
             if report.finding is None:
-                self._try_long_chains()
+                self._try_early_chains()
             if runs and report.finding is None:
                 self._play_runs_and_conclude()
             elif report.finding is None:
@@ -171,7 +174,7 @@ class VariantJudge:
             for search in self._chain_searches:
                 is_due = search.kind is ChainKind.SHORT and not (report.error or stop())
                 if is_due and report.finding is None:
-                    self._try_chains(search, workers, stop)
+                    self._try_chains(search, workers, stop, start=EARLY_SHORT_CHAINS)
             if report.finding is None and self._stuck_scripts:
                 self._report_shortest(self._stuck_scripts)
             if report.finding is None and not (report.error or stop()):
@@ -323,18 +326,23 @@ class VariantJudge:
 
     # --- chains of takeovers -------------------------------------------------------------
 
-    def _try_long_chains(self) -> None:
-        """Play contended and then ordinary chains, until one ends in harm."""
-        searches = [search for search in self._chain_searches if search.kind is not ChainKind.SHORT]
+    def _try_early_chains(self) -> None:
+        """Play the contended, the ordinary and the first short chains, until one ends in harm."""
+        searches = [
+            search._replace(chains=EARLY_SHORT_CHAINS) if search.kind is ChainKind.SHORT else search
+            for search in self._chain_searches
+        ]
         is_small = all(search.chains <= CHAINS_PER_TASK for search in searches)
         with player_here() if is_small else self._host.chain_workers() as workers:
             for search in searches:
                 if self.report.finding is None:
                     self._try_chains(search, workers, StopSignal())
 
-    def _try_chains(self, search: ChainSearch, workers: Players, stop: StopSignal) -> None:
+    def _try_chains(
+        self, search: ChainSearch, workers: Players, stop: StopSignal, start: int = 0
+    ) -> None:
         try:
-            found = self._first_harmful_chain(search, workers, stop)
+            found = self._first_harmful_chain(search, workers, stop, start)
         except VariantRaised as error:
             self.report.error = self.report.error or str(error)
             return
@@ -343,19 +351,20 @@ class VariantJudge:
                 self._report_chain(*found)
 
     def _first_harmful_chain(
-        self, search: ChainSearch, workers: Players, stop: StopSignal
+        self, search: ChainSearch, workers: Players, stop: StopSignal, start: int
     ) -> tuple[ChainRun, branches.Finding] | None:
-        tried = Takeovers(0, 0, 0)
-        with self._host.stage(f"{search.kind.value}s of takeovers", search.chains) as bar:
-            for index, result in enumerate(search.play(self._variant, workers.executor)):
+        tried = self.report.chains.get(search.kind, Takeovers(0, 0, 0))
+        with self._host.stage(f"{search.kind.value}s of takeovers", search.chains, start) as bar:
+            results = search.play(self._variant, workers.executor, start)
+            for index, result in enumerate(results, start):
                 bar.advance()
                 if stop():
                     break
                 if result is None:
                     continue
-                start = search.start_of(index)
+                setup = search.start_of(index)
                 tried = Takeovers(
-                    max(tried.acceptors, start.acceptors), start.leaders, tried.branches + 1
+                    max(tried.acceptors, setup.acceptors), setup.leaders, tried.branches + 1
                 )
                 self.report.chains[search.kind] = tried
                 if result.finding is not None:
@@ -476,7 +485,7 @@ class VariantJudge:
             return
         warned_seeds = [runs.seeds[0] for runs in report.tally.leads.values()]
         stages: list[Iterable[Run]] = [
-            # A run with a warning surely differs, which saves the time for all others.
+            # A run with a warning nearly always differs, which saves the time for all others.
             [*self._warned_in.values(), *(SeedRun(request, seed) for seed in sorted(warned_seeds))],
             self._scripts,
             *(

@@ -300,6 +300,17 @@ class RestoresAtMostEightVotes(RIGHT.acceptor):
         super().restore([record for record in records if record not in old], mark)
 
 
+class RepeatsItsVoteBeforeTheSync(RIGHT.acceptor):
+    """The answer to a repeated accept does not wait for the record of the first one."""
+
+    def receive(self, envelope, now):
+        effects = super().receive(envelope, now)
+        for outgoing in effects.messages:
+            if isinstance(outgoing.message, Accepted) and not effects.records:
+                outgoing.after = 0
+        return effects
+
+
 UNSAFE = (
     PrefersCommands,
     RestoresFirstVote,
@@ -326,6 +337,7 @@ UNSAFE = (
     DropsOneVoteTooMany,
     CommitsByHeartbeat,
     RestoresAtMostEightVotes,
+    RepeatsItsVoteBeforeTheSync,
 )
 
 

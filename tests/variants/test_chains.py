@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 from functools import partial
 from itertools import combinations
@@ -145,6 +146,22 @@ def test_workers_find_the_chain_that_one_process_finds_first(tmp_path):
     assert not any(result.finding for result in harmless)
     assert found.finding == expected
     assert search.try_chain(variant, len(harmless)) == found
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.parametrize(
+    ("sample", "runs"), [(CheckpointsNoPromises, 0), (SendsOnlyTheFirstPage, 2)]
+)
+def test_the_first_short_chains_come_before_the_random_runs_and_the_rest_after(
+    sample, runs, tmp_path
+):
+    file = write_sample(tmp_path, sample)
+    options = ("--runs=2", "--rounds=1", "--jobs=1", "--json", f"--save={tmp_path}")
+    report = json.loads(call("explore", "--rule", file, *options).stdout)
+    assert (report["verdict"], report["runs"]) == ("unsafe", runs)
+    played = report["short_takeovers"]["branches"]
+    assert ChainSearch(ChainKind.SHORT, played).try_chain(load_variant(file), played - 1).finding
 
 
 def test_a_single_run_has_no_chains():

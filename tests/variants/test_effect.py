@@ -21,6 +21,7 @@ from tests.tui.command import call
 from tests.variant_files import write_variant
 from tests.variants.samples import (
     CountsVotesAcrossNumbers,
+    RepeatsItsVoteBeforeTheSync,
     ReportsAtMost32Votes,
     SkipsRounds,
     write_sample,
@@ -119,6 +120,14 @@ def test_a_change_that_no_run_reaches_is_not_checked(runs, tmp_path):
     assert "--new-disks" in advice
     assert "--small-pages" not in advice
     assert f"paxos-tui play FILE.toml --headless --rule {file}" in advice
+
+
+def test_a_change_to_a_label_alone_is_no_effect(tmp_path):
+    file = write_sample(tmp_path, RepeatsItsVoteBeforeTheSync)
+    code, text = explore(file, tmp_path, "--runs=1", "--seed=2", "--json")
+    report = json.loads(text)
+    assert [warning["rule"] for warning in report["leads"]] == ["an answer rests on a record"]
+    assert (code, report["verdict"], report["effect"]) == (3, "not checked", None)
 
 
 def test_a_pass_says_where_the_change_took_effect(tmp_path):

@@ -14,8 +14,8 @@ from tests.variants.samples import (
     SAFE,
     UNSAFE,
     CommitsByHeartbeat,
-    CountsReportsAsVotes,
     CountsVotesAcrossNumbers,
+    RepeatsItsVoteBeforeTheSync,
     ReportsAtMost32Votes,
     write_sample,
 )
@@ -24,8 +24,8 @@ pytestmark = pytest.mark.real_time
 
 NOT_FOUND = (
     CommitsByHeartbeat,
-    CountsReportsAsVotes,
     CountsVotesAcrossNumbers,
+    RepeatsItsVoteBeforeTheSync,
     ReportsAtMost32Votes,
 )
 """The unsafe variants for which the search has found no harm."""
