@@ -139,7 +139,7 @@ def _run_spec(timeline: Timeline) -> ViewSpec:
         has_progress=timeline.is_recorded,
         has_narration=narrated is not None,
         has_votes=has_votes,
-        has_gaps=narrated is None or bool(timeline.view.gaps),
+        has_gaps=narrated is None or bool(timeline.view.gap_ranges),
     )
 
 

@@ -68,28 +68,42 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
         height: the number of lines, including the heading.
         key: the key that makes a gap; "" if none can be made.
     """
-    if not view.gaps:
+    gaps = _by_importance(view.gap_ranges)
+    if not gaps:
         empty = [Part("  "), *_no_gaps(view, key)]
         lines = [pane_heading(TITLE, width, inline=empty)]
         return [*lines, clipped([Part(f"   {WHAT_A_GAP_IS}", "dim")], width - 1)][:height]
-    gaps = _by_importance(view.gap_ranges)
-    count = _count(view)
-    if count and 1 < height <= len(gaps):  # the rows add up to less
-        count += " in all"
-    note = count
-    if key and not view.open_gaps:  # the footer has no room for this key at 80 columns
-        note = f"{count}  {key} makes one".lstrip()
-    if height > 1:
-        return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
+    if height == 1:
+        return [_heading_with_gaps(view, gaps, width, key)]
+    note = _note(view, key, lists_all=len(gaps) < height)
+    return [pane_heading(TITLE, width, note), *_rows(_by_time(gaps[: height - 1]), width - 1)]
+
+
+def _heading_with_gaps(
+    view: ClusterView, gaps: Sequence[GapRange], width: int, key: str
+) -> list[Part]:
+    """Return a heading with as many of the first gaps as fit, and at least a part of one."""
+
+    def note(listed: int, key: str) -> str:
+        return _note(view, key, lists_all=listed >= len(gaps))
+
+    def fits(listed: int, key: str) -> bool:
+        return width_of(_inline(gaps[:listed])) <= heading_room(TITLE, width, note(listed, key))
+
     # One cause says more than a second catch-up, or than the note.
     if (cause := cause_words(gaps[0])) and all(gap.is_missed for gap in gaps):
         explained = [*_inline(gaps[:1]), Part(f": {cause.short}", "dim")]
-        for shown in (note, count, ""):
+        for shown in (note(1, key), note(1, ""), ""):
             if width_of(explained) <= heading_room(TITLE, width, shown):
-                return [pane_heading(TITLE, width, shown, explained)]
-    if width_of(_inline(gaps[:2])) > heading_room(TITLE, width, note):
-        note = count
-    return [pane_heading(TITLE, width, note, _fitting(gaps, heading_room(TITLE, width, note)))]
+                return pane_heading(TITLE, width, shown, explained)
+    if not fits(2, key):
+        key = ""
+    listed = 1
+    while listed < len(gaps) and fits(listed + 1, key):
+        listed += 1
+    shown = note(listed, key)
+    inline = clipped(_inline(gaps[:listed]), heading_room(TITLE, width, shown))
+    return pane_heading(TITLE, width, shown, inline)
 
 
 def instances_text(gap: GapRange) -> str:
@@ -137,21 +151,17 @@ def _no_gaps(view: ClusterView, key: str) -> list[Part]:
     return [Part(f"{none}: press ", "dim"), Part(key, "key"), Part(" to make one", "dim")]
 
 
-def _count(view: ClusterView) -> str:
+def _note(view: ClusterView, key: str, *, lists_all: bool) -> str:
+    """Return the end of the heading: the counts, and the key that makes a gap."""
     more = "+" if view.skipped else ""
     open_count = len(view.open_gaps) + view.unlisted_gap_count
-    counts = {"open": open_count, "filled": view.count_filled_gaps(PROPOSED)}
-    if not counts["filled"]:  # 80 columns have no room for both
-        counts["caught up"] = view.filled_gap_count
-    return "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
-
-
-def _fitting(gaps: Sequence[GapRange], room: int) -> list[Part]:
-    """Return as many of the first gaps as fit in `room`, and at least a part of one."""
-    count = 1
-    while count < len(gaps) and width_of(_inline(gaps[: count + 1])) <= room:
-        count += 1
-    return clipped(_inline(gaps[:count]), room)
+    counts = {"open": open_count, "filled": view.filled_gap_count}
+    note = "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
+    if note and not lists_all:
+        note += " in all"
+    if key and not open_count:  # the footer has no room for this key at 80 columns
+        note += f"  {key} makes one"
+    return note.lstrip()
 
 
 def _inline(gaps: Sequence[GapRange]) -> list[Part]:

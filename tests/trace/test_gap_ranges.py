@@ -64,9 +64,31 @@ def test_a_catch_up_under_way_has_a_closed_and_an_open_range():
     ]
 
 
+def test_a_fetch_is_listed_even_if_the_leader_knew_no_later_instance():
+    assert ranges(*learned(1), *fetched(2, 3)) == [(2, 3, 2, "catch-up")]
+
+
+def test_an_installed_snapshot_lists_just_the_instances_that_the_leader_lacked():
+    events = [*learned(1, 2, 5), ev.SnapshotMade("installed", 9, "", 1)]
+    assert ranges(*events) == [(3, 9, 6, "covered by a snapshot")]
+    assert "#3 to #9 L1 fetched 6" in pane(events, 80, 1)[0]
+    second = ev.SnapshotMade("installed", 12, "", 1)
+    assert ranges(*events, second) == [(3, 12, 9, "covered by a snapshot")]
+    assert ranges(ev.SnapshotMade("taken", 9, "", 1)) == []
+
+
+@pytest.mark.parametrize(
+    ("width", "height", "lists_all"), [(80, 1, True), (50, 1, False), (80, 2, False), (80, 3, True)]
+)
+def test_the_title_counts_every_kind_and_says_if_some_have_no_room(width, height, lists_all):
+    title, *_ = pane([NO_OP, *fetched(2, 3)], width, height)
+    assert " 3 filled" in title
+    assert ("in all" not in title) == lists_all
+
+
 def test_scattered_gaps_are_counted_and_a_pause_begins_a_new_range():
     events = [*learned(50), *fetched(1, 9, 5), *PAUSE, *fetched(20, 51)]
-    assert ranges(*events) == [(1, 9, 3, "catch-up"), (20, 20, 1, "catch-up")]
+    assert ranges(*events) == [(1, 9, 3, "catch-up"), (20, 51, 2, "catch-up")]
     assert "#1 to #9 3 gaps, all fetched" in pane(events, 120, 3)[1]
     assert "#1 to #9 L1 fetched 3 " in pane(events, 80, 1)[0]
 

@@ -38,7 +38,7 @@ def test_a_leader_that_was_down_shows_all_that_it_fetches(tmp_path):
         converged_history(cluster)
     entries = list(read_trace(path))
     assert f"is missing #{instances[0]} to #{instances[-1]} " in missing_labels(entries)[0]
-    assert " 100 caught up" in heading(entries)
+    assert " 100 filled" in heading(entries)
     assert [gap.instance for gap in view_of(entries).gaps] == instances
     (fetched,) = view_of(entries).gap_ranges
     assert (fetched.first, fetched.last, fetched.count) == (instances[0], instances[-1], 100)
@@ -56,12 +56,12 @@ def test_the_open_instances_are_counted_without_those_known_in_between():
 def test_a_repeated_request_counts_no_instance_twice():
     fetched = learned(*range(1, 51), source="catch-up")
     entries = trace(*learned(201), *asks_from(1), *fetched, *asks_from(51), *asks_from(51))
-    assert " 150 open  50 caught up" in heading(entries)
+    assert " 150 open  50 filled" in heading(entries)
 
 
 def test_the_count_goes_on_beyond_the_gaps_that_are_listed():
     fetched = learned(*range(1, 1_501), source="catch-up")
-    assert " 1,500 caught up" in heading(trace(*learned(1_501), *asks_from(1), *fetched))
+    assert " 1,500 filled" in heading(trace(*learned(1_501), *asks_from(1), *fetched))
 
 
 @pytest.mark.parametrize(

@@ -134,7 +134,7 @@ def test_the_gap_pane_names_the_key_then_the_actions_and_with_more_rows_the_reas
         (1.1, "L1", ev.GapFilled(4, "takeover", "no-op", NoOp())),
     )
     fetched = view_of(*events, (1.0, "L2", ev.GapFilled(3, "missed", "catch-up", NoOp())))
-    assert text_of(gap_lines(fetched, 80, 2)[0]).endswith("─ 1 caught up ──")
+    assert text_of(gap_lines(fetched, 80, 2)[0]).endswith("─ 1 filled ──")
     (line,) = gap_lines(view, 80, 1, "G")
     assert width_of(line) == 80
     assert "#3 found no-op  #4 no-op  #5 open ─" in text_of(line)
