@@ -8,7 +8,7 @@ from typing import Final
 
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.roles.values import ZERO
-from paxos_engine.trace.view.incidents.kinds import IncidentKind
+from paxos_engine.trace.view.incidents.kinds import OUTAGES
 from paxos_engine.trace.view.reachability import Reachability, required_quorum
 from paxos_tui.picture.columns import NARROW, Columns
 from paxos_tui.picture.heartbeats import heartbeat_clock, labelled_strip
@@ -127,14 +127,14 @@ def _servers(view: ClusterView, columns: Columns) -> dict[int, NodeView]:
 def _states(view: ClusterView, columns: Columns, *, elections: bool, phases: bool) -> Canvas:
     sides = partition_sides(view)
     with_quorum = {name for side in sides if _has_quorum(view, side) for name in side}
-    is_quorum_lost = any(it.kind is IncidentKind.NO_QUORUM for it in view.incidents.current)
+    has_outage = any(it.kind in OUTAGES for it in view.incidents.current)
     cells: dict[int, Labels] = {}
     for x, node in _servers(view, columns).items():
         cells[x] = status_labels(node, elections, phases)
         if sides and node.takes_part and node.status_seen and node.admission_seen:
             if node.name not in with_quorum:
                 cells[x] = CUT_OFF
-            elif node.role == "acceptor" and not is_quorum_lost:
+            elif node.role == "acceptor" and not has_outage:
                 cells[x] = MAJORITY_LABELS, "plain"
     return _spaced_line(["state"] if elections else [], cells, columns)
 

@@ -99,6 +99,12 @@ class Reachability:
         )
 
 
+def newest_primary(leaders: Iterable[NodeView], status: str = "up") -> str | None:
+    """Return the primary: of those with `status` that believe they lead, the highest-numbered."""
+    primaries = [node for node in leaders if node.is_primary and node.status == status]
+    return max(primaries, key=lambda node: node.number or ZERO).name if primaries else None
+
+
 def votes_needed(view: Topology) -> int:
     """Return how many votes choose a value."""
     return 1 if view.header is None else view.header.quorum[1]

@@ -19,6 +19,7 @@ from paxos_engine.runtime.gap_maker import (
     check_can_make_gap,
     make_gap,
 )
+from paxos_engine.trace.view.reachability import newest_primary
 from paxos_engine.trace.wording import listed
 from paxos_tui.console.handlers.base import ClusterHandler
 from paxos_tui.console.handlers.seek import SeekHandler
@@ -57,7 +58,7 @@ class NetworkHandler(ClusterHandler):
     def isolate(self) -> None:
         """Cut the primary off with a minority of the acceptors."""
         cluster = self.cluster
-        primary = (self.view.primaries or cluster.leaders)[-1]
+        primary = newest_primary(self.view.leaders) or cluster.leaders[-1]
         phase1 = cluster.quorums.phase1
         phase2 = cluster.quorums.phase2
         minority = isolated_acceptors(cluster.acceptors, phase1, phase2)

@@ -30,7 +30,7 @@ from paxos_engine.trace.view.incidents.kinds import (
 )
 from paxos_engine.trace.view.incidents.progress import SAMPLE_SECONDS, RecentProgress, is_standstill
 from paxos_engine.trace.view.incidents.queueing import LONG_QUEUE_SECONDS, Queueing
-from paxos_engine.trace.view.reachability import votes_needed
+from paxos_engine.trace.view.reachability import newest_primary, votes_needed
 from paxos_engine.trace.view.state import ClusterState
 
 INCIDENT_EVENTS: Final[frozenset[type[ev.Event]]] = frozenset((
@@ -255,7 +255,7 @@ class IncidentRecord:
         if view.header is None:
             return
         if not self.primary:  # its takeover may be among missing events
-            self.primary = next((node.name for node in view.leaders if node.leads), "")
+            self.primary = newest_primary(view.leaders) or ""
         self._credit_outages(entry.t)
         conditions = list(find_conditions(view, self._current))
         conditions += self._silences(view, conditions)
