@@ -134,20 +134,22 @@ def missing_parts(row: Row, replies: Receipts, brevity: Brevity) -> Iterator[Lab
         senders = _senders(it for it in messages if (it.sender, it.body) not in arrived)
         if not senders:
             continue
+        are_lost_votes = fate == "lost" and row.kind == "accepted"
         if not senders.isdisjoint(_senders(replies.arrived)):  # each has sent several
             text = f"some {fate}"
-        elif brevity is Brevity.FULL:
-            text = f"{format_nodes(senders)} {fate}"
-        elif senders == everyone and fate == "lost" and row.kind == "accepted":
+        elif senders == everyone and are_lost_votes:
             text = f"{replies.leader} got none"  # "all lost" means that no leader has a copy
+        elif brevity is Brevity.FULL:
+            receiver = f" to {replies.leader}" if are_lost_votes and not replies.arrived else ""
+            text = f"{format_nodes(senders)}{receiver} {fate}"
         elif senders == everyone:
             text = f"all {fate}" if len(senders) > 1 and brevity is Brevity.SHORT else fate
         else:
             is_named = brevity is Brevity.SHORT and len(senders) == 1
             text = f"{min(senders) if is_named else len(senders)} {fate}"
-        # What promises report matters more. If nothing has arrived, there is no more to say.
+        # What promises report matters more, and so does [CHOSEN].
         optional_from = Brevity.TERSE if row.kind == "promise" else Brevity.MINIMAL
-        is_optional = brevity >= optional_from and bool(replies.arrived)
+        is_optional = brevity >= optional_from and bool(replies.arrived or row.chosen)
         yield LabelPart(text, "wrong" if fate == "lost" else "why", "" if is_optional else None)
 
 

@@ -93,7 +93,7 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
             if leader in row.setting.down or not is_simple:
                 continue
             for fate, pattern, sign in (
-                ("lost", "lost|no leader rec", "✗"),
+                ("lost", "lost|no leader rec|got none", "✗"),
                 (None, "in flight", "◁"),
                 ("late", "late", "○"),
             ):
