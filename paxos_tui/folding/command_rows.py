@@ -68,6 +68,18 @@ class CommandRows(NamedTuple):
                     unread.append(cause)
         return found
 
+    @property
+    def is_answered(self) -> bool:
+        """Whether its steps end with a reply."""
+        return self.rows[self.steps[-1]].what == "reply"
+
+    def accept_overtaken_by(self, later: CommandRows) -> int | None:
+        """Return its accept that left a gap: it chose nothing, but its leader's `later` did."""
+        numbers = {later.rows[at].number for at in later.choices}
+        numbers -= {self.rows[at].number for at in self.choices}
+        accepts = _of_kind(self.rows, "accept")
+        return next((at for at in accepts if self.rows[at].number in numbers), None)
+
     def last_dependent_row(self) -> int:
         """Return its last row that is a step, or would mislead if only its steps were above it."""
         caused = (at for at in self.others if self.causes([at]).difference(self.steps))

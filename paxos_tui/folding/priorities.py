@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import pairwise
+from itertools import islice, pairwise
 from typing import Final
 
 from paxos_engine.ladder.rows import Row
@@ -19,6 +19,9 @@ MIN_DETAIL_LINES: Final = 4
 
 MIN_EARLIER_LINES: Final = 4
 """Three incidents before the newest, and one line for all older ones."""
+
+MAX_OVERTAKEN: Final = 4
+"""The commands before the newest batch among which the cause of a gap is sought."""
 
 
 class PageFiller:
@@ -60,7 +63,9 @@ class PageFiller:
         newest = self._sections[0]
         command = self._next_command
         is_current = command is not None and command.steps[-1] >= newest.start
-        has_command = is_current and self._add_next_command(Price.REQUIRED_FOLDS)
+        has_command = self._add_cause_of_gap() or (
+            is_current and self._add_next_command(Price.REQUIRED_FOLDS)
+        )
         earlier_lines = min(len(self._starts), MIN_EARLIER_LINES, page.room - MIN_DETAIL_LINES)
         self._add_newest_incident(reserve=0 if has_command else max(0, earlier_lines - 1))
 
@@ -189,8 +194,7 @@ class PageFiller:
         assert command is not None
         page = self._page
         batch = self._finder.with_batch(command)
-        is_inside = all(at in page.span for it in batch for at in (*it.steps, *it.quorum))
-        if not is_inside:  # it goes on below the page
+        if not self._is_inside(batch):  # it goes on below the page
             self._next_command = next(self._undrawn, None)
             return False
         sentences = [it.start for it in self._sections if it.stop > command.steps[0]]
@@ -204,6 +208,31 @@ class PageFiller:
         self._next_command = next(self._undrawn, None)
         return True
 
+    def _add_cause_of_gap(self) -> bool:
+        """Draw a command that the newest has overtaken before a fault, with its lost accept."""
+        page = self._page
+        newest = self._next_command
+        if newest is None or not newest.choices:
+            return False
+        is_history = newest.is_answered and newest.steps[-1] < self._sections[0].start
+        afterwards = range(newest.choices[0], page.span.stop)
+        if is_history or not self._outline.positions(Importance.FAULT, afterwards):
+            return False
+        for older in islice(
+            self._finder.newest_first(page.span), len(newest.batch) + MAX_OVERTAKEN
+        ):
+            if (accept := older.accept_overtaken_by(newest)) is None:
+                continue
+            command = older._replace(steps=sorted({accept, *older.steps}))
+            batch = self._finder.with_batch(command)
+            if self._is_inside(batch) and page.add_commands(batch, Price.REQUIRED_FOLDS):
+                self._drawn.append(command)
+                return True
+        return False
+
+    def _is_inside(self, batch: Iterable[CommandRows]) -> bool:
+        return all(at in self._page.span for it in batch for at in (*it.steps, *it.quorum))
+
     def _shows_network(self, command: CommandRows) -> bool:
         return self._outline.shows_network(self._outline.lines[command.steps[-1]].row)
 
@@ -216,8 +245,7 @@ class PageFiller:
         if not self._shows_network(command):
             return
         lines = self._outline.lines
-        is_answered = lines[command.steps[-1]].row.what == "reply"
-        end = command.steps[-1] if is_answered else page.span.stop
+        end = command.steps[-1] if command.is_answered else page.span.stop
         own = set(command.others)
         for at in range(command.steps[0], end)[: 2 * max(EXCERPT_LINES, page.room)]:
             line = lines[at]
