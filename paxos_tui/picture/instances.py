@@ -202,9 +202,8 @@ def _label(
         paint = "fault"
     elif outage:
         remark = outage
-        paint = "fault"
     elif found := _found_by(view, instance) or finder:
-        remark = f"found by {found}"
+        remark = f"re-proposed by {found}"
     elif under is not None and isinstance(value, NoOp):
         remark = "fills a gap"
     return _value_with_remark(value_label(value, rivals), "strong", remark, paint, width)

@@ -115,7 +115,7 @@ def _label(view: ClusterView, stretch: Stretch, width: int) -> list[Part]:
         counts = [counted(size, "no-op")]
         remarks = [Part("fill a gap" if size > 1 else "fills a gap", "dim")]
     else:
-        remarks = [Part(f"found by {origin.label}", "dim")]
+        remarks = [Part(f"re-proposed by {origin.label}", "dim")]
     paint = "plain" if stretch.chosen else "gap" if stretch.open else "dim"
     labels = [
         [Part(text, paint), Part("  " if remark.text else ""), remark]

@@ -25,7 +25,7 @@ SLACK = 0.02
 
 NAMES = r"((?:[AL]\d ?)+)"
 
-OTHER_REMARKS = "(no|for a) (quorum|leader)|found by|a gap"
+OTHER_REMARKS = "(no|for a) (quorum|leader)|re-proposed by|a gap"
 """A row with one of these leaves the cause of its misses to its explanation."""
 
 

@@ -134,7 +134,7 @@ def test_a_lost_quorum_has_a_row() -> None:
     view = view_of(loaded_run(4, 10, actions))
     assert stretch_texts(view, rows=2)[0].endswith("1 outage")
     texts = stretch_texts(view)
-    assert re.fullmatch("#12… .* 10 chosen under 1.L2 waited 1.0 s for a quorum", texts[1])
+    assert re.fullmatch("#12… .* 10 chosen under 1.L2 waited for a quorum", texts[1])
 
 
 def test_a_vote_for_another_value_is_not_missed() -> None:
@@ -206,7 +206,7 @@ def test_takeovers_no_ops_found_values_and_open_instances_have_rows() -> None:
     assert stretch_texts(view) == [
         "#1… ■ ■ □ □ □ 10 chosen under 1.L2",
         "#11… ■ ■ □ □ □ 2 no-ops fill a gap",
-        "#13… ■ ■ □ □ □ 2 chosen under 2.L1 found by L1",
+        "#13… ■ ■ □ □ □ 2 chosen under 2.L1 re-proposed by L1",
         "#15… ■ ■ □ □ □ 6 chosen under 2.L1",
         "#21… ◇ ◇ · · · 3 open",
         "#24… ■ ■ □ □ □ 27 chosen under 2.L1",
