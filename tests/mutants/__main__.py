@@ -40,8 +40,8 @@ def main(
 ) -> None:
     """Change one line at a time, in memory, and print the changes that no test notices.
 
-    SCOPE is safety (the default), incidents, panes or logs. A PATH is a file or folder in one of
-    these, and FUNCTION is a part of a name. Exits with 1 if a mutant survives.
+    SCOPE is safety (the default), incidents, folding, openings, panes or logs. A PATH is a file or
+    folder in one of these, and FUNCTION is a part of a name. Exits with 1 if a mutant survives.
     """
     scope, mutants = _select(targets or (SAFETY.name,))
     history = scope.history_path

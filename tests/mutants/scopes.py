@@ -125,4 +125,10 @@ OPENINGS: Final = Scope(
     tests=("why/test_golden.py", "why/test_opening*.py"),
 )
 
-SCOPES: Final = (SAFETY, INCIDENTS, PANES, LOGS, OPENINGS)
+FOLDING: Final = Scope(
+    "folding",
+    sources=("paxos_tui/folding/*",),
+    tests=("tui/folding", "tui/picture/test_folds.py"),
+)
+
+SCOPES: Final = (SAFETY, INCIDENTS, FOLDING, PANES, LOGS, OPENINGS)
