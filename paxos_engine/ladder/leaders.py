@@ -6,6 +6,7 @@ from itertools import islice
 
 from paxos_engine.ladder.label_parts import format_nodes
 from paxos_engine.ladder.promises import ReceivedPromises
+from paxos_engine.ladder.rows import OWN_SNAPSHOT
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.history.syncing_replica import MAX_HOLES_REPORTED
@@ -106,8 +107,13 @@ class LeaderRows:
 
     def on_snapshot(self, entry: ev.Entry, event: ev.SnapshotMade) -> None:
         """Add a row for a snapshot that is taken or installed."""
-        what = "takes a snapshot" if event.kind == "taken" else "installs a snapshot"
-        self._table.add_event_row(entry, what, instances=((1, event.applied),))
+        instances = ((1, event.applied),)
+        if event.kind == "taken":
+            self._table.add_event_row(
+                entry, "takes a snapshot", instances=instances, kind=OWN_SNAPSHOT
+            )
+        else:
+            self._table.add_event_row(entry, "installs a snapshot", instances=instances)
 
     def on_gap(self, entry: ev.Entry, event: ev.GapFound) -> None:
         """Add a gap to the diagram, except in a takeover, where the promise row shows it."""

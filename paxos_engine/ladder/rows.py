@@ -23,6 +23,9 @@ from paxos_engine.trace.store.packed import Shared
 NOW: Final = 1 << 62
 """A moment after every entry."""
 
+OWN_SNAPSHOT: Final = "own-snapshot"
+"""The `kind` of a row in which a leader takes a snapshot, as opposed to installing another's."""
+
 
 class RowMessage(Struct, gc=False):  # thousands per second: spare the garbage collector
     """One message in a row, with its fate.
@@ -83,10 +86,12 @@ class FaultState:
     Args:
         down: the nodes that are not up.
         cut_off: the nodes partitioned from the side with the most acceptors.
+        network_rows: the `seq` of each row that began a fault of the network or a disk which is on.
     """
 
     down: frozenset[str] = frozenset()
     cut_off: frozenset[str] = frozenset()
+    network_rows: frozenset[int] = field(default=frozenset(), compare=False)
 
 
 class MarkedViolations(dict[int, tuple[Entry, Violation]], Shared):
@@ -136,7 +141,7 @@ class Row:
         last_seq: the `seq` of its last message.
         violation: the violation that this row shows.
         active: the nodes that send, receive or act in this row.
-        kind: the kind of its messages, which differs from `what` in an arrival.
+        kind: the kind of its messages, which differs from `what` in an arrival; or `OWN_SNAPSHOT`.
         sent: for an arrival, the entry by which its first message left.
         quorum: for votes, how many choose a value; for a prepare, how many promises admit its new
             disk. It is 0 if unknown.

@@ -123,6 +123,7 @@ class VoteRows:
                 "chosen",
                 instances=((instance, instance),),
                 number=choice.number,
+                choices=[(choice.vote.seq, instance)],
                 second=choice.second,
                 quorum=self._quorum,
                 event=None,

@@ -6,7 +6,7 @@ from enum import IntEnum
 from typing import Final
 
 from paxos_engine.ladder.merging import MERGEABLE_KINDS
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import OWN_SNAPSHOT, Row
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Prepare, Promise
 from paxos_engine.trace.milestones import DOWN_OR_UP
@@ -60,7 +60,7 @@ def importance_of(row: Row) -> Importance:
     if row.violation is not None or row.wrong or row.second:
         return Importance.VIOLATION
     if not row.is_round:
-        if row.what == "takes a snapshot":
+        if row.kind == OWN_SNAPSHOT:
             return Importance.ROUTINE
         return _OF_EVENT.get(row.event, Importance.EVENT)
     if row.what == "accept" and row.why:  # it fills a gap, or proposes a reported value
@@ -85,7 +85,7 @@ def importance_of_notable(row: Row, seq: int) -> Importance:
 def shows_choice(row: Row, seq: int) -> bool:
     """Return whether a row says `[CHOSEN]` as of entry `seq`."""
     if not row.chosen or row.last_seq <= seq:
-        return bool(row.chosen) or row.what == "chosen"
+        return bool(row.chosen)
     return any(message.seq > row.chosen for message in row.until(seq))
 
 

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from paxos_engine import Entry, Ladder
 from paxos_engine.ladder.table import RowTable
+from paxos_engine.roles.events import SnapshotMade
+from paxos_tui.folding.importance import Importance, importance_of
 from paxos_tui.picture.columns import lay_out
 from paxos_tui.picture.plain import nodes_of, rows_of
 from paxos_tui.picture.rows import draw
 from tests.ladder.runs import storm
+from tests.tui.scripted_views import HEADER
 
 KINDS = {"network", "chosen", "missing", "overflows", "misses", "violation"}
 """The values of `Row.what` that are never shown."""
@@ -35,3 +39,12 @@ def test_rewording_the_rows_of_events_changes_only_their_words(monkeypatch):
     monkeypatch.setattr(RowTable, "add_event_row", shout)
     assert [folded(pictures(entries)) for entries in runs] == [*map(folded, before)]
     assert len(reworded - KINDS) >= 5
+
+
+def test_only_a_snapshot_of_ones_own_is_routine_however_it_is_worded():
+    ladder = Ladder()
+    events = [HEADER, SnapshotMade("taken", 5, "", 1), SnapshotMade("installed", 9, "", 1)]
+    ladder.apply_all(Entry(seq, seq, "L1", event) for seq, event in enumerate(events))
+    for row in ladder.rows:
+        row.what = "has a snapshot"
+    assert [*map(importance_of, ladder.rows)] == [Importance.ROUTINE, Importance.EVENT]
