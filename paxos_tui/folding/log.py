@@ -275,7 +275,7 @@ class FoldedLog:
         layout = Layout(anchor.outline, anchor.headlines)
         page = layout.fit(first, following, room, keeps_last_row=keeps_last_row)
         self._page_commands = set(page.commands)
-        return page.lines()
+        return page.lines(moving)
 
     def _commands_in(self, moving: list[Row]) -> set[CommandKey]:
         """Return the typed commands that the newest rows are about."""

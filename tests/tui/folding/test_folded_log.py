@@ -134,8 +134,10 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
         "accepted #251 [CHOSEN]",
         "reply #251 ok",
     ]
-    *_, before, after = [line.summary() for line in lines if isinstance(line, Fold)]
-    assert after.chosen_up_to - after.chosen == before.chosen_up_to, "its rows are counted too"
+    folds = [line for line in lines if isinstance(line, Fold)]
+    counted = sum(fold.summary().chosen for fold in folds)
+    drawn = sum(len(line.choices) for line in lines if not isinstance(line, Fold))
+    assert counted + drawn == 401, "each command, and the session, is either drawn or counted"
 
 
 @pytest.mark.slow

@@ -98,12 +98,14 @@ class Facts:
                 return row.t - submitted.t
         return 0
 
-    def summary(self, fold):
+    def summary(self, fold, drawn):
         during = range(fold.counted_from.seq, fold.following.seq)
         kinds = [type(entry.event) for entry in self.entries[during.start : during.stop]]
         rows = [row for row in self.rows if fold.covers(row.seq)]
-        chosen = sorted(instance for instance, seq in self.chosen.items() if seq in during)
-        highest = max((at for at, seq in self.chosen.items() if seq < during.stop), default=0)
+        in_fold = {instance for instance, seq in self.chosen.items() if seq in during}
+        so_far = {instance for instance, seq in self.chosen.items() if seq < during.stop}
+        chosen = sorted(in_fold - drawn)
+        highest = max(so_far - (in_fold & drawn), default=0)
         is_newest_range = chosen and chosen == list(range(chosen[0], highest + 1))
         waits = []
         for command, submitted in self.submitted.items():
@@ -151,8 +153,10 @@ def test_every_figure_of_a_fold_is_what_the_events_say(seed):
         jump(timeline, seq)
         timeline.log.resize(height)
         assert folds(timeline.log.lines())
+        rows = [line for line in timeline.log.lines() if not isinstance(line, Fold)]
+        drawn = {instance for row in rows for _, instance in row.choices}
         for fold in folds(timeline.log.lines()):
-            assert fold.summary() == facts.summary(fold)
+            assert fold.summary() == facts.summary(fold, drawn)
 
 
 @pytest.mark.slow
