@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
 from paxos_engine.faults.rules import CALM, FaultRules
-from paxos_engine.ladder.network import cut_off, describe_change
+from paxos_engine.ladder.network import cut_off, describe_change, single_faults
 from paxos_engine.ladder.table import RowTable
 from paxos_engine.roles import events as ev
 
@@ -21,17 +22,22 @@ class FaultRows:
         self._table = table
         self._plan = CALM
         self._plan_before = CALM  # the plan before the last network row
+        self._starts: dict[Hashable, int] = {}  # the `seq` of the row that began each fault
+        self._starts_before = self._starts
         self._primary = ""
 
     def copy_from(self, source: FaultRows) -> None:
         """Take over the state of `source`."""
         self._plan = source._plan
         self._plan_before = source._plan_before
+        self._starts = source._starts
+        self._starts_before = source._starts_before
         self._primary = source._primary
 
     def on_header(self, entry: ev.Entry, event: ev.Header) -> None:
         """Start from the fault plan of the run."""
         self._plan = FaultRules.from_trace(event.faults)
+        self._starts = dict.fromkeys(single_faults(self._plan), entry.seq)
         self._table.has_adversary = self._plan.has_adversary
 
     def on_node_down(self, entry: ev.Entry, event: ev.Failed | ev.Paused | ev.Crashed) -> None:
@@ -89,7 +95,11 @@ class FaultRows:
             self._table.remove_last()  # simultaneous changes share one row
         else:
             self._plan_before = self._plan
+            self._starts_before = self._starts
         self._plan = FaultRules.from_trace(event.plan)
+        faults = single_faults(self._plan)
+        self._starts = {fault: self._starts_before.get(fault, entry.seq) for fault in faults}
+        self._update_fault_state(network_rows=frozenset(self._starts.values()))
         self._table.has_adversary = self._plan.has_adversary
         self._update_cut_off()
         if text := describe_change(self._plan_before, self._plan, nodes, split="network splits  "):
@@ -118,5 +128,5 @@ class FaultRows:
             down = self._table.fault_state.down
             self._update_fault_state(cut_off=cut_off(header, self._plan, self._primary, down))
 
-    def _update_fault_state(self, **changes: frozenset[str]) -> None:
+    def _update_fault_state(self, **changes: frozenset[Any]) -> None:
         self._table.fault_state = replace(self._table.fault_state, **changes)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence, Set
+from collections.abc import Hashable, Sequence, Set
 from typing import Final
 
 from paxos_engine.faults.rules import FaultRules, Link, count_links
@@ -42,6 +42,14 @@ def cut_off(header: Header, rules: FaultRules, primary: str, down: Set[str]) -> 
     if not sides:
         return frozenset()
     return frozenset(topology.nodes).difference(Reachability(topology).main_side(sides))
+
+
+def single_faults(rules: FaultRules) -> set[Hashable]:
+    """Return a key for each fault of a plan that can begin and end by itself."""
+    slow_disks = [(name, seconds) for name, seconds in rules.disk_delays.items() if seconds]
+    adversary = rules.profile if rules.has_adversary else None
+    faults = (rules.groups, adversary, rules.bandwidth, rules.disk_delay, *rules.cuts, *slow_disks)
+    return {fault for fault in faults if fault}
 
 
 def describe_change(before: FaultRules, after: FaultRules, nodes: Sequence[str], split: str) -> str:

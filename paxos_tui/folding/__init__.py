@@ -25,7 +25,7 @@ There are three kinds of line. Their words come from outside this folder:
 
 Nothing in this folder decides a cause.
 
-Four statements hold for the page up to the anchor, at every size, with and without a load:
+Five statements hold for the page up to the anchor, at every size, with and without a load:
 
 1. Nothing notable vanishes. Every fault, takeover and typed command is drawn, or lies in a fold at
    its place in time. A page begins as one fold, and a row is drawn by splitting a fold. A fold with
@@ -40,8 +40,10 @@ Four statements hold for the page up to the anchor, at every size, with and with
    with the steps. Those of the newest command may stay in folds, which are then required and say
    "2 votes". The row in which a drawn voter has received the accept is treated in the same way,
    and is always drawn before a later copy of the accept is.
-4. An incident's line contains nothing from before that incident. A sentence names an incident only
-   if it begins with that incident's first row. Any other counts them: "3 earlier incidents".
+4. An incident "contains" only what happened during it, and later commands follow "then". A sentence
+   names an incident only if it begins with that incident's first row. Any other counts them: "3
+   earlier incidents".
+5. No fold counts an instance whose `[CHOSEN]` is drawn, and a fold of `MIN_CHOSEN` is required.
 
 So the order in `priorities.py` decides only how useful a page is, and cannot make it untrue. The
 exceptions are rows that must be drawn even without room: a violation, and the row that the user
@@ -56,7 +58,8 @@ These hold as well:
 - The lines are in the order of the run.
 - Each row carries the totals of the run so far. So a fold needs none of the rows that it contains.
 - The lines depend on the anchor, and not on the cursor. The anchor is the present, or where a
-  pause or a jump left the cursor. So the lines stay while the user selects one.
+  pause or a jump left the cursor. So the lines stay while the user selects one. Only the
+  warning colour and "so far" follow the cursor (`picture/trouble.py`).
 - A frame lays out only as many incidents and lines as could fit.
 
 An example: under a load, A1 is down from 3 s to 9 s, and L2 fails at 12 s. The outline has the rows
@@ -66,7 +69,7 @@ load. Its sections begin at 0 s, 3 s and 12 s. With room for six lines, the page
     0.2   ▸ the run began, 56 chosen      the section before the first incident
     3.0   ▸ A1 was down for 6.0 s         the record's incident, which has no effects
     12.0  L2 fails                        a row
-    12.0  ≈ commands wait, 0.5 s so far   the totals of "L1 leads" less those of "L2 fails"
+    12.0  ≈ commands had waited 0.5 s     the totals of "L1 leads" less those of "L2 fails"
     12.5  L1 leads                        a row
     12.5  ≈ 150 chosen in 7.5 s           the totals at the anchor less those of "L1 leads"
 """

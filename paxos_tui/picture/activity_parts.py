@@ -51,8 +51,8 @@ def mark_signs(glyphs: Glyphs) -> dict[MarkKind, Part]:
         "failure": Part(glyphs.fails, "down"),
         "recovery": Part("+", "up"),
         "takeover": Part(glyphs.leads, "primary"),
-        "partition": Part(signs_for(glyphs).partition, "fault"),
-        "network": Part("~", "fault"),
+        "partition": Part(signs_for(glyphs).partition),
+        "network": Part("~"),
     }
 
 

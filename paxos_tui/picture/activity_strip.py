@@ -18,7 +18,6 @@ from paxos_tui.picture.activity_parts import (
     is_long,
     primary_paint,
     signs_for,
-    wait_paint,
 )
 from paxos_tui.picture.parts import Canvas, Glyphs, Part
 
@@ -81,6 +80,7 @@ class ActivityStripPicture:
         steps = bar_rows * len(signs.bars)
         rates = [interval.rate for interval in window.intervals]
         full = max(rates, default=0.0) / RATE_HEADROOM
+        lasting_from = self._start_of_lasting_wait()
         for x, at in enumerate(self.axis.indexes):
             if at is None:
                 answers[0].put(x, signs.idle, "dim")
@@ -93,7 +93,8 @@ class ActivityStripPicture:
                 paint = primary_paint(interval.primary, window.leaders)
                 answer = _bar(math.ceil(rates[at] / full * steps), signs, paint)
             is_later = self._cursor is not None and at > self._cursor
-            for rows, bar in ((answers, answer), (waits, _wait_bar(interval, signs, bar_rows))):
+            wait = _wait_bar(interval, signs, bar_rows, "fault" if at >= lasting_from else "plain")
+            for rows, bar in ((answers, answer), (waits, wait)):
                 for canvas, part in zip(rows, bar, strict=False):
                     canvas.put(x, part.text, "dim" if is_later else part.paint)
         for x, part in self.axis.marks(self._glyphs, self._cursor).items():
@@ -114,6 +115,14 @@ class ActivityStripPicture:
         marks.write(self._cells + 2 + len(key), label, "dim")
         lines = [*([title] if height > 3 else []), *reversed(answers), *reversed(waits), marks]
         return [line.parts() for line in lines]
+
+    def _start_of_lasting_wait(self) -> int:
+        """Return the first of the intervals with long waits that reach up to the moment shown."""
+        intervals = self._window.intervals
+        start = len(intervals) if self._cursor is None else min(len(intervals), self._cursor + 1)
+        while start and is_long(intervals[start - 1].longest or 0.0):
+            start -= 1
+        return start
 
     def _write_values(self, answers: Canvas, waits: Canvas) -> None:
         window = self._window
@@ -143,13 +152,13 @@ def _short_span(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 999.5 else format_duration(seconds, minutes="m")
 
 
-def _wait_bar(interval: Interval, signs: ChartSigns, rows: int) -> list[Part]:
+def _wait_bar(interval: Interval, signs: ChartSigns, rows: int, paint: str) -> list[Part]:
     if interval.is_incomplete:
         return [Part(signs.missing, "dim")]
     if interval.longest is None:
         return [Part(signs.idle, "dim")]
     level = 1 + bisect_right(WAIT_STEPS, interval.longest)
-    return _bar(level * rows, signs, wait_paint(interval.longest))
+    return _bar(level * rows, signs, paint)
 
 
 def _bar(steps: int, signs: ChartSigns, paint: str) -> list[Part]:

@@ -14,6 +14,7 @@ from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.incident_lines import LONG_WAIT_SECONDS, command_phrases, incident_label
 from paxos_tui.picture.parts import GLYPHS, Canvas, Glyphs, Part, clipped, text_of, width_of
 from paxos_tui.picture.rows import MARGIN, draw_lifelines, draw_time
+from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import counted, visible
 
 MIN_SHOWN_SECONDS: Final = 0.05
@@ -31,7 +32,9 @@ class _Fact(NamedTuple):
     paint: str = "dim"
 
 
-def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Part]:
+def draw_fold(
+    fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS, trouble: Trouble = NO_TROUBLE
+) -> list[Part]:
     """Render a fold: a break in each node's line and its contents, or a sentence across them."""
     if isinstance(fold, IncidentFold):
         label_x = columns.ends[0] + 2
@@ -42,12 +45,12 @@ def draw_fold(fold: Fold, columns: Columns, glyphs: Glyphs = GLYPHS) -> list[Par
         canvas = Canvas(label_x)
         draw_lifelines(canvas, fold.setting, columns, glyphs._replace(alive=glyphs.folded))
     draw_time(canvas, fold.t, columns)
-    return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN)]
+    return [*canvas.parts(), *_label(fold, columns.width - label_x - MARGIN, trouble)]
 
 
 def fold_text(fold: Fold) -> str:
     """Return all that a fold says, as plain text."""
-    return text_of(_label(fold, sys.maxsize))
+    return text_of(_label(fold, sys.maxsize, NO_TROUBLE))
 
 
 def dated_fold_text(fold: Fold) -> str:
@@ -60,30 +63,35 @@ def fold_wordings(fold: Fold) -> list[str]:
     summary = None if isinstance(fold, IncidentFold) else fold.summary()
     if summary is None:
         return [fold_text(fold)]
-    return [text_of(label) for label in _labels(summary, fold.contents)]
+    tenses = (_labels(summary, fold.contents, still_waits=it) for it in (False, True))
+    return [text_of(label) for labels in tenses for label in labels]
 
 
-def _label(fold: Fold, width: int) -> list[Part]:
+def _label(fold: Fold, width: int, trouble: Trouble) -> list[Part]:
     if isinstance(fold, IncidentFold):
-        return incident_label(fold, width)
-    return fold_label(fold.summary(), width, fold.contents)
+        return incident_label(fold, width, trouble)
+    return fold_label(fold.summary(), width, fold.contents, still_waits=trouble.still_waits(fold))
 
 
 def fold_label(
-    summary: Summary | None, width: int, contents: Contents = NOTHING_NOTABLE
+    summary: Summary | None,
+    width: int,
+    contents: Contents = NOTHING_NOTABLE,
+    *,
+    still_waits: bool = False,
 ) -> list[Part]:
-    """Return the most detailed label that fits."""
+    """Return the most detailed label that fits. `still_waits` says that its last wait goes on."""
     if summary is None:
         return clipped([Part("folded, events are missing", "fault")], width)
-    for label in _labels(summary, contents):
+    for label in _labels(summary, contents, still_waits=still_waits):
         if width_of(label) <= width:
             return label
     return clipped(label, width)
 
 
-def _labels(summary: Summary, contents: Contents) -> Iterator[list[Part]]:
+def _labels(summary: Summary, contents: Contents, *, still_waits: bool) -> Iterator[list[Part]]:
     """Yield ever shorter labels. The time goes before any count, since the next row has it too."""
-    first, *others = _facts(summary, contents)
+    first, *others = _facts(summary, contents, still_waits=still_waits)
     duration = ""
     if summary.seconds >= MIN_SHOWN_SECONDS and summary.chosen and not contents.votes:
         duration = f" in {summary.seconds:,.1f} s"
@@ -100,7 +108,7 @@ def _labels(summary: Summary, contents: Contents) -> Iterator[list[Part]]:
         yield _joined([Part(first.short, first.paint), *short[:kept]])
 
 
-def _facts(summary: Summary, contents: Contents) -> Iterator[_Fact]:
+def _facts(summary: Summary, contents: Contents, *, still_waits: bool) -> Iterator[_Fact]:
     """Yield what a fold contains, the most important first."""
     notable = list(_notable_facts(contents))
     network = list(_network_facts(summary))
@@ -115,21 +123,23 @@ def _facts(summary: Summary, contents: Contents) -> Iterator[_Fact]:
         yield _Fact(f"{voted} before going down", f"{voted} earlier", "plain")
     if _is_stalled(summary):
         seconds = f"{summary.waiting_seconds:,.1f} s"
-        yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")
+        if still_waits:
+            yield _Fact(f"commands wait, {seconds} so far", f"wait {seconds} so far", "fault")
+        else:
+            yield _Fact(f"commands had waited {seconds}", f"waited {seconds}", "plain")
     elif not summary.chosen and (
         summary.idle_seconds or not (contents.votes or notable or network)
     ):
         yield _Fact("more messages", "more messages")
     if summary.failures:
         failures = counted(summary.failures, "failure")
-        yield _Fact(failures, failures, "fault")
+        yield _Fact(failures, failures, "plain")
     if summary.idle_seconds:
         seconds = f"{summary.idle_seconds:,.0f} s"
         yield _Fact(f"then idle for {seconds}", f"idle {seconds}", "plain")
     if _is_news(summary.longest_wait, summary) and not _is_stalled(summary):
         seconds = f"{summary.longest_wait:,.1f} s"
-        paint = "fault" if summary.longest_wait >= LONG_WAIT_SECONDS else "plain"
-        yield _Fact(f"longest wait {seconds}", f"wait {seconds}", paint)
+        yield _Fact(f"longest wait {seconds}", f"wait {seconds}", "plain")
     yield from notable
     yield from network
 

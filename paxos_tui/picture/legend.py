@@ -106,8 +106,8 @@ def activity_legend(glyphs: Glyphs) -> list[tuple[Part, str]]:
     bars = signs.bars[1::3]
     return [
         (Part(bars, "primary"), "first row: answers per second, in the colour of the primary"),
-        (Part(bars, "accepted"), "second row: the longest wait, of unanswered commands too"),
-        (Part(bars, "fault"), "in this colour, a command waited 250 ms or more"),
+        (Part(bars, "plain"), "second row: the longest wait, of unanswered commands too"),
+        (Part(bars, "fault"), "in this colour, waits of 250 ms or more go on"),
         (Part(signs.idle, "dim"), "no command was waiting"),
         (Part(signs.stalled, "down"), "commands were waiting, and none was answered"),
         (Part(signs.missing, "dim"), "events are missing"),

@@ -18,6 +18,7 @@ from paxos_engine.roles.events import BecamePrimary, Suspected
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.parts import CHANGED, GLYPHS, Canvas, Glyphs, Part
+from paxos_tui.picture.trouble import NO_TROUBLE, Trouble
 from paxos_tui.text import fit, visible
 
 PAINTS: Final = {
@@ -29,8 +30,6 @@ PAINTS: Final = {
     "accepted": "chosen",
     "rejoin": "promised",
     "admit": "promised",
-    "nack": "fault",
-    "network": "fault",
 }
 """Row kind -> the style of its arrows and first word."""
 
@@ -54,23 +53,30 @@ MIN_VALUE_WIDTH: Final = 6
 
 
 def draw(
-    row: Row, columns: Columns, acceptors: int, at: int = NOW, glyphs: Glyphs = GLYPHS
+    row: Row,
+    columns: Columns,
+    acceptors: int,
+    at: int = NOW,
+    glyphs: Glyphs = GLYPHS,
+    trouble: Trouble = NO_TROUBLE,
 ) -> list[Part]:
-    """Render `row` as it was after event `at`."""
+    """Render `row` as it was after event `at`. A fault is loud if it is a part of `trouble`."""
+    paint = _paint(row)
+    if row.what == "violation" or trouble.began_with(row):
+        paint = "down" if row.goes_down else "fault"
     if row.what == "violation" or row.kind == NOTICE:
-        return _draw_full_width(row, columns)
+        return _draw_full_width(row, columns, paint)
     canvas = Canvas(columns.label_x)
     draw_lifelines(canvas, row.setting, columns, glyphs)
-    paint = _paint(row)
     if row.what == "network":
         first, last = columns.ends
         for x in range(first - 1, last + 2):
-            canvas.put(x, glyphs.across, "fault")
+            canvas.put(x, glyphs.across, "fault" if paint == "fault" else "dim")
     elif row.is_round:
         _messages(canvas, row, at, columns, glyphs)
     elif row.node in columns.positions:
         mark = glyphs.leads if row.event is BecamePrimary else glyphs.other
-        styled_glyph = (glyphs.fails, "down") if row.goes_down else (mark, "primary")
+        styled_glyph = (glyphs.fails, paint) if row.goes_down else (mark, "primary")
         canvas.put(columns.positions[row.node], *styled_glyph)
     draw_time(canvas, row.t, columns)
     width = columns.width - columns.label_x - MARGIN
@@ -110,17 +116,17 @@ def _wording(
 def _paint(row: Row) -> str:
     if row.event in (Suspected, BecamePrimary):
         return "primary"
-    return "down" if row.goes_down else PAINTS.get(row.kind or row.what, "plain")
+    return PAINTS.get(row.kind or row.what, "plain")
 
 
-def _draw_full_width(row: Row, columns: Columns) -> list[Part]:
+def _draw_full_width(row: Row, columns: Columns, paint: str) -> list[Part]:
     """Render a row whose label spans all columns, because it is long and must stand out."""
     start = columns.ends[0]
     canvas = Canvas(start)
     draw_time(canvas, row.t, columns)
     width = columns.width - start - MARGIN
     label, brevity = _wording(row, columns, 0, NOW, width)
-    return [*canvas.parts(), *fit_label(label, width, "fault", is_cut=brevity > Brevity.FULL)]
+    return [*canvas.parts(), *fit_label(label, width, paint, is_cut=brevity > Brevity.FULL)]
 
 
 def draw_message(

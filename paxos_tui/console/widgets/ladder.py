@@ -9,7 +9,7 @@ from rich.cells import cell_len
 from textual import events
 from textual.binding import Binding, BindingType
 
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import FaultState, Row
 from paxos_tui.console.view_spec import Mode, ViewSpec
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
@@ -20,6 +20,7 @@ from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.headings import pane_heading
 from paxos_tui.picture.log_legend import ARROW_ENDS, heading_texts, signs_in
 from paxos_tui.picture.parts import GLYPHS, Glyphs, Part
+from paxos_tui.picture.trouble import Trouble
 from paxos_tui.text import visible
 from paxos_tui.timeline.coverage import coverage
 from paxos_tui.timeline.log import TimelineLog
@@ -85,7 +86,9 @@ class LadderPane(Drawn, can_focus=True):
         ladder = log.ladder()
         display_key = self._display_key(timeline, columns)
         versions = (timeline.latest_ladder.version, timeline.view.incidents.version)
-        key = (ladder, ladder.version, versions, display_key)
+        at = row_at(ladder.rows, log.seq)
+        trouble = Trouble.of(timeline.view, ladder.rows[at].setting if at >= 0 else FaultState())
+        key = (ladder, ladder.version, versions, display_key, trouble)
         if key == self._painted_key:
             return  # the common case: heartbeats add no rows
         self._painted_key = key
@@ -94,7 +97,7 @@ class LadderPane(Drawn, can_focus=True):
             self._newest_key = display_key
         covered = coverage(timeline) if log.filter_text else ""
         notes = [_note(f"Searched {covered}.")] if covered else []
-        lines = self._body(timeline, columns, max(1, self._height - len(notes)))
+        lines = self._body(timeline, columns, trouble, max(1, self._height - len(notes)))
         if not lines and log.filter_text:
             so_far = " so far" if self.spec.has_narration else " there" if covered else ""
             text = f"No row has {visible(log.filter_text, 40)}{so_far}. Press escape to show all."
@@ -108,7 +111,9 @@ class LadderPane(Drawn, can_focus=True):
         """The number of lines below the heading."""
         return max(1, self.size.height - 1)
 
-    def _body(self, timeline: Timeline, columns: Columns, height: int) -> list[LadderLine]:
+    def _body(
+        self, timeline: Timeline, columns: Columns, trouble: Trouble, height: int
+    ) -> list[LadderLine]:
         """Return up to `height` lines: the newest, or those around the cursor."""
         log = timeline.log
         acceptors = len(timeline.header.acceptors)
@@ -119,6 +124,7 @@ class LadderPane(Drawn, can_focus=True):
         painter.changed_after = timeline.changed_after
         painter.revealed_seq = timeline.revealed_seq
         painter.opened = log.opened
+        painter.trouble = trouble
         if log.is_folded and not log.filter_text:
             painter.is_quiet = lambda row: log.is_load(row) and not log.opened
             if timeline.is_flowing:
@@ -179,7 +185,7 @@ class LadderPane(Drawn, can_focus=True):
             if isinstance(row, Fold):
                 lines += painter.row(row)
                 continue
-            state = (row.what, row.why, row.state)
+            state = (row.what, row.why, row.state, painter.trouble.began_with(row))
             known = before.get(row.seq)
             # Another branch of a lab has other rows with the same `seq`.
             if known is None or known.row is not row or known.state != state:

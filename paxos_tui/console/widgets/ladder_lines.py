@@ -12,6 +12,7 @@ from paxos_tui.picture.columns import Columns
 from paxos_tui.picture.folds import draw_fold
 from paxos_tui.picture.parts import CHANGED, Glyphs, Part
 from paxos_tui.picture.rows import draw, draw_message, quieter
+from paxos_tui.picture.trouble import NO_TROUBLE
 from paxos_tui.text import counted
 
 
@@ -29,6 +30,7 @@ class RowRenderer:
     changed_after = NOW  # rows that have changed after this `seq` are marked
     revealed_seq = NOW  # later rows are drawn as of this `seq`
     opened: Sequence[Fold] = ()  # their rows get a bar in the margin
+    trouble = NO_TROUBLE  # at the cursor
 
     def __init__(
         self,
@@ -69,9 +71,9 @@ class RowRenderer:
 
     def _draw(self, row: RowOrFold, at: int) -> list[Part]:
         if isinstance(row, Fold):
-            first, *parts = draw_fold(row, self.columns, self._glyphs)
+            first, *parts = draw_fold(row, self.columns, self._glyphs, self.trouble)
         else:
-            first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs)
+            first, *parts = draw(row, self.columns, self._acceptors, at, self._glyphs, self.trouble)
         if any(fold.covers(row.seq) for fold in self.opened):
             first = Part(self._glyphs.alive + first.text[1:], first.paint)
         return [first, *parts]

@@ -55,6 +55,13 @@ def test_the_strip_shows_a_failover_without_colour() -> None:
     ]
 
 
+@pytest.mark.parametrize(("cursor", "loud"), [(None, ""), (7, "▆▇2 s")])
+def test_the_strip_warns_only_of_waits_that_go_on(cursor: int | None, loud: str) -> None:
+    window = ActivityWindow.recent(series_of(failover().entries), 12, strip_cells(26))
+    _, waits, _ = ActivityStripPicture(window, 26, cursor, GLYPHS).lines(3, "T")
+    assert "".join(part.text for part in waits if part.paint == "fault") == loud
+
+
 def test_a_wide_strip_names_the_chart_and_the_time_that_it_covers() -> None:
     window = ActivityWindow.recent(series_of(failover().entries), 12, strip_cells(137))
     *_, marks = ActivityStripPicture(window, 137, None, GLYPHS).lines(3, "T")

@@ -42,13 +42,13 @@ def text(lines):
 @pytest.mark.slow
 def test_a_small_screen_tells_six_faults_in_order():
     expected = [
-        r"1 earlier incident, longest wait 0.\d s; contains 'set x 1'",
+        r"1 earlier incident, longest wait 0.\d s; also 'set x 1'",
         "A3 was down for 3.0 s",
         "meanwhile the network was lossy for 1.0 s.*",
         r"A1 A2 were down for 2.0 s: no quorum.*, commands waited 2.\d s",
         "A1 is paused",
         r"L\d fails",
-        "commands wait, .* so far",
+        "commands had waited .*",
         r"L\d leads",
         ".* chosen in .*",
     ]

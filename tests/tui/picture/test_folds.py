@@ -68,7 +68,8 @@ def test_a_fold_has_the_columns_of_the_nodes():
 )
 def test_a_fold_says_as_much_as_fits(width, totals, label):
     room = width - lay_out_overview(NODES, width).label_x - 1
-    assert text_of(fold_label(Summary(seconds=7.6, rows=300, **totals), room)) == label
+    summary = Summary(seconds=7.6, rows=300, **totals)
+    assert text_of(fold_label(summary, room, still_waits=True)) == label
 
 
 @pytest.mark.parametrize(
@@ -98,9 +99,9 @@ def test_a_short_sentence_has_the_whole_cause_of_an_effect_or_neither():
     assert "L2 was down for 6.0 s …" in texts
 
 
-def test_only_a_long_wait_is_loud():
+def test_a_wait_that_is_over_is_plain():
     label = fold_label(Summary(60, 300, **CHOSEN, lost=9, longest_wait=56.5), 100)
-    assert [part for part in label if part.paint != "dim"] == [("longest wait 56.5 s", "fault")]
+    assert [part for part in label if part.paint != "dim"] == [("longest wait 56.5 s", "plain")]
 
 
 def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
@@ -108,7 +109,7 @@ def test_a_long_wait_is_not_told_again_while_its_commands_are_answered():
     answering = Summary(5.7, 300, **CHOSEN, waited_before=6.0, longest_wait=6.3)
     assert "wait" not in text_of([*fold_label(catching_up, 100), *fold_label(answering, 100)])
     still_stuck = Summary(5.0, 300, **CHOSEN, waited_before=60.0, waiting_seconds=65.0)
-    assert "commands wait, 65.0 s so far" in text_of(fold_label(still_stuck, 100))
+    assert "commands had waited 65.0 s" in text_of(fold_label(still_stuck, 100))
 
 
 def sentence(width, seconds_waited, partners=()):
@@ -142,9 +143,8 @@ def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_w
     assert text_of(sentence(width, seconds_waited)) == f"L2 was down for 6.0 s: {ending}"
 
 
-def test_only_a_long_wait_is_as_loud_as_its_fault():
-    assert ("commands waited 5.0 s", "fault") in sentence(97, 5.0)
-    assert ("commands waited 0.5 s", "fault") not in sentence(97, 0.5)
+def test_an_incident_that_is_over_is_plain():
+    assert "fault" not in {part.paint for part in sentence(97, 5.0)}
 
 
 def test_a_fold_over_missing_events_gives_no_figures():
