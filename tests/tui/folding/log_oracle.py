@@ -122,6 +122,12 @@ class Run:
                         command.chosen.add(instance)
 
 
+def instances_in(text):
+    """Return the instances that a text names, singly or as ranges."""
+    spans = re.findall(r"#(\d+)(?: to #(\d+))?", text)
+    return {n for low, high in spans for n in range(int(low), int(high or low) + 1)}
+
+
 class Line:
     """What a painted line says. `columns` has the position of each node's name."""
 
@@ -140,8 +146,7 @@ class Line:
         self.receivers = {
             name for name, x in columns.items() if re.search("[◀▶]", text[x - 1 : x + 3])
         }
-        spans = re.findall(r"#(\d+)(?: to #(\d+))?", text)
-        self.instances = {n for low, high in spans for n in range(int(low), int(high or low) + 1)}
+        self.instances = instances_in(text)
 
     def says(self, pattern, instances=None):
         is_about = instances is None or self.instances & instances
@@ -157,7 +162,7 @@ class Screen:
         self.run = run
 
     def faults(self):
-        """Yield a sentence for each way in which the screen breaks one of the four statements."""
+        """Yield a sentence for each way in which the screen breaks one of the statements 1 to 4."""
         yield from self._vanished()
         for command in self.run.commands.values():
             yield from self._torn(command)
@@ -289,10 +294,10 @@ class Screen:
             ):
                 yield f"4: no fault has the time of: {line.text}"
             inside = [value for value, t in times.items() if line.earliest <= t <= end]
-            named = re.search(r"contains '(.*?)'(?: and (\d+) more)?", line.text)
+            named = re.search(r"(?:contains|then|also) '(.*?)'(?: and (\d+) more)?", line.text)
             if line.is_sentence and named and TYPED.fullmatch(named[1]) and named[1] not in inside:
                 yield f"4: '{named[1]}' is not from the time of: {line.text}"
-            count = re.search(r"contains (\d+) command", line.text)
+            count = re.search(r"(?:contains|then|also) (\d+) command", line.text)
             if line.is_sentence and count and int(count[1]) > len(inside) + self.run.staged:
                 yield f"4: only {len(inside)} commands are from the time of: {line.text}"
 

@@ -1,4 +1,4 @@
-"""After any keys, the four statements of `paxos_tui/folding/` hold for the painted message log."""
+"""After any keys, the statements of `paxos_tui/folding/` hold, and all panes agree with the run."""
 
 from __future__ import annotations
 
@@ -10,10 +10,14 @@ from typing import NamedTuple
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_tui.console.screens.main import MainScreen
+from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.ladder import LadderPane
+from paxos_tui.console.widgets.lines import StatusLine
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console
 from tests.tui.folding.log_oracle import Run, Screen
+from tests.tui.folding.panes_oracle import Facts, Panes, disagreements
 
 SIZES = [(80, 24), (120, 36), (200, 50)]
 
@@ -58,21 +62,73 @@ def frames(monkeypatch):
     return painted
 
 
+@pytest.fixture
+def screens(monkeypatch):
+    """Return a list that gets the panes of the present whenever the log or the gaps change."""
+    painted = []
+    show = MainScreen.show
+
+    def recording_show(main, timeline, *args):
+        show(main, timeline, *args)
+        if not (main.is_fully_mounted and timeline.follows):
+            return
+        width, height = main.ladder.size
+        parts = [part for y in range(height) for part in main.ladder.line(y, width).parts]
+        panes = Panes(
+            log=lines_of(main.ladder)[1:],
+            gaps=lines_of(main.query_one(GapSummary)),
+            gap_list=timeline.view.gap_ranges,
+            table=lines_of(main.picture.instances),
+            status=" ".join(lines_of(main.query_one(StatusLine))),
+            warnings=[part.text for part in parts if part.paint == "fault"],
+            seq=timeline.seq,
+            now=timeline.view.now,
+        )
+        is_new = not painted or (panes.log, panes.gaps) != (painted[-1].log, painted[-1].gaps)
+        if is_new and panes.gaps:
+            painted.append(panes)
+
+    monkeypatch.setattr(MainScreen, "show", recording_show)
+    return painted
+
+
+async def press_on_primary(console, key, entries):
+    """Press p or x, and see that it acts on the primary with the highest number."""
+    facts = Facts()
+    for entry in entries:
+        facts.read(entry)
+    primary = facts.primary
+    recovers = facts.claims.keys() & facts.down
+    await console.press(key)
+    if primary and key == "p" and not recovers:
+        assert console.cluster.is_failed(primary)
+    if primary and key == "x":
+        assert primary in console.cluster.faults.rules.groups[0]
+
+
 async def press_keys(seed, keys):
     """Press keys in a console whose size and cluster depend on `seed`. Return the trace."""
     rng = random.Random(seed)
-    cluster = new_cluster(ClusterConfig(seed=seed, **SHAPES[seed % len(SHAPES)]))
+    snapshots = {"snapshot_every": 20} if seed % 2 else {}
+    cluster = new_cluster(ClusterConfig(seed=seed, **SHAPES[seed % len(SHAPES)], **snapshots))
+    entries = []
     reader = cluster.trace.reader(limit=1_000_000)
     app = new_console(cluster)
     async with app.run_test(size=SIZES[seed % len(SIZES)]) as pilot:
         console = ConsoleDriver(app, pilot)
         await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
         for step, key in enumerate(keys):
-            await (console.submit(f"set k{step} 1") if key == "s" else console.press(key))
+            entries += reader.drain(1_000_000)
+            if key == "s":
+                await console.submit(f"set k{step} 1")
+            elif key in "px":
+                await press_on_primary(console, key, entries[: app.timeline.seq + 1])
+            else:
+                await console.press(key)
             await asyncio.sleep(rng.uniform(0.3, 2))
             if not app.timeline.follows:  # G goes to the past
                 await console.press("end")
-    return list(reader.drain(1_000_000))
+    return [*entries, *reader.drain(1_000_000)]
 
 
 def check(frames, entries):
@@ -87,6 +143,18 @@ def check(frames, entries):
         # A log that folded everything would be true too.
         faults = [*screen.faults(), *screen.folded_newest_command()]
         assert not faults, "\n".join(text.rstrip() for text in frame.texts)
+
+
+def check_panes(screens, entries):
+    """Compare the panes of each screen with the events up to it."""
+    facts = Facts()
+    read_count = 0
+    for panes in screens:
+        for entry in entries[read_count : panes.seq + 1]:
+            facts.read(entry)
+        read_count = panes.seq + 1
+        faults = list(disagreements(panes, facts))
+        assert not faults, "\n".join([*faults, *panes.gaps, *panes.log, panes.status])
 
 
 def random_keys(seed, count):
@@ -104,12 +172,30 @@ def random_keys(seed, count):
         *(pytest.param(seed, 24, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
     ],
 )
-async def test_the_log_is_true_after_random_keys(seed, count, frames):
+async def test_all_panes_are_true_after_random_keys(seed, count, frames, screens):
     keys = random_keys(seed, count)
     entries = await press_keys(seed, keys)
-    print(f"keys {keys}: {len(frames)} screens")
-    assert len(frames) >= count
+    print(f"keys {keys}: {len(frames)} folded logs, {len(screens)} screens")
+    assert min(len(frames), len(screens)) >= count
     check(frames, entries)
+    check_panes(screens, entries)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("seed", "keys"),
+    [
+        pytest.param(0, "spssrh", id="a fetch"),
+        pytest.param(3, "wphhhwrh", id="a snapshot"),
+        pytest.param(7, "s123swwrwss", id="typed commands in a load"),
+        pytest.param(0, "s123rhs4ws", id="a command after an incident"),
+        pytest.param(7, "s123hhhwrw", id="a load that begins in an outage"),
+        pytest.param(0, "sxsps", id="p with two primaries"),
+        pytest.param(0, "sxsxs", id="x with two primaries"),
+    ],
+)
+async def test_all_panes_are_true_after(seed, keys, screens):
+    check_panes(screens, await press_keys(seed, keys))
 
 
 @pytest.mark.slow

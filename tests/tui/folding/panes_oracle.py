@@ -1,0 +1,228 @@
+"""Compares the counts, waits and warnings in all panes of the main screen with the raw events."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections import defaultdict
+from itertools import zip_longest
+from typing import NamedTuple
+
+from paxos_engine.faults.rules import CALM, FaultRules
+from paxos_engine.roles import events as ev
+from tests.tui.folding.log_oracle import TYPED, Line, instances_in
+
+SERIES = 10
+"""So many instances must not vanish between two rows."""
+
+UNFILLED = ("open", "left to the next primary", "forgotten in a crash")
+
+LOSS = re.compile("lost|got none|no leader receives|before it can tell|…")
+
+
+class Panes(NamedTuple):
+    """What the main screen shows after event `seq`, at the time `now`."""
+
+    log: list[str]
+    gaps: list[str]
+    gap_list: list  # the ranges that a click on the gap pane lists
+    table: list[str]
+    status: str
+    warnings: list[str]  # the parts of the log that have the warning colour
+    seq: int
+    now: float
+
+
+class Facts:
+    """What the events say, up to the last one that was read."""
+
+    def __init__(self):
+        self.recovered = set()  # pairs of a leader and an instance that it had missed
+        self.chosen_at = {}  # by instance
+        self.submitted_at = {}  # by sequence number
+        self.answered_at = {}  # likewise
+        self.typed_at = []
+        self.claims = {}  # the number of each leader that believes that it is primary
+        self.down = set()
+        self.rules = CALM
+        self._known = defaultdict(set)  # instances, by leader
+        self._voters = defaultdict(set)  # by instance and number
+        self._quorum = 0
+
+    @property
+    def primary(self):
+        return max(self.claims.keys() - self.down, key=self.claims.get, default=None)
+
+    def read(self, entry):
+        self._read_instances(entry)
+        match event := entry.event:
+            case ev.Submitted() if not event.command.opens_session:
+                self.submitted_at[event.sequence] = entry.t
+                if TYPED.fullmatch(event.command.value) or event.command.value in ("X", "Y"):
+                    self.typed_at.append(entry.t)
+            case ev.Answered():
+                self.answered_at[event.sequence] = entry.t
+            case ev.BecamePrimary():
+                self.claims[entry.node] = event.number
+            case ev.Prepared() if entry.node in self.claims:
+                self.claims[entry.node] = event.number
+            case ev.Yielded() | ev.Crashed():
+                self.claims.pop(entry.node, None)
+            case ev.FaultsChanged():
+                self.rules = FaultRules.from_trace(event.plan)
+        if isinstance(event, ev.Failed | ev.Paused | ev.Crashed):
+            self.down.add(entry.node)
+        elif isinstance(event, ev.Recovered | ev.Resumed | ev.Restarted):
+            self.down.discard(entry.node)
+
+    def _read_instances(self, entry):
+        match event := entry.event:
+            case ev.Header():
+                self._quorum = event.quorum[1]
+            case ev.AcceptedValue():
+                voters = self._voters[event.instance, event.number]
+                voters.add(entry.node)
+                if len(voters) >= self._quorum:
+                    self.chosen_at.setdefault(event.instance, entry.t)
+            case ev.Learned():
+                self._known[entry.node].add(event.instance)
+                if event.source == "catch-up":
+                    self.recovered.add((entry.node, event.instance))
+            case ev.GapFilled():
+                self.recovered.add((entry.node, event.instance))
+            case ev.SnapshotMade(kind="installed"):
+                missed = set(range(1, event.applied + 1)) - self._known[entry.node]
+                self.recovered |= {(entry.node, instance) for instance in missed}
+
+    def chosen_between(self, start, end):
+        return {instance for instance, t in self.chosen_at.items() if start <= t <= end}
+
+    def waits(self, now):
+        """Return when the wait of each command began, and when it ended or else `now`."""
+        return [(t, self.answered_at.get(key, now)) for key, t in self.submitted_at.items()]
+
+
+def disagreements(panes, facts):
+    """Yield a sentence for each way in which the panes disagree with the events."""
+    lines = [Line(text, {}) for text in panes.log if text.strip()]
+    yield from _missing_gaps(panes, facts)
+    yield from _miscounted_gaps(panes)
+    yield from _miscounted_choices(lines, facts)
+    yield from _vanished_series(lines, facts)
+    yield from _commands_outside_incidents(lines, facts)
+    yield from _false_waits(panes, lines, facts)
+    yield from _stale_warnings(panes, facts)
+    for name in re.findall(r"(L\d) (?:is )?primary\.", panes.status):
+        is_alone = len(facts.claims.keys() - facts.down) == 1
+        if is_alone and name != max(facts.claims, key=facts.claims.get):
+            yield f"{name} is not the primary"
+
+
+def _rounding(figure):
+    return 0.051 if "." in figure else 0.51
+
+
+def _missing_gaps(panes, facts):
+    listed = {
+        (gap.node, instance)
+        for gap in panes.gap_list
+        if gap.outcome not in UNFILLED
+        for instance in range(gap.first, gap.last + 1)
+    }
+    if missing := facts.recovered - listed:
+        yield f"the list of gaps lacks {sorted(missing)}"
+    painted = instances_in(" ".join(panes.gaps))
+    if facts.recovered and not painted:
+        yield "the gap pane is empty"
+    claims_all = re.search(r"\d filled(?! in all)", panes.gaps[0])
+    if claims_all and (missing := {instance for _, instance in facts.recovered} - painted):
+        yield f"the gap pane lacks {sorted(missing)}"
+
+
+def _miscounted_gaps(panes):
+    title = panes.gaps[0].replace(",", "")
+    said = {name: int(count) for count, name in re.findall(r" (\d+) (open|filled)", title)}
+    listed = {
+        "open": sum(gap.count for gap in panes.gap_list if gap.outcome == "open"),
+        "filled": sum(gap.count for gap in panes.gap_list if gap.outcome not in UNFILLED),
+    }
+    if said and said != {name: count for name, count in listed.items() if count}:
+        yield f"the gap pane counts {said}, and lists {listed}"
+
+
+def _periods(lines):
+    """Yield each line with the times it may cover. A fold also counts what rows above leave out."""
+    start = 0.0
+    for line, below in zip_longest(lines, lines[1:]):
+        yield line, start, below.latest if below else math.inf
+        if line.is_fold and below:
+            start = below.earliest
+
+
+def _miscounted_choices(lines, facts):
+    drawn = {n for line in lines if line.says(r"#\d+.*\[CHOSEN\]") for n in line.instances}
+    counts = []  # of the folds so far, each with its start
+    for line, start, end in _periods(lines):
+        found = re.search(r"(?:#\d+ to #\d+|#\d+| (\d+)(?: instances?)?) chosen", line.text)
+        if not (line.is_fold and found):
+            continue
+        named = instances_in(found[0])
+        if wrong := named - (facts.chosen_between(start, end) - drawn):
+            yield f"{sorted(wrong)} are drawn, or from another time: {line.text}"
+        counts.append((start, len(named) or int(found[1])))
+        total = 0
+        for since, count in reversed(counts):
+            total += count
+            if total > len(facts.chosen_between(since, end) - drawn):
+                yield f"some instances are counted twice, or drawn too: {line.text}"
+
+
+def _vanished_series(lines, facts):
+    named = {n for line in lines for n in line.instances}
+    for line, below in zip_longest(lines, lines[1:]):
+        between = facts.chosen_between(line.latest, below.earliest if below else math.inf)
+        if not line.is_fold and len(between - named) >= SERIES:
+            yield f"{sorted(between - named)} vanish below: {line.text}"
+
+
+def _commands_outside_incidents(lines, facts):
+    for line in lines:
+        contained = re.search(r"contains (?:(\d+) command|'.*?'(?: and (\d+) more)?)", line.text)
+        if not (line.is_sentence and contained) or re.search(r"\b(is|are|began)\b", line.text):
+            continue
+        count = int(contained[1]) if contained[1] else 1 + int(contained[2] or 0)
+        figures = re.findall(r"for ([\d.]+) s", line.text)
+        end = line.latest + max((float(it) + _rounding(it) for it in figures), default=0.1)
+        # A command may be submitted earlier, and wait for the client to send it.
+        during = [
+            t for t, answered in facts.waits(math.inf) if t <= end and line.earliest <= answered
+        ]
+        if count > sum(t in during for t in facts.typed_at):
+            yield f"fewer commands were typed during: {line.text}"
+
+
+def _false_waits(panes, lines, facts):
+    waits = facts.waits(panes.now)
+    texts = [(line.text, start) for line, start, _ in _periods(lines)]
+    texts += [(text, 0) for text in panes.table]
+    for text, start in texts:
+        for figure in re.findall(r"wait(?:ed|,)? ([\d.]+) s", text):
+            longest = max((end - t for t, end in waits if end >= start), default=0)
+            if float(figure) > longest + _rounding(figure):
+                yield f"the longest wait was {longest:.2f} s: {text}"
+    waiting = [t for key, t in facts.submitted_at.items() if key not in facts.answered_at]
+    for line, _, end in _periods(lines):
+        for figure in re.findall(r"([\d.]+) s so far", line.text):
+            since = min(end, panes.now) - float(figure) + _rounding(figure)
+            if not any(t <= since for t in waiting):
+                yield f"that command waits no longer: {line.text}"
+
+
+def _stale_warnings(panes, facts):
+    is_calm = not facts.down and facts.rules == CALM
+    for text in panes.warnings:
+        if LOSS.search(text) or "so far" in text:
+            continue
+        is_over = re.search(r"\b(was|were|waited)\b|^network is (calm|whole again)$", text)
+        if is_calm or is_over:
+            yield f"a warning is left: {text}"
