@@ -138,6 +138,8 @@ def chosen_part(row: Row, count: int) -> LabelPart:
     if row.second:
         return LabelPart("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
     if count >= instance_count(row):
+        if more := row.more_chosen:
+            return LabelPart(f"[CHOSEN] with {more:,} more", "chosen", f"[CHOSEN] +{more:,}")
         return LabelPart("[CHOSEN]", "chosen")
     # A bare count would read as that of the values, or of the votes.
     return LabelPart(f"[{counted(count, 'instance')} CHOSEN]", "chosen", "[SOME CHOSEN]")

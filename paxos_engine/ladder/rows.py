@@ -154,6 +154,7 @@ class Row:
             It is false in a scenario and in the lab.
         only_commands: the client and the sequence number of the commands to which a folded log
             has narrowed a row of requests or replies; empty for a whole row.
+        more_chosen: the choices that a folded log has left out of the row, if no fold counts them.
     """
 
     seq: int
@@ -186,6 +187,7 @@ class Row:
     totals: Totals = field(default_factory=Totals, repr=False, compare=False)
     has_adversary: bool = False
     only_commands: frozenset[tuple[str, int]] = frozenset()
+    more_chosen: int = 0
 
     def copy(self, replaced: Mapping[int, RowMessage]) -> Row:
         """Return a copy; `replaced` has, by their `seq`, copies of the messages that may change."""

@@ -43,7 +43,9 @@ Five statements hold for the page up to the anchor, at every size, with and with
 4. An incident "contains" only what happened during it, and later commands follow "then". A sentence
    names an incident only if it begins with that incident's first row. Any other counts them: "3
    earlier incidents".
-5. No fold counts an instance whose `[CHOSEN]` is drawn, and a fold of `MIN_CHOSEN` is required.
+5. No fold counts an instance whose `[CHOSEN]` is drawn, and a fold with `MIN_CHOSEN` instances is
+   required. If a narrowed row hides so many and no fold follows, the row itself counts them:
+   "[CHOSEN] with 91 more".
 
 So the order in `priorities.py` decides only how useful a page is, and cannot make it untrue. The
 exceptions are rows that must be drawn even without room: a violation, and the row that the user

@@ -181,7 +181,9 @@ def _vanished_series(lines, facts):
     named = {n for line in lines for n in line.instances}
     for line, below in zip_longest(lines, lines[1:]):
         between = facts.chosen_between(line.latest, below.earliest if below else math.inf)
-        if not line.is_fold and len(between - named) >= SERIES:
+        more = re.search(r"CHOSEN\] (?:with |\+)(\d+)", line.text)
+        counted = int(more[1]) if more else 0
+        if not line.is_fold and len(between - named) - counted >= SERIES:
             yield f"{sorted(between - named)} vanish below: {line.text}"
 
 

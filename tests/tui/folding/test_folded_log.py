@@ -140,6 +140,14 @@ def test_a_typed_command_is_picked_out_of_the_rows_that_it_shares():
     assert counted + drawn == 401, "each command, and the session, is either drawn or counted"
 
 
+def test_a_typed_command_counts_the_rest_of_its_row_until_a_fold_does():
+    def value(number):
+        return "set x 1" if number == 200 else f"work-{number}"
+
+    entries = loaded_run(1, rate=200, value=value)
+    assert "accepted #201 [CHOSEN] with 19 more" in labels(last_lines(entries, 16))
+
+
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_rows")
 def test_the_outline_outlives_the_rows_that_the_ladder_keeps_although_nobody_looks():

@@ -38,7 +38,9 @@ async def fail_over(console, seconds):
 async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reached():
     async with open_console(SMALL, DEFAULTS) as console:
         await fail_over(console, 5)
-        assert re.search(r"(?s)L2 fails.*commands had waited.*L1 tries.*L1 leads.*chosen", log(console))
+        assert re.search(
+            r"(?s)L2 fails.*commands had waited.*L1 tries.*L1 leads.*chosen", log(console)
+        )
         assert "work-" in "".join(console.ladder()[-3:]), "the newest rows keep moving"
 
         assert "≈ folded  enter opens" in console.screen()
@@ -52,7 +54,9 @@ async def test_the_first_steps_show_a_takeover_and_every_folded_row_can_be_reach
             assert console.ladder()[position].startswith(">")
             assert times(console)[: len(paused)] == paused
 
-        fold = next(y for y, line in enumerate(console.ladder(), 1) if "commands had waited" in line)
+        fold = next(
+            y for y, line in enumerate(console.ladder(), 1) if "commands had waited" in line
+        )
         await console.pilot.click("#ladder", offset=(20, fold))
         await console.until(lambda: "request work-" in console.cursor_row())
         assert console.ladder()[fold].startswith("│"), "the rows of an opened fold are marked"
