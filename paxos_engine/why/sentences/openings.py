@@ -68,6 +68,12 @@ SENTENCES: Final = {
     "restarts": "{node} {what}.",
     "timer ran out": "A timer of {node} runs out: {timers}.",
     "misses": "{node} finds that it misses {instances}.",
+    "fetched values": (
+        "{node} had missed {instances}, and fetched {it} from {peers}, without a new vote."
+    ),
+    "fetched a snapshot": (
+        "{node} had missed {instances}, and fetched a snapshot of another leader's state instead."
+    ),
     "network steps": "The network changed in {count} steps at once: {steps}.",
     "was away for": "It had been away for {seconds}.",
     "event": "{node} {what}.",

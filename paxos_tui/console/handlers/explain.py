@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
     Entry,
+    Evidence,
     Explanation,
     Reason,
     explain_cell,
@@ -16,6 +17,7 @@ from paxos_engine import (
     explain_node,
 )
 from paxos_engine.ladder.rows import Row
+from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.holdings import Run
 from paxos_engine.why.event import (
     explain_event_row,
@@ -26,6 +28,7 @@ from paxos_engine.why.event import (
     opening_of,
     without_opening,
 )
+from paxos_engine.why.opening.gaps import open_with_gap
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS
 from paxos_tui.console.handlers.base import Handler, Ui
@@ -91,7 +94,7 @@ class ExplainHandler(Handler):
             of_node = isinstance(table, NodeTable)
             self._seek.read(self._instance(table.instance_at_cursor, in_focus if of_node else ""))
         elif isinstance(table, GapPane) and table.gap_at_cursor is not None:
-            self._seek.read(self._instance(table.gap_at_cursor.first))
+            self._seek.read(self._gap(table.gap_at_cursor))
         elif isinstance(table, SingleMessagesPane) and table.message_at_cursor is not None:
             line = table.message_at_cursor
             self._seek.read(self._event(line.seq, {line.message}))
@@ -194,7 +197,12 @@ class ExplainHandler(Handler):
     def _sought_instance(self, instance: int, row: RowOrFold | None) -> Steps[None]:
         """Explain the row to which a jump has led, with the instance that the user asked for."""
         of_row = (yield from explain_row(self.timeline, row)) if isinstance(row, Row) else None
-        yield from self._instance(instance, opening=opening_of(of_row) if of_row else ())
+        evidence, _ = yield from self.timeline.evidence(instance)
+        self._show_instance(evidence, instance, opening_of(of_row) if of_row else ())
+
+    def _gap(self, gap: GapRange) -> Steps[None]:
+        evidence, _ = yield from self.timeline.evidence(gap.first)
+        self._show_instance(evidence, gap.first, list(open_with_gap(evidence, gap)))
 
     def _violation(self, found: Entry, proof: Sequence[int]) -> Steps[None]:
         """Name the invariant, and explain the step that broke it."""
@@ -212,14 +220,15 @@ class ExplainHandler(Handler):
         else:
             self._show(explain_event(evidence, entry))
 
-    def _instance(
-        self, instance: int, node: str = "", opening: Sequence[Reason] = ()
-    ) -> Steps[None]:
-        """Explain an instance after `opening`, or its state on `node` if one is given."""
+    def _instance(self, instance: int, node: str = "") -> Steps[None]:
+        """Explain an instance, or its state on `node` if one is given."""
         evidence, _ = yield from self.timeline.evidence(instance)
         if node:
             self._show(explain_cell(evidence, node, instance))
-            return
+        else:
+            self._show_instance(evidence, instance, ())
+
+    def _show_instance(self, evidence: Evidence, instance: int, opening: Sequence[Reason]) -> None:
         facts = facts_of(evidence.view, instance, self.main.glyphs)
         # The details name commands and clients, which the textbook case does not have.
         details = [] if evidence.wording.is_textbook else [Paragraph(instance_details(facts))]
