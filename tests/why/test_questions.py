@@ -352,7 +352,7 @@ def test_a_side_without_a_leader_does_not_go_on() -> None:
     "plan", [{"groups": [["A3"]]}, {"cuts": [["L1", "A3"], ["A1", "L1"], ["L2", "A2"]]}]
 )
 def test_an_acceptor_that_no_accept_reaches_is_not_said_to_be_able_to_vote(plan) -> None:
-    proposed = ev.Proposed(1, ProposalNumber(1, 1), X, "own")
+    proposed = ev.Proposed(1, ProposalNumber(1, 1), X, ())
     entries = trace(("network", ev.FaultsChanged(plan, "")), ("L1", proposed))
     text = text_of(explain_instance(evidence_of(entries), 1))
     assert "The network keeps L1's accepts from reaching A3." in text

@@ -74,8 +74,6 @@ def contents_key(body: msg.Message) -> object:
             return msg.Request
         case msg.Reply() | msg.Replies():
             return msg.Reply
-        case msg.Prepare() | msg.Nack():
-            return body
     return type(body), _other_contents(body)
 
 

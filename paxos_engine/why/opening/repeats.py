@@ -71,7 +71,9 @@ def _repeat(evidence: Evidence, journey: Journey, alike: list[list[Journey]]) ->
 
 def _is_earlier(other: Journey, journey: Journey, timer: ev.Entry | None) -> bool:
     """Return whether `other` was sent before, and not just as part of the same broadcast."""
-    if other.sent is None or journey.sent is None or other.sent.seq >= journey.sent.seq:
+    assert other.sent is not None
+    assert journey.sent is not None
+    if other.sent.seq >= journey.sent.seq:
         return False
     if other.to == journey.to or requested_keys(journey.body):
         return True
