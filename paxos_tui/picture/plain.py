@@ -7,7 +7,7 @@ from itertools import chain, islice
 from typing import Final
 
 from paxos_engine import Entry, Header, Ladder, Recording, SafetyChecker
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_tui.picture.ascii import to_ascii
 from paxos_tui.picture.columns import Columns, active_nodes, lay_out, ordered
 from paxos_tui.picture.notes import NO_NOTES, OPENING, Notes
@@ -18,13 +18,20 @@ from paxos_tui.prose import wrap_prose
 BUFFERED_ROWS: Final = 1_000
 """A row is considered final once this many newer rows exist."""
 
+LOOKAHEAD_ENTRIES: Final = 20_000
+"""How long after the arrival of its messages a row may still change, by a vote or a duplicate."""
 
-def rows_of(entries: Iterable[Entry], checker: SafetyChecker | None = None) -> Iterator[Row]:
+
+def rows_of(
+    entries: Iterable[Entry], checker: SafetyChecker | None = None, last: int = NOW
+) -> Iterator[Row]:
     """Stream the ladder rows of a run of any length, marking the violations that `checker` finds.
 
-    By default, the header decides which checker that is.
+    By default, the header decides which checker that is. The reading stops once the rows up to
+    the event `last` are final, so later rows may be incomplete.
     """
     ladder = Ladder(2 * BUFFERED_ROWS)
+    end = last + LOOKAHEAD_ENTRIES
     for entry in entries.with_skips() if isinstance(entries, Recording) else entries:
         ladder.apply(entry)
         if checker is None and type(entry.event) is Header:
@@ -33,6 +40,12 @@ def rows_of(entries: Iterable[Entry], checker: SafetyChecker | None = None) -> I
             ladder.mark(entry, found)
         while len(ladder.rows) > BUFFERED_ROWS:
             yield ladder.rows.popleft()
+        if entry.seq >= end:
+            wanted = (it for row in ladder.rows if row.seq <= last for it in row.messages)
+            in_flight_until = max((message.end or entry.seq for message in wanted), default=0)
+            end = in_flight_until + LOOKAHEAD_ENTRIES
+            if entry.seq >= end:
+                break
     yield from ladder.rows
 
 

@@ -18,8 +18,8 @@ from paxos_engine import ClusterConfig, read_past, read_trace, write_trace
 from paxos_engine.journal.codec import JournalError
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.what_if import what_if
-from paxos_engine.roles.events import Entry, Sent, TurnsTaken
-from paxos_engine.roles.messages import Accept
+from paxos_engine.roles.events import Delivered, Entry, Sent, TurnsTaken
+from paxos_engine.roles.messages import Accept, Prepare
 from paxos_engine.scenarios import origins
 from paxos_tui.cli import cli
 from paxos_tui.commands.replay import open_timeline
@@ -42,6 +42,7 @@ SMALL_LIMITS = {
     "paxos_tui.commands.reports.explain.FIRST_TURNS_LINES": 300,
     "paxos_tui.commands.reports.ladder.LOOKAHEAD_ENTRIES": 100,
     "paxos_tui.commands.shared.traces.UPDATE_EVERY": 50,
+    "paxos_tui.picture.plain.LOOKAHEAD_ENTRIES": 100,
     "paxos_tui.timeline.cursor.SEARCH_ENTRIES": 20,
     "paxos_tui.timeline.cursor.UNCOUNTED_LINES": 1_000,
     "paxos_tui.timeline.timeline.CHUNK": 50,
@@ -155,6 +156,22 @@ def test_what_follows_a_moment_is_not_read(job, lines, reads):
         outcomes.append((EARLY_JOBS[job](), len(reads)))
     assert reads
     assert outcomes[0] == outcomes[1]
+
+
+@pytest.mark.parametrize("form", ["--ladder --width 200", "--mermaid"])
+def test_a_range_of_events_shows_the_fate_of_a_very_late_message(form, lines, monkeypatch):
+    entries = list(read_trace(write(lines[:700])))
+    sent = (it for it in entries if isinstance(it.event, Sent))
+    prepare = next(it for it in sent if isinstance(it.event.body, Prepare))
+    arrivals = (it for it in entries if isinstance(it.event, Delivered))
+    arrival = next(it for it in arrivals if it.event.message == prepare.event.message)
+    entries.insert(600, entries.pop(arrival.seq))
+    write_trace("run", (Entry(seq, it.t, it.node, it.event) for seq, it in enumerate(entries)))
+    command = f"replay run {form} --events {prepare.seq}"
+    printed = run(command)
+    monkeypatch.setattr("paxos_tui.picture.plain.LOOKAHEAD_ENTRIES", len(entries))
+    assert printed == run(command)
+    assert "later" in printed
 
 
 def test_explain_does_not_search_a_whole_file_for_its_rules(lines, reads):

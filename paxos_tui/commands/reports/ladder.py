@@ -7,15 +7,14 @@ import sys
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from functools import partial
-from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import click
 
-from paxos_engine import Entry, Header, Recording
+from paxos_engine import Header, Recording
 from paxos_engine.checks.recording_checker import RecordingChecker
-from paxos_engine.ladder.rows import Row
+from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.progress import reporting, stages
 from paxos_engine.trace.level import TraceLevel
 from paxos_tui.commands.shared import traces
@@ -24,7 +23,7 @@ from paxos_tui.commands.shared.progress import file_progress, progress_bar
 from paxos_tui.picture.mermaid import diagram, length_warning
 from paxos_tui.picture.notes import attach_notes
 from paxos_tui.picture.parts import glyphs_for
-from paxos_tui.picture.plain import lines, rows_of
+from paxos_tui.picture.plain import LOOKAHEAD_ENTRIES, lines, rows_of
 from paxos_tui.picture.selection import Span, select_events, select_instances
 
 if TYPE_CHECKING:
@@ -32,9 +31,6 @@ if TYPE_CHECKING:
 
 WIDTH: Final = 120
 """The line width if neither `--width` nor the terminal gives one."""
-
-LOOKAHEAD_ENTRIES: Final = 20_000
-"""How far after `--events` the fate of their messages is looked for."""
 
 NO_MESSAGES: Final = (
     "has no messages (level protocol), and the rows of promises and votes are drawn from those;"
@@ -86,7 +82,7 @@ def show(
         )
         reread = None if is_pipe else partial(traces.read, sources)
         checker = RecordingChecker(recording.header, reread)
-        rows = rows_of(_up_to(checker.entries_of(recording), last), checker)
+        rows = rows_of(checker.entries_of(recording), checker, events.last if events else NOW)
         if instances or events:
             selected = _select_rows(rows, name, recording, instances, events)
             rows = iter(selected) if mermaid else reporting(selected, len(selected), drawing)
@@ -111,10 +107,6 @@ def show(
         click.echo(f"paxos-tui: {name} {omission}", err=True)
     if recording.damage or has_hole or checker.format_error:
         sys.exit(INCOMPLETE)
-
-
-def _up_to(entries: Iterable[Entry], last: int | None) -> Iterable[Entry]:
-    return entries if last is None else takewhile(lambda entry: entry.seq <= last, entries)
 
 
 def _select_rows(
