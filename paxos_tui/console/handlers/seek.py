@@ -259,6 +259,8 @@ class SeekHandler(Handler):
 
     def cancel_seek(self) -> bool:
         """Give up a pending seek, unless it takes only a moment; return whether it did."""
+        if self.timeline.narrated is None:
+            self.timeline.is_opening = False  # a violation that is found no longer moves the cursor
         if self.timeline.is_seeking:
             self._hold_keys_while(lambda: self.timeline.is_seeking)
         if not self.timeline.is_seeking:

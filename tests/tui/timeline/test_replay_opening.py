@@ -112,6 +112,17 @@ async def test_escape_cancels_the_way_to_the_end() -> None:
             assert console.position == 0
 
 
+async def test_escape_cancels_the_way_to_a_violation_but_not_the_check() -> None:
+    trace = LongTrace()
+    async with opening(trace) as console:
+        await console.tap("escape")
+        trace.claims = True
+        await console.until(lambda: console.app.timeline.violation)
+        await console.until(lambda: "violation" in console.footer())
+        assert not console.app.timeline.is_seeking
+        assert (console.position, console.app.screen) == (0, console.app.main)
+
+
 @pytest.mark.parametrize("moved", [False, True], ids=["not moved", "moved"])
 async def test_a_violation_that_is_found_is_gone_to_unless_the_person_has_moved(
     moved: bool,
