@@ -152,9 +152,8 @@ def answer_from(paths: Sequence[Path], question: Question) -> Answer:
         recording = traces.read(files, file_progress(folding, files.values(), last=question.at))
         checker = RecordingChecker(recording.header, lambda: traces.read(files))
         read = recording.with_skips()
-        if (
-            is_wrong is None
-        ):  # only a violation can tell, and another program may have format errors
+        if is_wrong is None:
+            # Only a violation can tell, and another program may have format errors.
             read = _checked(recording, checker)
         entries, reached = _read_window(view, read, question)
     name = traces.trace_name(paths)
