@@ -149,6 +149,14 @@ def test_no_scenario_has_a_format_error_under_the_right_or_the_wrong_rule(scenar
         assert_no_format_error_in_any_prefix(played(scenario.id, wrong=True).entries)
 
 
+@pytest.mark.parametrize("scenario", one_in(4, BUNDLED_SCENARIOS.values()), ids=BUNDLED_SCENARIOS)
+def test_a_run_of_a_wrong_rule_is_not_searched_for_format_errors(scenario):
+    entries = played(scenario.id, wrong=scenario.wrong is not None).entries
+    checker = RecordingChecker(entries[0].event, lambda: pytest.fail("it is read again"))
+    for entry in entries:
+        checker.observe(entry)
+
+
 @pytest.mark.parametrize("seed", one_in(10, range(20)))
 def test_no_simulated_run_has_a_format_error(seed):
     entries = []

@@ -31,11 +31,12 @@ _MESSAGE_ADVICE: Final = "write `sent` and `delivered` for every message, also w
 
 def format_error_behind(suspect: Suspect) -> FormatError | None:
     """Return the format error that explains a violation, or None if the violation stands."""
+    if _runs_a_wrong_rule(suspect):
+        return None
     kind = suspect.violation.kind.removesuffix(", one old")
     for cause in _CAUSES:
         if kind in cause.kinds and (text := cause.find(suspect)):
-            error = FormatError(suspect.entry.seq, text, spares_votes=cause.spares_votes)
-            return None if _runs_a_wrong_rule(suspect) else error
+            return FormatError(suspect.entry.seq, text, spares_votes=cause.spares_votes)
     return None
 
 
@@ -44,11 +45,11 @@ def _runs_a_wrong_rule(suspect: Suspect) -> bool:
 
     Its logging is right, so a missing sync, for example, is a real one.
     """
-    settings = (turns.setting or {} for _, turns in suspect.events(ev.TurnsTaken))
     header = suspect.header
-    return bool(
-        header.has_wrong_rule or header.variant_file or next(settings, {}).get("wrong_rules")
-    )
+    if header.has_wrong_rule or header.variant_file:
+        return True
+    settings = (turns.setting or {} for _, turns in suspect.events(ev.TurnsTaken))
+    return not header.is_foreign and bool(next(settings, {}).get("wrong_rules"))
 
 
 # --- lines that are never written ------------------------------------------------------------
