@@ -206,3 +206,16 @@ def test_the_check_sees_inner_objects_slots_and_class_attributes(kind, older_for
 
     assert restore_machine(kind(), older_format)
     assert not restore_machine(Forgets(), older_format)
+
+
+def test_the_check_does_not_wake_a_lazy_proxy():
+    class Proxy:
+        def __getattribute__(self, name):
+            raise RuntimeError(f"{name} was read")
+
+    class HasProxies(Notes):
+        settings = Proxy()
+
+    machine = HasProxies()
+    machine.index = Proxy()
+    assert restore_machine(machine, b'["a"]')

@@ -3,6 +3,7 @@
 The machine gets no call before `restore`, because it may cache what it computes. Nor can a second
 machine stand in for the empty one, because the two may share a file or an object. So the check
 only looks at the attributes, and says nothing of a machine that may keep its state elsewhere.
+It tests `type(value)`, because `isinstance` would make a lazy proxy load its target.
 """
 
 from __future__ import annotations
@@ -78,7 +79,9 @@ def _attribute_names(machine: StateMachine) -> list[str]:
     names = list(getattr(machine, "__dict__", ()))
     for base in type(machine).__mro__:
         for name, value in vars(base).items():
-            if isinstance(value, (*_DATA, MemberDescriptorType)) and not name.startswith("__"):
+            if issubclass(type(value), (*_DATA, MemberDescriptorType)) and not name.startswith(
+                "__"
+            ):
                 names.append(name)
     return names
 
@@ -89,7 +92,7 @@ def _visible_state(machine: StateMachine, names: list[str]) -> list[object] | No
         return None
     contents = []
     for value in _contents(machine, names):
-        if not (isinstance(value, _DATA) or _is_stateless(value) or _is_plain_object(value)):
+        if not (issubclass(type(value), _DATA) or _is_stateless(value) or _is_plain_object(value)):
             return None  # such as a file, a path or a connection to a database
         contents.append(value)
     # With nothing to fill, the attributes are only settings, and the state is somewhere else.
@@ -110,7 +113,7 @@ def _contents(machine: StateMachine, names: list[str]) -> Iterator[object]:
 
 def _attribute(machine: StateMachine, name: str) -> object:
     value = inspect.getattr_static(machine, name, _ABSENT)
-    is_slot = isinstance(value, MemberDescriptorType)
+    is_slot = issubclass(type(value), MemberDescriptorType)
     return getattr(machine, name, _ABSENT) if is_slot else value
 
 
@@ -120,7 +123,7 @@ def _are_same(before: Iterable[object], after: Iterable[object]) -> bool:
 
 def _is_stateless(value: object) -> bool:
     name = f"{type(value).__module__}.{type(value).__name__}"
-    return name in _STATELESS or isinstance(value, type | FunctionType)
+    return name in _STATELESS or issubclass(type(value), type | FunctionType)
 
 
 def _is_plain_object(value: object) -> bool:
@@ -129,4 +132,4 @@ def _is_plain_object(value: object) -> bool:
 
 
 def _is_empty(value: object) -> bool:
-    return isinstance(value, _DATA) and not isinstance(value, bool) and not value
+    return issubclass(type(value), _DATA) and not issubclass(type(value), bool) and not value
