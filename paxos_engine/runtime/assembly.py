@@ -38,6 +38,7 @@ from paxos_engine.runtime.waits import WaitGuard
 from paxos_engine.runtime.writeoffs import WriteOffs
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
+from paxos_engine.trace.recording.recorder import refuse_busy_recording
 
 
 class Assembly:
@@ -67,6 +68,8 @@ class Assembly:
             self.ports = network.ports
             self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
+            if config.record is not None:
+                refuse_busy_recording(config.record)
             # Not earlier: a machine may use the data directory, or the files of a running program.
             machine = MachineFactory(config.machine)
             self.disks.admit_machine(machine)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from paxos_engine import ClusterConfig, StorageError
+from paxos_engine import ClusterConfig, RecorderError, StorageError
 from tests.runtime.driving import new_cluster
 from tests.runtime.realistic_machines import (
     FOR_ONE_LEADER,
@@ -58,3 +58,9 @@ def test_a_directory_that_is_refused_gets_no_machine(tmp_path):
     shutil.rmtree(tmp_path / "A1")
     with pytest.raises(StorageError, match="A1 is missing"):
         new_cluster(config)
+
+
+def test_a_second_start_that_only_its_recording_refuses_gets_no_machine(tmp_path):
+    config = ClusterConfig(record=tmp_path / "run.jsonl")
+    with new_cluster(config), pytest.raises(RecorderError, match="another recording"):
+        new_cluster(replace(config, machine=lambda: pytest.fail("a machine was made")))

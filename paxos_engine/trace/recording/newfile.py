@@ -39,6 +39,18 @@ def new_file(path: Path) -> BinaryIO:
         file.close()  # another writer has just replaced the file: retry
 
 
+def check_unlocked(path: Path) -> None:
+    """Raise what `new_file` would for an existing file, and leave it as it is."""
+    if not path.is_file():
+        return
+    file = path.open("ab")
+    try:
+        if _is_replaceable(file, path):
+            _lock(file)
+    finally:
+        close_file(file)
+
+
 def close_file(file: BinaryIO) -> None:
     """Unlock and close a file from `new_file`. Idempotent."""
     if not file.closed:

@@ -15,7 +15,7 @@ from paxos_engine.trace.poller import Poller
 from paxos_engine.trace.recording.files import compressor
 from paxos_engine.trace.recording.instance_index import InstanceIndex
 from paxos_engine.trace.recording.json_codec import to_line
-from paxos_engine.trace.recording.newfile import close_file, new_file
+from paxos_engine.trace.recording.newfile import check_unlocked, close_file, new_file
 
 POLL_SECONDS: Final = 0.05
 
@@ -25,6 +25,14 @@ CHUNK: Final = 2_000
 
 class RecorderError(OSError):
     """The recording cannot be written; the text names the file and the reason."""
+
+
+def refuse_busy_recording(path: Path) -> None:
+    """Raise RecorderError if another recording is being written to `path`."""
+    try:
+        check_unlocked(path)
+    except OSError as error:
+        raise RecorderError(f"cannot record to {path}: {error.strerror}") from error
 
 
 class TraceWriter:
