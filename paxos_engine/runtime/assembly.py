@@ -68,11 +68,7 @@ class Assembly:
             self.ports = network.ports
             self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
-            if config.record is not None:
-                refuse_busy_recording(config.record)
-            # Not earlier: a machine may use the data directory, or the files of a running program.
-            machine = MachineFactory(config.machine)
-            self.disks.admit_machine(machine)
+            machine = self._make_first_machine()
             self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
             self.observers = Observers(config, self.ports, self.faults, trace_clock, machine.name)
@@ -137,6 +133,14 @@ class Assembly:
         """The exceptions that stopped a part, one line each."""
         threads = (self.observers.watch.error, self.journal_error)
         return (*self.failures.messages, *filter(None, threads))
+
+    def _make_first_machine(self) -> MachineFactory:
+        """Call this with the disks open: a machine may use their directory, or empty its files."""
+        if self._config.record is not None:  # without disks, only this refuses a second start
+            refuse_busy_recording(self._config.record)
+        machine = MachineFactory(self._config.machine)
+        self.disks.admit_machine(machine)
+        return machine
 
     def _start_all(self) -> None:
         self.waits.on_start_or_stop()
