@@ -79,9 +79,8 @@ def _attribute_names(machine: StateMachine) -> list[str]:
     names = list(getattr(machine, "__dict__", ()))
     for base in type(machine).__mro__:
         for name, value in vars(base).items():
-            if issubclass(type(value), (*_DATA, MemberDescriptorType)) and not name.startswith(
-                "__"
-            ):
+            is_data = issubclass(type(value), (*_DATA, MemberDescriptorType))
+            if is_data and not name.startswith("__"):
                 names.append(name)
     return names
 
