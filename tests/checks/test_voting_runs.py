@@ -116,7 +116,7 @@ def test_an_acceptor_that_goes_backwards_is_never_safe(bug, seeds):
     noticed = 0
     for seed in seeds:
         run = bug(seed)
-        if goes_backwards(run):
+        if goes_backwards(run, run.steps):
             # Whole numbers have no rank, which the exemption for shared numbers would ignore.
             files = plain_files(run, run.steps, lambda ballot: ballot[0] * 10 + ballot[1])
             judgement = plain(run, files)

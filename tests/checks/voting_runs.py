@@ -175,11 +175,11 @@ class VotesWithoutPromising(Run):
         self._promised = promised
 
 
-def goes_backwards(run):
+def goes_backwards(run, steps):
     """Return whether a node promises or votes lower than before, except to repeat its decision."""
     highest = defaultdict(lambda: NOTHING)
     decisions = set()
-    for node, event, instance, ballot, value in run.steps:
+    for node, event, instance, ballot, value in steps:
         if event == "decided":
             decisions.add((node, instance, value))
         elif event != "proposed" and (node, instance, value) not in decisions:
@@ -298,11 +298,12 @@ def plain_files(run, steps, written=None):
 
 
 def appended_to_an_earlier_run(run):
-    """Return the plain files of a logger that appends."""
+    """Return the plain files of a logger that appends; none if no line shows the new start."""
     earlier = Run(run.rng.random(), run.designs)
     while (earlier.nodes, earlier.phase2) != (run.nodes, run.phase2):
         earlier = Run(run.rng.random(), run.designs)
-    return plain_files(run, earlier.steps + run.steps)
+    steps = earlier.steps + run.steps
+    return plain_files(run, steps) if goes_backwards(run, steps) else []
 
 
 def with_the_leader_first(run):
