@@ -417,3 +417,12 @@ def test_every_command_of_the_store_is_linearizable_as_the_store_answers_it(earl
                 history.do(sequence + 1, command, result)
         entries = [replace(entry, seq=entry.seq + earlier) for entry in history.entries]
         assert check_linearizable([HEADER, *entries]) is None, seed
+
+
+def test_an_own_machine_is_blamed_only_if_all_its_results_were_those_of_the_store() -> None:
+    header = replace(HEADER, event=replace(HEADER.event, has_own_machine=True))
+    history = ClientHistory().do(1, "set k 1", "ok").do(2, "get k", "(none)")
+    with pytest.raises(NotDecided, match="the header says so"):
+        check_linearizable([header, *history.entries])
+    history.emit("L1", Applied(1, cmd("set k 1", 1), "ok", "state"))
+    assert check_linearizable([header, *history.entries]) is not None
