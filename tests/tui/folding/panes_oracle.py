@@ -179,11 +179,14 @@ def _miscounted_choices(lines, facts):
 
 def _vanished_series(lines, facts):
     named = {n for line in lines for n in line.instances}
+    counted = 0  # by the rows above, whose last votes may come after the next row has begun
     for line, below in zip_longest(lines, lines[1:]):
         between = facts.chosen_between(line.latest, below.earliest if below else math.inf)
         more = re.search(r"CHOSEN\] (?:with |\+)(\d+)", line.text)
-        counted = int(more[1]) if more else 0
-        if not line.is_fold and len(between - named) - counted >= SERIES:
+        counted = 0 if line.is_fold else counted + int(more[1] if more else 0)
+        uncounted = len(between - named) - counted
+        counted = max(0, -uncounted)
+        if not line.is_fold and uncounted >= SERIES:
             yield f"{sorted(between - named)} vanish below: {line.text}"
 
 
