@@ -194,7 +194,8 @@ class PageFiller:
         assert command is not None
         page = self._page
         batch = self._finder.with_batch(command)
-        if not self._is_inside(batch):  # it goes on below the page
+        is_inside = all(at in page.span for it in batch for at in (*it.steps, *it.quorum))
+        if not is_inside:  # it goes on below the page
             self._next_command = next(self._undrawn, None)
             return False
         sentences = [it.start for it in self._sections if it.stop > command.steps[0]]
@@ -224,14 +225,10 @@ class PageFiller:
             if (accept := older.accept_overtaken_by(newest)) is None:
                 continue
             command = older._replace(steps=sorted({accept, *older.steps}))
-            batch = self._finder.with_batch(command)
-            if self._is_inside(batch) and page.add_commands(batch, Price.REQUIRED_FOLDS):
+            if page.add_commands(self._finder.with_batch(command), Price.REQUIRED_FOLDS):
                 self._drawn.append(command)
                 return True
         return False
-
-    def _is_inside(self, batch: Iterable[CommandRows]) -> bool:
-        return all(at in self._page.span for it in batch for at in (*it.steps, *it.quorum))
 
     def _shows_network(self, command: CommandRows) -> bool:
         return self._outline.shows_network(self._outline.lines[command.steps[-1]].row)

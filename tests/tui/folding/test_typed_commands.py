@@ -149,6 +149,16 @@ def test_the_four_statements_hold_at_every_height(seed):
             assert not list(Screen(NAMES, texts, run).faults()), "\n".join(texts)
 
 
+def test_a_low_page_counts_votes_to_have_room_for_the_newest_command():
+    entries, commands = typed_run(3)
+    pages = [
+        "\n".join(drawn(page(timeline, 7), timeline.seq))
+        for command in commands
+        for timeline in growing(entries[: command.seen_at], step=command.seen_at)
+    ]
+    assert any(re.search(r"(?s)\d votes?\b.*CHOSEN", text) for text in pages), pages
+
+
 def test_no_fold_repeats_that_the_command_was_chosen():
     for command, timeline in watch(*typed_run(count=5)):
         screen = "\n".join(drawn(page(timeline, SMALL_HEIGHT), timeline.seq))
