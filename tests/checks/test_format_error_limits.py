@@ -125,7 +125,10 @@ VIOLATIONS = [
     ("cites partial", with_a_partial_first_promise(promised()).propose(LOW, cites="A1 A2")),
     ("vote unrecorded", ack(promised().choose(), [1, 2], [5, 5])),
     ("vote unrecorded", ack(ack(promised().choose(), [1, 2]), [1, 1])),
-    ("learned early", turns(chosen().without_last().learn(), wrong_rules=["no-sync"])),
+    (
+        "learned early",
+        with_header(turns(chosen().without_last().learn(), wrong_rules=["no-sync"]), ports={}),
+    ),
     ("learned early", voted().learn(voters=["A1", "A9"])),
     ("learned early", voted().learn().propose(HIGH, voters="A2")),
     ("not submitted", with_header(Log().choose(LOW, NOOP_AS_TEXT), ports={}, variant_file="v.py")),
