@@ -66,6 +66,8 @@ def outcome_of(test: pytest.Item, following: pytest.Item | None) -> str:
     threads = []
 
     def refuse(thread: threading.Thread) -> None:
+        if thread.name == "paxos-stop":  # a cluster on virtual time then stops on this thread
+            raise RuntimeError("can't start new thread")
         threads.append(thread)
         pytest.skip("it starts a thread")
 

@@ -12,9 +12,14 @@ pytestmark = pytest.mark.slow
 
 TESTS = """
 import threading
+from paxos_engine import ClusterConfig
+from tests.runtime.driving import new_cluster
+from tests.virtual_time import on_virtual_time
 def test_passes(): pass
 def test_starts_a_thread(): threading.Thread().start(); assert False
-def test_fails(): assert False
+def test_fails():
+    with on_virtual_time(), new_cluster(ClusterConfig()): pass  # its stop needs no thread
+    assert False
 def test_never_ends():
     while True: pass
 """
