@@ -68,8 +68,9 @@ def lose_all_logs(cluster: LocalCluster, tamper, folder: Path) -> int:
     return answered
 
 
-def advised_commands(cluster: LocalCluster) -> list[list[str]]:
-    result = run("status", cluster.directory, "--strict", "--json", "--timeout", 0.5)
+def advised_commands(cluster: LocalCluster, timeout: float = 0.5) -> list[list[str]]:
+    """Return the advice of `status`, which uses up `timeout` if the cluster cannot choose."""
+    result = run("status", cluster.directory, "--strict", "--json", "--timeout", timeout)
     found = json.loads(result.stdout)
     assert result.exit_code == 1
     assert found["warnings"][0]["kind"] == "disk_lost"
@@ -131,7 +132,7 @@ def test_the_others_go_on_while_one_emptied_log_is_replaced(cluster) -> None:
     with loaded(cluster) as load:
         tampering.empty(cluster.spec.data_dir("A1"))
         wait_for(lambda: cluster.status("A1").log_state == "lost")
-        save, replace = advised_commands(cluster)
+        save, replace = advised_commands(cluster, TIMEOUT)
         assert run(*save).exit_code == 0
         assert "its memory may be the last copy" in mistake("restart", cluster.directory, "A1")
         cluster.control("A1", "kill")
