@@ -25,6 +25,7 @@ from paxos_engine.checks.linearization_search import (
     initial_states,
     is_linearizable,
 )
+from paxos_engine.progress import Progress, ignore_progress
 from paxos_engine.roles.events import (
     Answered,
     Applied,
@@ -48,6 +49,9 @@ LINEARIZABLE: Final = Invariant(
 
 MAX_STEPS: Final = 1_000_000
 """The default search budget, in commands tried over all keys; it lasts a few seconds."""
+
+PROGRESS_EVERY: Final = 100
+"""Operations that are put in order between two reports of progress."""
 
 
 class OtherMachine(NotDecided):
@@ -109,7 +113,9 @@ class ClientHistory:
         """How many commands on keys were answered."""
         return len(self._done)
 
-    def check(self, steps: int = MAX_STEPS) -> Violation | None:
+    def check(
+        self, steps: int = MAX_STEPS, progress: Progress = ignore_progress
+    ) -> Violation | None:
         """Check the history so far; see `check_linearizable`."""
         if self._hole:
             raise NotDecided(self._hole)
@@ -117,25 +123,39 @@ class ClientHistory:
         mismatch = self._applied.mismatch if self._applied.up_to else self._mismatch
         if self.has_own_machine is False:
             # A program may have filled the store before its first command.
-            return self._search(steps, is_empty_at_first=not (self.inherited or mismatch))
+            return self._search(steps, progress, is_empty_at_first=not (self.inherited or mismatch))
         if mismatch:
             raise OtherMachine(mismatch)
         if not self.has_own_machine or self._applied.is_compared:
-            return self._search(steps, is_empty_at_first=not self.inherited)
+            return self._search(steps, progress, is_empty_at_first=not self.inherited)
         # The store's rules may confirm the answers of another machine, but cannot refute them.
         with suppress(NotDecided):
-            if self._search(steps, is_empty_at_first=not self.inherited) is None:
+            if self._search(steps, progress, is_empty_at_first=not self.inherited) is None:
                 return None
         raise OtherMachine("the header says so")
 
-    def _search(self, steps: int, *, is_empty_at_first: bool) -> Violation | None:
+    def _search(
+        self, steps: int, progress: Progress, *, is_empty_at_first: bool
+    ) -> Violation | None:
         budget = Budget(steps)
-        for key, operations in self._by_key().items():
+        by_key = self._by_key()
+        total = sum(map(len, by_key.values()))
+        finished = 0  # the operations on earlier keys
+        reported = 0
+
+        def on_ordered(count: int) -> None:
+            nonlocal reported
+            if finished + count >= reported + PROGRESS_EVERY:
+                reported = finished + count
+                progress(reported, total)
+
+        for key, operations in by_key.items():
             starts: list[KeyState] = (
                 [None] if is_empty_at_first else initial_states(key, operations)
             )
-            if not is_linearizable(key, operations, starts, budget):
+            if not is_linearizable(key, operations, starts, budget, on_ordered):
                 return _violation(key, operations, starts)
+            finished += len(operations)
         return None
 
     def mark_incomplete(self, reason: str) -> None:

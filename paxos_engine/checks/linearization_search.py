@@ -7,7 +7,7 @@ only a heuristic: an incorrect history is searched exhaustively.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct
@@ -110,12 +110,17 @@ class _Configuration(NamedTuple):
 
 
 def is_linearizable(
-    key: str, operations: list[Operation], starts: list[KeyState], budget: Budget
+    key: str,
+    operations: list[Operation],
+    starts: list[KeyState],
+    budget: Budget,
+    on_ordered: Callable[[int], None] = lambda count: None,
 ) -> bool:
     """Return whether the history is linearizable from any initial state in `starts`.
 
     The states are tried in turn with growing step limits, because the right one succeeds quickly
-    while refuting a wrong one can take exponential time.
+    while refuting a wrong one can take exponential time. `on_ordered` gets the number of
+    operations that the current attempt has put in order.
     """
     remaining = starts
     limit = INITIAL_STEP_LIMIT
@@ -123,7 +128,7 @@ def is_linearizable(
         undecided = []
         for start in remaining:
             try:
-                if _is_linearizable_from(key, operations, start, Budget(limit, budget)):
+                if _is_linearizable_from(key, operations, start, Budget(limit, budget), on_ordered):
                     return True
             except NotDecided:
                 if budget.is_spent:
@@ -135,7 +140,11 @@ def is_linearizable(
 
 
 def _is_linearizable_from(
-    key: str, operations: list[Operation], start: KeyState, budget: Budget
+    key: str,
+    operations: list[Operation],
+    start: KeyState,
+    budget: Budget,
+    on_ordered: Callable[[int], None],
 ) -> bool:
     """Search depth-first for a linearization from the initial state `start`."""
     search = _LinearizationSearch(key, operations, budget)
@@ -149,6 +158,7 @@ def _is_linearizable_from(
         elif search.is_complete(successor):
             return True
         elif successor not in seen:
+            on_ordered(successor.low)
             seen.add(successor)
             stack.append(search.successors(successor))
     return search.is_complete(first)

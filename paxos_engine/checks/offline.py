@@ -17,6 +17,7 @@ from paxos_engine.checks.linearization_search import NotDecided
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.checks.voting.plain_form import judge_plain_log
 from paxos_engine.checks.voting.records import VOTING_RULES
+from paxos_engine.progress import Progress, ignore_progress
 from paxos_engine.roles.events import Answered, Sent, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
@@ -61,8 +62,12 @@ def judge_recording(
     progress: Callable[[int], None] = lambda entries: None,
     *,
     votes_only: bool = False,
+    searching: Progress = ignore_progress,
 ) -> Judgement:
-    """Check a trace against every rule; `read` opens it at its start, as often as is needed."""
+    """Check a trace against every rule; `read` opens it at its start, as often as is needed.
+
+    `searching` gets the progress of the check of linearizability, which follows the reading.
+    """
     recording = read()
     checker = RecordingChecker(recording.header, read)
     checker.follow(recording)
@@ -98,7 +103,7 @@ def judge_recording(
     judgement.omitted_violations = checker.omitted_violations
     _add_coverage(judgement, checker, recording)
     if not (judgement.violations or judgement.why_unchecked or checker.unordered):
-        _check_linearizability(clients, judgement)
+        _check_linearizability(clients, judgement, searching)
     judgement.reported = bool(claims) and not judgement.violations
     judgement.violations = judgement.violations or claims
     judgement.hole = checker.hole
@@ -151,11 +156,13 @@ def _why_unchecked(checker: RecordingChecker, recording: Recording) -> str:
     )
 
 
-def _check_linearizability(clients: ClientHistory, judgement: Judgement) -> None:
+def _check_linearizability(
+    clients: ClientHistory, judgement: Judgement, progress: Progress
+) -> None:
     """Check the client history for linearizability, and update `judgement`."""
     try:
         # a longer history gets more steps
-        found = clients.check(MAX_STEPS + 2 * clients.count)
+        found = clients.check(MAX_STEPS + 2 * clients.count, progress)
     except OtherMachine as error:
         judgement.other_machine = str(error)
         return

@@ -206,7 +206,7 @@ def test_a_violation_that_the_program_reports_counts_in_one_of_several_files():
 
 
 def test_a_history_that_the_search_gives_up_on_is_not_checked(monkeypatch):
-    def give_up(history, max_steps):
+    def give_up(history, max_steps, progress):
         assert max_steps > offline.MAX_STEPS
         raise offline.NotDecided("too many steps")
 

@@ -17,6 +17,7 @@ from paxos_engine.checks.explain import RULES_BY_NAME
 from paxos_engine.checks.judgement import Departure, PlainSummary, Proof
 from paxos_engine.checks.offline import judge_recording
 from paxos_engine.checks.voting.plain_form import ClusterSizeError, judge_plain_log
+from paxos_engine.progress import stages
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.plain_lines import is_plain_log
@@ -69,8 +70,11 @@ def check_file(
             traces.read(files)  # a file that is no recording at all has its own error
             option = "--acceptors" if acceptors else "--phase2"
             raise ClusterSizeError(f"{option} is for a plain log: this one has a header instead")
+        reading, searching = stages(bar, 4, 1)
         return judge_recording(
-            lambda: traces.read(files, file_progress(bar, files.values())), votes_only=votes_only
+            lambda: traces.read(files, file_progress(reading, files.values())),
+            votes_only=votes_only,
+            searching=searching,
         )
 
 
