@@ -181,8 +181,9 @@ def restore_steps(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> list[S
         force = "" if running else " --force"
         steps.append(Step(f"{correct}, and run", restart_command(spec, [leader]) + force))
     elif others:
-        status = f"paxos-tui status {_directory(spec)}"
-        steps.append(Step(f"{stored}, move its data/{name} away, and follow", status))
+        discard = f"move its data/{name} away, end its process (kill {leader.pid})"
+        replace = f"paxos-tui replace {_directory(spec)} {name}"
+        steps.append(Step(f"{stored}, {discard}, and run", replace))
     else:
         steps.append(Step(f"{stored}, and recover another leader first, or else a backup"))
     if leader.has_new_snapshot:

@@ -1,13 +1,14 @@
 """`restart` stops at a leader whose `restore` had no effect, and its advice works."""
 
+import os
 import re
 import shlex
+import signal
 
 import pytest
 
 from paxos_engine import connect
 from paxos_engine.distributed.backup.best_leader import without_lost_state
-from paxos_engine.distributed.control import Control
 from paxos_engine.distributed.spec import Options
 from tests.distributed.commands import mistake, run
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
@@ -103,12 +104,11 @@ def test_a_leader_that_has_stored_its_loss_gets_the_state_from_its_peer(cluster,
     edit(cluster, JOBS)
     advice = mistake("restart", cluster.directory, leader)
     cluster.spec.data_dir(leader).rename(tmp_path / "away")
-    wait_for(lambda: cluster.status(leader).has_log_fault)
-    status = follow(advice, f"move its data/{leader} away")
-    assert f"kill {cluster.status(leader).pid}" in " ".join(status.split())
-    cluster.request(leader, Control("kill"))
+    pid = cluster.status(leader).pid
+    assert f"kill {pid}" in advice
+    os.kill(pid, signal.SIGTERM)
     wait_for(lambda: cluster.status(leader).pid is None)
-    follow(status, "(?=paxos-tui replace)")
+    follow(advice, f"move its data/{leader} away")
     assert size_at(cluster, leader) == "50"
 
 
