@@ -381,7 +381,7 @@ def test_every_event_can_be_explained_from_what_came_before_it(scenario: str) ->
 def test_promises_that_report_two_values_say_why_the_lower_one_cannot_be_chosen() -> None:
     entries = until("S05", ev.BecamePrimary, "L3")
     text = text_of(explain_event(evidence_of(entries), entries[-1]))
-    assert "So L3 has to propose 'Y' for #3 again." in text
+    assert "L3 must not propose anything but 'Y' for #3." in text
     assert "A1 and A3 reported 'X' under 1.L1, which is lower. It cannot have been chosen" in text
 
 

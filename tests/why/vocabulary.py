@@ -16,6 +16,7 @@ GUARANTEE = re.compile(
     r"(?i)never (hold|change)|can ever|cannot have been|no longer be chosen|must refuse|always"
     r"|has to propose|any leader with|[Ss]o no(thing| value| older)|includes one of|overlap"
     r"|lose nothing|only once|applied once|in order|refuses (all|every|lower|numbers)|\bknows that"
+    r"|must not propose"
 )
 
 RULE_NAMES = re.compile("|".join(WRONG_RULES))

@@ -76,13 +76,13 @@ SENTENCES: Final = {
     ),
     "reports": "#{instance}: {acceptors} had accepted {value} under {number}.",
     "must repeat one": (
-        "So {leader} has to propose {value}[ for #{instance}] again. It may be chosen, and {leader}"
-        " cannot rule that out: any quorum that accepted it shares an acceptor with this one."
+        "{leader} must not propose anything but {value}[ for #{instance}]. That value may be"
+        " chosen: any quorum that accepted it shares an acceptor with this one."
     ),
     "must repeat": (
-        "In every instance with a report, {leader} has to propose the value with the highest number"
-        " again. It may be chosen, and {leader} cannot rule that out: any quorum that accepted it"
-        " shares an acceptor with this one."
+        "In every instance with a report, {leader} must not propose anything but the value with the"
+        " highest number. That value may be chosen: any quorum that accepted it shares an acceptor"
+        " with this one."
     ),
     "gaps in reports": (
         "They had accepted nothing for {instances}. So nothing can be chosen[ there] under a lower"

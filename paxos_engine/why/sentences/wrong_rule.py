@@ -95,12 +95,12 @@ SENTENCES: Final = {
         " reports what it has accepted."
     ),
     "must repeat one": (
-        "$Under_rules {leader} has to propose {value}[ for #{instance}] again. It may be chosen,"
-        " and {leader} cannot rule that out."
+        "$Under_rules {leader} must not propose anything but {value}[ for #{instance}]. That value"
+        " may be chosen."
     ),
     "must repeat": (
-        "$Under_rules {leader} has to propose the value with the highest number again, in every"
-        " instance with a report. It may be chosen, and {leader} cannot rule that out."
+        "$Under_rules {leader} must not propose anything but the value with the highest number, in"
+        " every instance with a report. That value may be chosen."
     ),
     "gaps in reports": (
         "They reported no vote for {instances}. $Under_rules nothing can be chosen[ there] under"

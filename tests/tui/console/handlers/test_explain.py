@@ -31,7 +31,7 @@ async def test_a_promise_says_what_its_leader_has_to_propose_again_and_why() -> 
         await console.go_up_to("promise 2 of 3")
         explanation = await console.why("enter")
         assert "#3: A1 had accepted 'X' under 1.L1." in explanation
-        assert "So L2 has to propose 'X' for #3 again." in explanation
+        assert "L2 must not propose anything but 'X' for #3." in explanation
         assert "promise  An acceptor agrees to refuse every" in explanation, "words are explained"
 
 
