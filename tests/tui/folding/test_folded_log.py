@@ -114,6 +114,12 @@ def test_a_run_without_a_load_or_an_adversary_is_never_folded():
     assert timeline.log.lines() == list(timeline.log.ladder().rows)
 
 
+def test_a_fault_among_the_newest_rows_is_drawn_once():
+    entries = loaded_run(2, actions={1: lambda cluster: cluster.fail("A1")})
+    failure = next(entry.seq for entry in entries if entry.event.name == "failed")
+    assert labels(last_lines(entries[: failure + 1], 16)).count("A1 fails") == 1
+
+
 def test_classic_mode_folds_the_phase_one_of_each_command():
     shown = labels(last_lines(loaded_run(3, mode="classic"), 30)[:-7])
     assert [label for label in shown if label.startswith("prepare")] == [
