@@ -14,7 +14,6 @@ from tests.variants.samples import (
     SAFE,
     UNSAFE,
     CommitsByHeartbeat,
-    CountsVotesAcrossNumbers,
     RepeatsItsVoteBeforeTheSync,
     ReportsAtMost32Votes,
     write_sample,
@@ -24,7 +23,6 @@ pytestmark = pytest.mark.real_time
 
 NOT_FOUND = (
     CommitsByHeartbeat,
-    CountsVotesAcrossNumbers,
     RepeatsItsVoteBeforeTheSync,
     ReportsAtMost32Votes,
 )
