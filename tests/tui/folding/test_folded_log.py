@@ -114,6 +114,11 @@ def test_a_run_without_a_load_or_an_adversary_is_never_folded():
     assert timeline.log.lines() == list(timeline.log.ladder().rows)
 
 
+def test_an_adversary_folds_a_run_without_a_load():
+    *_, timeline = growing(loaded_run(1, 0, {0: turn_hostile}))
+    assert timeline.log.is_folded
+
+
 def test_a_fault_among_the_newest_rows_is_drawn_once():
     entries = loaded_run(2, actions={1: lambda cluster: cluster.fail("A1")})
     failure = next(entry.seq for entry in entries if entry.event.name == "failed")
