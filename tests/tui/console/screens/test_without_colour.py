@@ -11,7 +11,7 @@ from rich.cells import cell_len
 
 from paxos_tui.console.widgets.single_messages import DELAYED, DELIVERED, IN_FLIGHT, LOST
 from paxos_tui.picture.columns import Columns
-from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, Part
+from paxos_tui.picture.parts import ASCII, GLYPHS, Glyphs, Part, text_of
 from tests.tui.command import PROGRAM
 from tests.tui.driving import ConsoleDriver, open_trace
 from tests.tui.terminals import Terminal
@@ -77,6 +77,17 @@ def in_columns(name: str, parts: Iterable[Part], columns: Columns) -> Iterator[t
         yield (name, "word", text, about), paint
 
 
+def reads_as_over(lines: list[str]) -> bool:
+    """Return whether the first line is a repair, or a fault whose repair is among the others."""
+    if failure := re.search(r"(\w+) (fails|crashes|is paused)", lines[0]):
+        repair = f"{failure[1]} is back"
+    elif GLYPHS.across in lines[0]:
+        repair = "whole again|repaired|reaches .* again|is calm"
+    else:
+        return False
+    return any(re.search(repair, line) for line in lines)
+
+
 def painted(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
     """Yield every visible piece of text with its context and its style."""
     main = console.app.main
@@ -92,9 +103,12 @@ def painted(console: ConsoleDriver) -> Iterator[tuple[object, str]]:
                     yield (name, at, text.strip(), row_text), paint
     log = console.app.timeline.log
     load = {row.seq for row in console.app.timeline.cursor.rows().rows if log.is_load(row)}
-    for shown in main.ladder._shown[1:]:
+    lines = main.ladder._shown[1:]
+    for at, shown in enumerate(lines):
         # A load's moving rows are a place of their own, below its fold, where all is quieter.
         place = "load" if shown.row in load and not shown.under_cursor else "ladder"
+        if reads_as_over([text_of(line.parts) for line in lines[at:]]):
+            place = "a fault that is over"
         yield from in_columns(place, shown.parts, main.picture.columns)
     for line in (main._top, main._status):
         yield from ((part.text, part.paint) for part in line.parts)

@@ -228,7 +228,7 @@ async def test_enter_opens_one_level_at_a_time_and_escape_closes_it():
             await console.press("enter", "down")
             levels.append(console.cursor_row())
         assert re.search(
-            r"▸ \d earlier incidents.*▸ L2 was down.*≈ +commands had waited", "".join(levels)
+            r"▸ \d earlier incidents.*▸ L2 was down.*≈ +commands wait", "".join(levels)
         )
         await console.press("enter")
         assert "request" in console.cursor_row()
