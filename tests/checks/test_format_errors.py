@@ -6,8 +6,10 @@ import re
 
 import pytest
 
-from paxos_engine import Recording, SafetyChecker, TraceFormatError
+from paxos_engine import Recording, SafetyChecker, TraceFormatError, Violation
 from paxos_engine.checks.agreement import ONE_VALUE
+from paxos_engine.checks.format_errors.causes import format_error_behind
+from paxos_engine.checks.format_errors.suspect import Suspect
 from paxos_engine.checks.offline import judge_recording
 from paxos_engine.checks.proposals import DEMANDED, QUORUM_PROMISED
 from paxos_engine.checks.recording_checker import RecordingChecker
@@ -155,6 +157,15 @@ def test_a_run_of_a_wrong_rule_is_not_searched_for_format_errors(scenario):
     checker = RecordingChecker(entries[0].event, lambda: pytest.fail("it is read again"))
     for entry in entries:
         checker.observe(entry)
+
+
+def test_our_own_recording_is_not_read_again_for_a_violation_that_no_format_error_explains():
+    first, *_, last = played(next(iter(BUNDLED_SCENARIOS)), wrong=False).entries
+    violation = Violation("a rule without causes", (), "it is broken")
+    suspect = Suspect(
+        violation, last, [last], first.event, lambda: pytest.fail("it is read"), is_merged=False
+    )
+    assert format_error_behind(suspect) is None
 
 
 @pytest.mark.parametrize("seed", one_in(10, range(20)))

@@ -31,25 +31,20 @@ _MESSAGE_ADVICE: Final = "write `sent` and `delivered` for every message, also w
 
 def format_error_behind(suspect: Suspect) -> FormatError | None:
     """Return the format error that explains a violation, or None if the violation stands."""
-    if _runs_a_wrong_rule(suspect):
-        return None
+    if suspect.header.has_wrong_rule or suspect.header.variant_file:
+        return None  # we have written it, so a missing sync, for example, is a real one
     kind = suspect.violation.kind.removesuffix(", one old")
     for cause in _CAUSES:
         if kind in cause.kinds and (text := cause.find(suspect)):
-            return FormatError(suspect.entry.seq, text, spares_votes=cause.spares_votes)
+            error = FormatError(suspect.entry.seq, text, spares_votes=cause.spares_votes)
+            return None if _has_turns_of_a_wrong_rule(suspect) else error
     return None
 
 
-def _runs_a_wrong_rule(suspect: Suspect) -> bool:
-    """Return whether this is our own recording of a wrong rule or a variant.
-
-    Its logging is right, so a missing sync, for example, is a real one.
-    """
-    header = suspect.header
-    if header.has_wrong_rule or header.variant_file:
-        return True
+def _has_turns_of_a_wrong_rule(suspect: Suspect) -> bool:
+    """Return whether this is our own recording of a wrong rule. It may read the whole log."""
     settings = (turns.setting or {} for _, turns in suspect.events(ev.TurnsTaken))
-    return not header.is_foreign and bool(next(settings, {}).get("wrong_rules"))
+    return not suspect.header.is_foreign and bool(next(settings, {}).get("wrong_rules"))
 
 
 # --- lines that are never written ------------------------------------------------------------
