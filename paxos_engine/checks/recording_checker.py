@@ -86,6 +86,7 @@ class RecordingChecker(SafetyChecker):
         self.unordered = ""  # why the order between merged files is unknown
         self.departures = Departures()
         self.doubt: Violation | None = None  # a finding that a missing file could have caused
+        self.find_cause: Callable[[Suspect], FormatError | None] = format_error_behind
         self._header = header
         self._reread = reread
         self._is_merged = False
@@ -374,7 +375,7 @@ class RecordingChecker(SafetyChecker):
             involved = [*self.recent.find(violation.evidence), entry]
             header = self._header
             suspect = Suspect(violation, entry, involved, header, self._reread, self._is_merged)
-            if error := format_error_behind(suspect):
+            if error := self.find_cause(suspect):
                 return error
         unknown = self._caveats.unknown_names
         if self._design and unknown and violation.kind in MISSING_LINE_KINDS:

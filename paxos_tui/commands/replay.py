@@ -116,13 +116,15 @@ def replay(
 
 def open_timeline(files: Sequence[Path]) -> RecordedTimeline:
     """Return the timeline of a recording, or of the merged files of its processes."""
+    from paxos_engine.runner import THREADS
     from paxos_tui.commands.shared.traces import merged_file
     from paxos_tui.text import visible
+    from paxos_tui.timeline.cause_search import CauseSearch
     from paxos_tui.timeline.timeline import RecordedTimeline
 
     title = f"paxos-tui replay {visible(' '.join(file.name for file in files), 40)}"
-    if len(files) == 1:
-        return RecordedTimeline(TraceFile(files[0]), title)
-    timeline = RecordedTimeline(merged_file(files), title)
-    timeline.origin = None  # the lab would find no inputs to replay
+    source = TraceFile(files[0]) if len(files) == 1 else merged_file(files)
+    timeline = RecordedTimeline(source, title, CauseSearch(source, THREADS))
+    if len(files) > 1:
+        timeline.origin = None  # the lab would find no inputs to replay
     return timeline

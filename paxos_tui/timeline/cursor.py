@@ -185,8 +185,10 @@ class Cursor:
         return self.index.at_end and self.place.line >= self.index.place.line
 
     def peek(self) -> Place | None:
-        """Return the position after the cursor, or None at the end of the source."""
+        """Return the position after the cursor; None at the end, or if the index waits there."""
         while self.index.place.line <= self.place.line and not self.index.at_end:
+            if self.index.waits_for:
+                return None
             self.index.advance(1)
         return self._cache.after(self.place) if self.index.place.line > self.place.line else None
 
@@ -375,6 +377,8 @@ class Cursor:
         line = self.index.place.line
         if self.target is None or self.source.lines <= line + max_entries:
             return True  # counting also finds the places from which the source can be read
+        if self.index.waits_for:
+            return True  # for the share of that work
         is_open_ended = self.target.share is None and self._target_line is None
         return self.index.at_end or (is_open_ended and line > UNCOUNTED_LINES)
 

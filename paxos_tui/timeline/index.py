@@ -11,6 +11,7 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Iterator
+from concurrent.futures import Future, wait
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -37,6 +38,7 @@ from paxos_engine.trace.store.quota import QUOTA
 from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.run_outline import RunOutline
 from paxos_tui.live_cluster import ObservedCluster
+from paxos_tui.timeline.cause_search import CauseSearch, CheckedEntry
 from paxos_tui.timeline.evicted import EvictedCache
 from paxos_tui.timeline.first_lines import FirstLines
 from paxos_tui.timeline.milestones import MilestoneFinder
@@ -81,6 +83,9 @@ MAX_BACKLOG: Final = 400_000
 
 LATE_ENTRY_SECONDS: Final = 2.0
 """How long the index waits for an entry whose thread was interrupted while publishing it."""
+
+SEARCH_WAIT_SECONDS: Final = 0.005
+"""How long a step of the index waits for a `CauseSearch`, which gets the CPU meanwhile."""
 
 
 class ViewState(NamedTuple):
@@ -156,6 +161,11 @@ class TraceIndex:
         """The number of invariants that can be checked at this run's trace level."""
         raise NotImplementedError
 
+    @property
+    def waits_for(self) -> str:
+        """The background work that keeps the index from advancing; empty if there is none."""
+        return ""
+
     def advance(self, max_entries: int) -> None:
         """Index up to `max_entries` more entries."""
         raise NotImplementedError
@@ -218,9 +228,10 @@ class RecordedIndex(TraceIndex):
 
     Args:
         source: the run.
+        search: takes over the long searches for a format error, which otherwise block `advance`.
     """
 
-    def __init__(self, source: Source) -> None:
+    def __init__(self, source: Source, search: CauseSearch | None = None) -> None:
         self._source = source
         self._reader = source.read(source.start)
         self._ended = False
@@ -228,7 +239,16 @@ class RecordedIndex(TraceIndex):
         self._checker = RecordingChecker(source.header, partial(_reread, source))
         self._format_error_at_end: FormatError | None = None  # more lines may still repair it
         super().__init__(source.start, ClusterView(kept=INSTANCES_KEPT))
-        self._check(source.start.entry)
+        self._record(source.start.entry, self._checker.observe(source.start.entry))
+        self._search = search
+        self._held: tuple[Entry, Future[CheckedEntry]] | None = None  # until the search ends
+        if search:
+            self._checker.find_cause = search.find_or_defer
+
+    @property
+    def waits_for(self) -> str:
+        """The search that keeps the index from advancing; empty if there is none."""
+        return self._search.note if self._search and self._held else ""
 
     @property
     def unchecked(self) -> str:
@@ -243,6 +263,9 @@ class RecordedIndex(TraceIndex):
     def advance(self, max_entries: int) -> None:
         """Index and check up to `max_entries` more entries."""
         if self.at_end:  # to find the end again, a compressed file may have to be read anew
+            return
+        if self._held:
+            self._await_search(*self._held)
             return
         if self._ended:
             self._reader = self._source.read(self.place)
@@ -261,8 +284,13 @@ class RecordedIndex(TraceIndex):
                 self.at_end = True
                 self._ended = True
                 return
+            found = self._checker.observe(entry)
+            if self._search and self._search.deferred:
+                assumed = CheckedEntry(self._checker, found)
+                self._held = entry, self._search.start(assumed, self._reader.line)
+                return
             self.apply(Place(self._reader.line, entry))
-            self._check(entry)
+            self._record(entry, found)
             if self.place.line >= self._checkpoint_due:
                 self.save_checkpoint()
                 self._places.add(self.place.line, self.place)
@@ -283,8 +311,15 @@ class RecordedIndex(TraceIndex):
                 self._checker.judge_open_votes()
                 self.unchecked_from = self.unchecked_from if self.unchecked else None
 
-    def _check(self, entry: Entry) -> None:
-        if (found := self._checker.observe(entry)) is not None:
+    def _await_search(self, entry: Entry, result: Future[CheckedEntry]) -> None:
+        if wait([result], SEARCH_WAIT_SECONDS).done:
+            self._held = None
+            self._checker, found = result.result()
+            self.apply(Place(self._reader.line, entry))
+            self._record(entry, found)
+
+    def _record(self, entry: Entry, found: Violation | None) -> None:
+        if found is not None:
             self.ladder.mark(entry, found)
             self._record_violations()
         elif type(entry.event) is Violation:

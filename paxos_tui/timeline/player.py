@@ -130,7 +130,7 @@ class TimelinePlayer:
             self._clock = self.cursor.view.now
 
     def _wait_at_end(self) -> None:
-        """Stop playing, unless the source is still growing."""
-        if not self.cursor.source.is_growing:
+        """Stop playing, unless the source is still growing or being checked."""
+        if not (self.cursor.source.is_growing or self.cursor.index.waits_for):
             self.playing = False
         self._clock = min(self._clock, self.cursor.view.now)

@@ -29,6 +29,7 @@ from paxos_tui.activity.series import ActivitySeries
 from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.live_cluster import ObservedCluster
 from paxos_tui.text import sentence, visible
+from paxos_tui.timeline.cause_search import CauseSearch
 from paxos_tui.timeline.cursor import Cursor, SeekTarget
 from paxos_tui.timeline.index import LiveIndex, RecordedIndex, TraceIndex
 from paxos_tui.timeline.log import TimelineLog
@@ -172,6 +173,11 @@ class Timeline:
         return self.cursor.is_indexed
 
     @property
+    def is_waiting(self) -> bool:
+        """Whether indexing waits for work in the background."""
+        return bool(self.cursor.index.waits_for)
+
+    @property
     def is_damaged(self) -> bool:
         """Whether reading has stopped at damage."""
         return bool(self.cursor.damage)
@@ -256,7 +262,9 @@ class Timeline:
         index = self.cursor.index
         percent = f"{unfinished_percent(index.place.line, cursor.source.lines)} %"
         notes = []
-        if cursor.target is not None:
+        if index.waits_for:
+            notes.append(index.waits_for + (": escape cancels" if self.is_seeking else ""))
+        elif cursor.target is not None:
             notes.append(self._seek_note(cursor.target))
         elif self.is_opening and not cursor.is_indexed:
             notes.append(f"looking for a violation ({percent} read)")
@@ -520,8 +528,9 @@ class RecordedTimeline(Timeline):
     Args:
         source: the trace.
         title: the title for the top line.
+        search: as for `RecordedIndex`.
     """
 
-    def __init__(self, source: Source, title: str) -> None:
-        super().__init__(source, RecordedIndex(source), title)
+    def __init__(self, source: Source, title: str, search: CauseSearch | None = None) -> None:
+        super().__init__(source, RecordedIndex(source, search), title)
         self.origin = source.path if isinstance(source, TraceFile) else None

@@ -14,7 +14,7 @@ E = TypeVar("E", bound=ev.Event)
 M = TypeVar("M", bound=Message)
 
 LOOKAHEAD: Final = 100_000
-"""How many entries after a violation are searched. The console blocks during the search."""
+"""How many entries after a violation are searched."""
 
 
 @dataclass(frozen=True, slots=True)

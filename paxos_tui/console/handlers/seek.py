@@ -288,6 +288,8 @@ class SeekHandler(Handler):
         end = cpu_clock() + MAX_WAIT_SECONDS
         while is_busy() and cpu_clock() < end:
             self._work_once()
+            if self.timeline.is_waiting:  # which takes no CPU time
+                break
         self._schedule_slice(is_busy())
 
     def forget_waiting_key(self) -> None:
@@ -298,7 +300,10 @@ class SeekHandler(Handler):
             self.dialogs.clear_status()
 
     def _warn_at_edge(self, direction: int) -> None:
-        self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
+        if direction > 0 and self.timeline.is_waiting:
+            self.dialogs.warn("The next event is still being checked.")
+        else:
+            self.dialogs.warn("This is the end." if direction > 0 else "This is the start.")
 
     @contextmanager
     def _moving_cursor(self) -> Iterator[None]:
