@@ -116,7 +116,7 @@ def test_a_change_that_no_run_reaches_is_not_checked(runs, tmp_path):
     code, text = explore(file, tmp_path, *options)
     assert code == 3
     verdict, _, advice = text.partition(" verdict ")[2].partition(" try ")
-    assert verdict == "NOT CHECKED: the searches did not reach the change. It may be safe or unsafe"
+    assert verdict == "NOT CHECKED: the change had no effect in any run. It may be safe or unsafe"
     assert "--new-disks" in advice
     assert "--small-pages" not in advice
     assert f"paxos-tui play FILE.toml --headless --rule {file}" in advice
@@ -191,7 +191,7 @@ def test_the_exhaustive_search_cannot_judge_code_that_it_never_runs(field, body,
 @pytest.mark.parametrize(
     ("field", "body", "code", "said"),
     [
-        ("acceptor", CHANGES_NOTHING, 3, "NOT CHECKED: the searches did not reach the change"),
+        ("acceptor", CHANGES_NOTHING, 3, "NOT CHECKED: the change had no effect in any run"),
         ("acceptor_protocol", REFUSES_ONE_INSTANCE.format(instance=2), 0, "has no effect"),
         ("acceptor_protocol", REFUSES_ONE_INSTANCE.format(instance=1), 0, "A1 sends nack"),
         (

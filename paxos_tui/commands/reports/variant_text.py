@@ -71,7 +71,7 @@ def _not_checked(report: VariantReport) -> Iterator[str]:
     if report.unexercised:
         reason = f"the exhaustive search cannot judge {report.name}: {report.unexercised}"
     else:
-        reason = "the searches did not reach the change"
+        reason = "the change had no effect in any run"
     yield from _labelled("verdict", f"NOT CHECKED: {reason}. It may be safe or unsafe")
     if not request.runs:
         yield from _labelled(
