@@ -147,7 +147,7 @@ import helper
 
 class Mine(RIGHT.leader_protocol):
     def value_to_propose(self, own):
-        if self.instance == 2 and not helper.is_honest():
+        if self.instance == 6 and not helper.is_honest():  # the first short chains miss this
             return Command("C1", 99, "invented")
         return super().value_to_propose(own)
 
