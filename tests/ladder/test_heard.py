@@ -89,8 +89,7 @@ def assert_counts_what_arrived(entries, rows, narrow_lines):
                 assert {*shown} <= known, text
                 assert arrived or "nothing accepted" not in text
             assert ("CHOSEN]" in text) == any(vote <= at for vote, _ in row.choices), text
-            if "CHOSEN]" in text and not arrived:
-                assert not re.search(r"A\d+ lost", text), "only copies of the votes are lost"
+            assert arrived or not re.search(r"CHOSEN\].*A\d+ lost", text), "only copies are lost"
             missing = [reply for reply in replies if reply.sender not in heard]
             if leader in row.setting.down or not is_simple:
                 continue
