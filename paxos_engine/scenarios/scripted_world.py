@@ -37,6 +37,9 @@ NEVER: Final = 1e9
 MAX_COPIES: Final = 10_000
 """Extra copies of messages that may be held. Each `double` can make twice as many."""
 
+MAX_SETUP_INSTANCES: Final = 100
+"""The set-up needs one for each client. A variant that never opens a session goes on for ever."""
+
 NO_TIMERS: Final = Timing(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER)
 
 
@@ -77,13 +80,19 @@ class ScriptedWorld(World):
                 self._prefer_leader(name, start.primary)
                 self.cluster.call(name, OPEN_SESSION, self.now)
                 self._schedule_wakeup(name)
-            self.settle()
+            self.settle(unless=lambda: self._is_runaway(start.primary))
+            if self._is_runaway(start.primary):
+                return f"{start.primary} keeps choosing values before anything is submitted"
             leader = self.node(start.primary).role
             if not isinstance(leader, PaxosLeader) or leader.state is not LeaderState.PRIMARY:
                 return f"{start.primary} never came to lead"
         for pattern in start.hold:
             self._message_rules.insert(0, MessageAction("hold", pattern))
         return ""
+
+    def _is_runaway(self, name: str) -> bool:
+        leader = self.node(name).role
+        return isinstance(leader, PaxosLeader) and leader.log.applied_up_to > MAX_SETUP_INSTANCES
 
     def begin_at_round(self, first_round: int) -> None:
         """Let every leader skip the rounds before `first_round`."""
@@ -100,10 +109,10 @@ class ScriptedWorld(World):
             return False
         return not any(self.node(name).awaits_sync for name in self.cluster.servers)
 
-    def settle(self) -> None:
-        """Run until no message is in flight, for at most ten virtual seconds."""
+    def settle(self, unless: Callable[[], bool] = lambda: False) -> None:
+        """Run until no message is in flight or `unless` holds, for at most ten virtual seconds."""
         if not self.is_quiet:
-            self.run(self.now + 10.0, lambda: self.is_quiet)
+            self.run(self.now + 10.0, lambda: self.is_quiet or unless())
 
     def cut(self, checker: SafetyChecker) -> RunCut:
         """Return the cluster's state, uncopied: it is valid only until the next step."""

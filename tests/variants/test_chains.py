@@ -9,7 +9,7 @@ from itertools import combinations
 
 import pytest
 
-from paxos_engine import RIGHT, Lab
+from paxos_engine import RIGHT, Command, Lab
 from paxos_engine.lab.takeovers import play_random_branch
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.assembly.rule_set import RuleSet
@@ -162,6 +162,16 @@ def test_the_first_short_chains_come_before_the_random_runs_and_the_rest_after(
     assert (report["verdict"], report["runs"]) == ("unsafe", runs)
     played = report["short_takeovers"]["branches"]
     assert ChainSearch(ChainKind.SHORT, played).try_chain(load_variant(file), played - 1).finding
+
+
+def test_a_variant_that_never_stops_proposing_is_left_to_the_random_runs():
+    class InventsValues(RIGHT.leader_protocol):
+        def value_to_propose(self, own):
+            assert self.instance < 5000
+            return Command("C1", 99, "invented")
+
+    variant = RuleSet("mine.py", classes=Variant(name="mine.py", leader_protocol=InventsValues))
+    assert ChainSearch(ChainKind.SHORT, 1).try_chain(variant, 0) is None
 
 
 def test_a_single_run_has_no_chains():
