@@ -60,8 +60,7 @@ class ScenarioList(FilterableOptionList, Painter, can_focus=False):
             self.highlighted = ids.index(self._playing) if self._playing in ids and not words else 1
 
     def _option(self, scenario: Scenario) -> Option:
-        title = Text(f"{scenario.id:{INDENT}}", self.paint("primary"))
-        title.append(scenario.title, self.paint("strong"))
+        title = Text(f"{scenario.id:{INDENT}}{scenario.title}", self.paint("strong"))
         question = Text(scenario.question)  # the stylesheet dims it, unless it is selected
         return Option(Group(title, Padding(question, (0, 0, 0, INDENT))), id=scenario.id)
 

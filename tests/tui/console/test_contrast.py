@@ -41,6 +41,7 @@ async def test_dim_text_is_readable_when_selected(theme: str) -> None:
         assert MIN_CONTRAST <= contrast_of(console, "#13", ">") < contrast_of(console, "asks", ">")
         await console.press("o")
         assert contrast_of(console, "How do the") >= MIN_CONTRAST
+        assert contrast_of(console, "S01") >= MIN_CONTRAST
         await console.press("escape", ":")
         await console.next_frame()
         assert contrast_of(console, "Go to the next") >= MIN_CONTRAST
