@@ -7,17 +7,15 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from paxos_tui.activity.intervals import Interval
-from paxos_tui.activity.series import MIN_OUTAGE_SECONDS
 from paxos_tui.activity.window import ActivityWindow, round_widths
 from paxos_tui.picture.activity_parts import (
     TimeAxis,
     baseline_sign,
-    format_duration,
     is_long,
+    lasting_waits,
     mark_signs,
     primary_paint,
     signs_for,
-    wait_paint,
 )
 from paxos_tui.picture.parts import ASCII, Canvas, Glyphs, Part, width_of
 from paxos_tui.picture.value_axes import TICK, RateAxis, WaitAxis
@@ -56,6 +54,7 @@ class ActivityChartPicture:
         self._width = width
         self._glyphs = glyphs
         self._cursor = cursor
+        self._lasting = lasting_waits(window.intervals, cursor)
         self._signs = signs_for(glyphs)
         self._cells = plot_cells(width)
         self.axis = TimeAxis(window, self._cells)
@@ -98,13 +97,9 @@ class ActivityChartPicture:
         entries: list[tuple[Part, str]] = [
             (sign, kind) for kind, sign in mark_signs(self._glyphs).items() if kind in kinds
         ]
-        if self._cursor is not None and is_long(self._window.total.longest or 0.0):
-            # Only the console has a cursor, and colours.
-            limit = format_duration(MIN_OUTAGE_SECONDS)
-            entries += [(Part(signs.bars[-1], "fault"), f"wait of {limit} or more")]
         drawn = {part.text for interval in intervals if (part := baseline_sign(interval, signs))}
         meanings = (
-            (Part(signs.stalled, "down"), "no answers"),
+            (Part(signs.stalled, "dim"), "no answers"),
             (Part(signs.idle, "dim"), "no commands"),
             (Part(signs.missing, "dim"), "events missing"),
         )
@@ -156,7 +151,7 @@ class ActivityChartPicture:
                 # The bar starts at the tick of 0, in the middle of the lowest row.
                 is_flat = height < (TICK + 1) / 2
                 plot[0].put(x, self._signs.flat_bar if is_flat else self._signs.bar_base, paint)
-            if sign := baseline_sign(interval, self._signs):
+            if sign := baseline_sign(interval, self._signs, is_loud=at in self._lasting):
                 plot[0].put(x, *sign)
         return (canvas.parts() for canvas in reversed(plot))
 
@@ -176,7 +171,8 @@ class ActivityChartPicture:
         signs = self._signs
 
         def paint(seconds: float) -> str:
-            return self._paint(index, interval, wait_paint(seconds))
+            is_loud = index in self._lasting and is_long(seconds)
+            return self._paint(index, interval, "fault" if is_loud else "accepted")
 
         p50, p99 = (interval.latencies.percentile(percent) for percent in (50, 99))
         for seconds, sign in ((interval.longest, signs.longest), (p99, signs.p99)):

@@ -127,7 +127,7 @@ class TimeAxis:
         return placed
 
 
-def baseline_sign(interval: Interval, signs: ChartSigns) -> Part | None:
+def baseline_sign(interval: Interval, signs: ChartSigns, *, is_loud: bool = False) -> Part | None:
     """Return what stands in place of the bar of answers, or None if there is a bar."""
     if interval.is_incomplete:
         return Part(signs.missing, "dim")
@@ -135,7 +135,7 @@ def baseline_sign(interval: Interval, signs: ChartSigns) -> Part | None:
         return None
     if interval.longest is None:
         return Part(signs.idle, "dim")
-    return Part(signs.stalled, "down" if is_long(interval.longest) else "dim")
+    return Part(signs.stalled, "down" if is_loud else "dim")
 
 
 def is_long(seconds: float) -> bool:
@@ -143,9 +143,13 @@ def is_long(seconds: float) -> bool:
     return seconds >= MIN_OUTAGE_SECONDS
 
 
-def wait_paint(seconds: float) -> str:
-    """Return the colour of a waiting time."""
-    return "fault" if is_long(seconds) else "accepted"
+def lasting_waits(intervals: Sequence[Interval], cursor: int | None) -> range:
+    """Return the indexes of the long waits that reach up to `cursor`, or to the end for None."""
+    stop = len(intervals) if cursor is None else min(len(intervals), cursor + 1)
+    start = stop
+    while start and is_long(intervals[start - 1].longest or 0.0):
+        start -= 1
+    return range(start, stop)
 
 
 def primary_paint(primary: str, leaders: Sequence[str]) -> str:

@@ -16,6 +16,7 @@ from paxos_tui.picture.activity_parts import (
     format_duration,
     format_rate,
     is_long,
+    lasting_waits,
     primary_paint,
     signs_for,
 )
@@ -80,20 +81,20 @@ class ActivityStripPicture:
         steps = bar_rows * len(signs.bars)
         rates = [interval.rate for interval in window.intervals]
         full = max(rates, default=0.0) / RATE_HEADROOM
-        lasting_from = self._start_of_lasting_wait()
+        lasting = lasting_waits(window.intervals, self._cursor)
         for x, at in enumerate(self.axis.indexes):
             if at is None:
                 answers[0].put(x, signs.idle, "dim")
                 waits[0].put(x, signs.idle, "dim")
                 continue
             interval = window.intervals[at]
-            if baseline := baseline_sign(interval, signs):
+            if baseline := baseline_sign(interval, signs, is_loud=at in lasting):
                 answer = [baseline]
             else:
                 paint = primary_paint(interval.primary, window.leaders)
                 answer = _bar(math.ceil(rates[at] / full * steps), signs, paint)
             is_later = self._cursor is not None and at > self._cursor
-            wait = _wait_bar(interval, signs, bar_rows, "fault" if at >= lasting_from else "plain")
+            wait = _wait_bar(interval, signs, bar_rows, "fault" if at in lasting else "plain")
             for rows, bar in ((answers, answer), (waits, wait)):
                 for canvas, part in zip(rows, bar, strict=False):
                     canvas.put(x, part.text, "dim" if is_later else part.paint)
@@ -115,14 +116,6 @@ class ActivityStripPicture:
         marks.write(self._cells + 2 + len(key), label, "dim")
         lines = [*([title] if height > 3 else []), *reversed(answers), *reversed(waits), marks]
         return [line.parts() for line in lines]
-
-    def _start_of_lasting_wait(self) -> int:
-        """Return the first of the intervals with long waits that reach up to the moment shown."""
-        intervals = self._window.intervals
-        start = len(intervals) if self._cursor is None else min(len(intervals), self._cursor + 1)
-        while start and is_long(intervals[start - 1].longest or 0.0):
-            start -= 1
-        return start
 
     def _write_values(self, answers: Canvas, waits: Canvas) -> None:
         window = self._window

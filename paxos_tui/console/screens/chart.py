@@ -103,9 +103,7 @@ class ActivityChart(DrawnLines):
             phrases.insert(0, "still reading")
         elif self._timeline.is_damaged:
             phrases.insert(0, "the rest is damaged")
-        return _fitting(
-            [Part(" activity chart ", "title")], painted_phrases(phrases, self.window.total), width
-        )
+        return _fitting([Part(" activity chart ", "title")], [[Part(it)] for it in phrases], width)
 
     def _details(self, width: int, max_lines: int) -> list[list[Part]]:
         window = self.window

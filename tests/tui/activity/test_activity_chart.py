@@ -62,6 +62,14 @@ def test_the_strip_warns_only_of_waits_that_go_on(cursor: int | None, loud: str)
     assert "".join(part.text for part in waits if part.paint == "fault") == loud
 
 
+@pytest.mark.parametrize(("seconds", "loud"), [(4, set()), (8, {"fault", "down"}), (11, set())])
+def test_the_large_chart_warns_only_of_waits_that_go_on(seconds, loud):
+    window = ActivityWindow.whole_run(series_of(failover().entries), 0, plot_cells(80))
+    chart = ActivityChartPicture(window, 80, GLYPHS, window.index_at(seconds))
+    *plots, _marks, _axis, _times = chart.lines(19)
+    assert {part.paint for line in plots for part in line} & {"fault", "down"} == loud
+
+
 def test_a_wide_strip_names_the_chart_and_the_time_that_it_covers() -> None:
     window = ActivityWindow.recent(series_of(failover().entries), 12, strip_cells(137))
     *_, marks = ActivityStripPicture(window, 137, None, GLYPHS).lines(3, "T")
@@ -143,7 +151,7 @@ def test_zooming_out_keeps_the_numbers_at_the_cursor(monkeypatch: pytest.MonkeyP
 def test_answers_have_the_colour_of_their_primary() -> None:
     window = ActivityWindow.recent(series_of(failover().entries), 12, 12)
     answers, *_ = ActivityStripPicture(window, 26, None, GLYPHS).lines(3, "T")
-    assert [part.paint for part in answers[1:4]] == ["primary", "down", "other-primary"]
+    assert [part.paint for part in answers[1:4]] == ["primary", "dim", "other-primary"]
 
 
 def hostile_entries(rng: random.Random) -> list[Entry]:
