@@ -178,6 +178,8 @@ class LessonSession:
     @property
     def ignored_keys(self) -> frozenset[str]:
         """The letters that do nothing now, since the student surely means their capitals."""
+        if self.can_move and self.timeline.latest.fault_rules.is_partitioned:
+            return self._unshifted_keys - {"h"}
         return self._unshifted_keys if self.can_move or self.is_before_task else frozenset()
 
     @property

@@ -119,7 +119,8 @@ def footer_actions(
     if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
     pinned = set(last)
-    if can_change and timeline.latest.fault_rules.is_partitioned:
+    can_heal = can_change if lesson is None else lesson.session.can_move
+    if can_heal and timeline.latest.fault_rules.is_partitioned:
         labels = {**labels, "h": _CLUSTER["h"]}
         pinned.add("h")
     switched_on = _switched_on(timeline)

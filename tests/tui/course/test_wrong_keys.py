@@ -35,6 +35,15 @@ async def test_a_letter_without_its_shift_does_nothing_and_says_so(tmp_path: Pat
     assert not settings.path.exists()
 
 
+async def test_during_a_split_h_is_offered_and_heals() -> None:
+    async with open_lab(at_task("disk").timeline) as console:
+        await console.keys("x")
+        assert "h heal" in painted(console).splitlines()[-1]
+        await console.keys("h")
+        assert console.lab.moves[-1] == "heal"
+        assert "h heal" not in painted(console).splitlines()[-1]
+
+
 @pytest.mark.slow
 async def test_these_letters_are_text_in_a_prompt_and_keys_in_the_lab() -> None:
     async with open_lab(at_task("log").timeline) as console:
