@@ -25,7 +25,7 @@ from paxos_engine.checks.linearization_search import (
     initial_states,
     is_linearizable,
 )
-from paxos_engine.progress import Progress, ignore_progress
+from paxos_engine.progress import Progress, ignore_progress, stages
 from paxos_engine.roles.events import (
     Answered,
     Applied,
@@ -49,9 +49,6 @@ LINEARIZABLE: Final = Invariant(
 
 MAX_STEPS: Final = 1_000_000
 """The default search budget, in commands tried over all keys; it lasts a few seconds."""
-
-PROGRESS_EVERY: Final = 100
-"""Operations that are put in order between two reports of progress."""
 
 
 class OtherMachine(NotDecided):
@@ -142,19 +139,22 @@ class ClientHistory:
         total = sum(map(len, by_key.values()))
         finished = 0  # the operations on earlier keys
         reported = 0
+        searching, bisecting = stages(progress, 3, 1)
 
         def on_ordered(count: int) -> None:
             nonlocal reported
-            if finished + count >= reported + PROGRESS_EVERY:
-                reported = finished + count
-                progress(reported, total)
+            # The search ends with the last operation or with its budget.
+            percent = int(100 * max((finished + count) / total, budget.spent_share))
+            if percent > reported:
+                reported = percent
+                searching(percent, 100)
 
         for key, operations in by_key.items():
             starts: list[KeyState] = (
                 [None] if is_empty_at_first else initial_states(key, operations)
             )
             if not is_linearizable(key, operations, starts, budget, on_ordered):
-                return _violation(key, operations, starts)
+                return _violation(key, operations, starts, bisecting)
             finished += len(operations)
         return None
 
@@ -251,12 +251,16 @@ class ClientHistory:
 # --- reporting ------------------------------------------------------------------------
 
 
-def _violation(key: str, operations: list[Operation], starts: list[KeyState]) -> Violation:
+def _violation(
+    key: str, operations: list[Operation], starts: list[KeyState], progress: Progress
+) -> Violation:
     """Bisect for the first non-linearizable reply, and report it with nearby writes."""
     answers = sorted(o.answered for o in operations if o.answered != NEVER)
     good = 0  # a prefix of this many replies is linearizable
     bad = len(answers)  # a prefix of this many is not
+    rounds = bad.bit_length()
     while bad - good > 1:
+        progress(rounds - (bad - good).bit_length(), rounds)
         middle = (good + bad) // 2
         prefix = _prefix(operations, answers[middle - 1])
         try:

@@ -82,6 +82,11 @@ class Budget:
         """Whether no steps remain."""
         return self._remaining <= 0
 
+    @property
+    def spent_share(self) -> float:
+        """The part of the steps that is used up."""
+        return 1 - self._remaining / self._total
+
     def spend(self) -> None:
         """Consume one step.
 

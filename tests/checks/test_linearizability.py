@@ -12,6 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from paxos_engine.checks import linearizability
 from paxos_engine.checks.explain import MAX_LINES, explain
 from paxos_engine.checks.linearizability import LINEARIZABLE, check_linearizable
 from paxos_engine.checks.linearization_search import NotDecided, Operation, initial_states
@@ -250,6 +251,17 @@ def hard() -> ClientHistory:
 def test_a_history_that_is_too_hard_is_not_decided_rather_than_called_right_or_wrong() -> None:
     with pytest.raises(NotDecided, match="not decided within 5,000 steps"):
         check_linearizable(hard().entries, steps=5_000)
+
+
+def test_progress_goes_on_while_the_search_backtracks() -> None:
+    history = linearizability.ClientHistory()
+    for entry in hard().entries:
+        history.observe(entry)
+    shares = []
+    with pytest.raises(NotDecided):
+        history.check(5_000, lambda done, total: shares.append(done / total))
+    assert len(shares) > 20
+    assert shares == sorted(shares)
 
 
 def test_the_same_history_with_a_possible_answer_is_decided_at_once() -> None:
