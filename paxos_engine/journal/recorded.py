@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
@@ -132,7 +133,7 @@ class RecordedPast(Past):
         while seq is None or self._last_inputs < seq:
             if self._undecodable:
                 raise JournalError(self._undecodable)
-            # The recording of a saved branch has all inputs at its end.
+            # The recording of a saved branch may have all inputs at its end.
             if not self._read_block(progress, seq if self._last_inputs >= 0 else None):
                 return
 
@@ -205,18 +206,31 @@ def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:
 def recording_of(past: Past, last: int, positions: Sequence[InputPosition]) -> Iterator[Entry]:
     """Yield a recording of the entries up to `last`, and of each node's inputs up to its position.
 
+    The inputs take the places of the run's `turns` lines. The rest follows the last entry, because
+    further lines in between would renumber the events.
+
     Raises:
         Hole: part of the run is missing.
     """
-    setting = past.run_config.to_plain()
+    blocks = (compress_block(encode(inputs)) for inputs in _inputs_up_to(past, positions) if inputs)
+    empty = compress_block(encode([]))
+    first = TurnsTaken(next(blocks, empty), past.run_config.to_plain())
+    turns = chain([first], map(TurnsTaken, blocks))
     now = 0.0
-    no_inputs = TurnsTaken(compress_block(encode([])), setting)
     for entry in past.entries(0, last):
         if isinstance(entry.event, Skipped):
             raise Hole(f"events from {entry.seq:,} on are missing")
         now = entry.t
-        is_turns = isinstance(entry.event, TurnsTaken)
-        yield Entry(entry.seq, now, entry.node, no_inputs) if is_turns else entry
+        if isinstance(entry.event, TurnsTaken):
+            yield Entry(entry.seq, now, entry.node, next(turns, TurnsTaken(empty)))
+        else:
+            yield entry
+    for seq, event in enumerate(turns, last + 1):
+        yield Entry(seq, now, "cluster", event)
+
+
+def _inputs_up_to(past: Past, positions: Sequence[InputPosition]) -> Iterator[list[NodeInput]]:
+    """Yield the inputs of each block, without those after their node's position."""
     for number in range(max(block for block, _ in positions) + 1):
         try:
             inputs, _ = past.read(number)
@@ -228,8 +242,7 @@ def recording_of(past: Past, last: int, positions: Sequence[InputPosition]) -> I
             seen[index] += 1
             if (number, seen[index]) <= positions[index]:
                 kept.append((index, item))
-        turns = TurnsTaken(compress_block(encode(kept)), None if number else setting)
-        yield Entry(last + 1 + number, now, "cluster", turns)
+        yield kept
 
 
 def _without_turns(name: str, recording: Recording, entries: Iterable[Entry]) -> JournalError:

@@ -37,9 +37,6 @@ MIN_ROWS_ABOVE: Final = 100
 MAX_STEP_ENTRIES: Final = 2_048
 """Entries that a step back applies at once. If it needs more, it goes on as a seek."""
 
-UNCOUNTED_LINES: Final = 5_000
-"""A seek of unknown length reads this far before it counts all lines, to show its share."""
-
 INDEXING_SHARE: Final = 0.95
 """The part of a seek's progress that stands for indexing, if it needs any."""
 
@@ -143,7 +140,6 @@ class Cursor:
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
         self.seek_share = 0.0  # how much of the pending seek is done
-        self._is_counted = False  # whether `source.lines` has reached the end of the source
 
     # --- queries -------------------------------------------------------------------------
 
@@ -270,11 +266,9 @@ class Cursor:
 
         A pending seek has priority over counting the lines of the source, and that over indexing.
         """
-        if self._needs_count(max_entries):
-            if self.source.look():
-                self.index.resume()
-                return True
-            self._is_counted = True
+        if self._needs_count(max_entries) and self.source.look():
+            self.index.resume()
+            return True
         if self.target is not None:
             self._seek_step(self.target, max_entries)
             return True
@@ -379,8 +373,7 @@ class Cursor:
             return True  # counting also finds the places from which the source can be read
         if self.index.waits_for:
             return True  # for the share of that work
-        is_open_ended = self.target.share is None and self._target_line is None
-        return self.index.at_end or (is_open_ended and line > UNCOUNTED_LINES)
+        return self.index.at_end
 
     def _seek_step(self, target: SeekTarget, max_entries: int) -> None:
         if self._target_line is None:
@@ -408,8 +401,9 @@ class Cursor:
         """Index more entries. The seek is over at its target, or else at the source's end."""
         self.index.advance(max_entries)
         of_target = target.share() if target.share else 0
-        of_source = self.index.place.line / self.source.lines if self._is_counted else 0
-        self.seek_share = INDEXING_SHARE * min(1, max(of_target, of_source))
+        of_source = self.source.counted_share * self.index.place.line / self.source.lines
+        estimate = INDEXING_SHARE * min(1, max(of_target, of_source))
+        self.seek_share = max(self.seek_share, estimate)
 
     def _advance(self, line: int) -> bool:
         """Apply the next entry unless it comes after `line`; return whether it was applied."""

@@ -30,6 +30,7 @@ class LabSource:
     """
 
     is_growing = True
+    counted_share = 1.0
 
     def __init__(self, lab: Lab, recent: int = 0) -> None:
         assert isinstance(lab.header.event, Header), "a trace begins with its header"

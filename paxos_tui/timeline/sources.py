@@ -31,11 +31,13 @@ class SourceReader(Protocol):
 class Source(Protocol):
     """A trace that can be read from any position, such as `TraceFile`.
 
-    `lines` is the number of lines, or entries, known so far, including the header.
+    `lines` is the number of lines, or entries, known so far, including the header. They are
+    roughly `counted_share` of all that are written.
     """
 
     start: Place
     lines: int
+    counted_share: float
 
     @property
     def header(self) -> Header:
@@ -60,6 +62,7 @@ class MemorySource:
     """
 
     is_growing = False
+    counted_share = 1.0
 
     def __init__(self, entries: Sequence[Entry]) -> None:
         header = entries[0].event
@@ -86,6 +89,7 @@ class LiveSource:
     """
 
     is_growing = True
+    counted_share = 1.0
 
     def __init__(self, header: Entry) -> None:
         assert isinstance(header.event, Header), "a trace begins with its header"

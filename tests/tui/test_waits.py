@@ -15,10 +15,10 @@ import pytest
 from click.testing import CliRunner
 
 from paxos_engine import ClusterConfig, read_past, read_trace, write_trace
-from paxos_engine.journal.codec import JournalError
+from paxos_engine.journal.codec import JournalError, compress_block, encode
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.what_if import what_if
-from paxos_engine.roles.events import Delivered, Entry, Sent, TurnsTaken
+from paxos_engine.roles.events import Delivered, Entry, Failed, Sent, TimerRanOut, TurnsTaken
 from paxos_engine.roles.messages import Accept, Prepare
 from paxos_engine.scenarios import origins
 from paxos_tui.cli import cli
@@ -44,7 +44,6 @@ SMALL_LIMITS = {
     "paxos_tui.commands.shared.traces.UPDATE_EVERY": 50,
     "paxos_tui.picture.plain.LOOKAHEAD_ENTRIES": 100,
     "paxos_tui.timeline.cursor.SEARCH_ENTRIES": 20,
-    "paxos_tui.timeline.cursor.UNCOUNTED_LINES": 1_000,
     "paxos_tui.timeline.timeline.CHUNK": 50,
 }
 """With these, a few thousand events behave like a long recording."""
@@ -206,9 +205,27 @@ def test_a_lab_is_the_same_as_after_reading_everything(seed, lines):
 
 def test_inputs_are_found_however_late_they_were_recorded(lines, monkeypatch):
     monkeypatch.setattr("paxos_engine.simulation.past_cut.MAX_WRITER_LAG", 0)  # no second try
-    lab = Lab.from_recording(write(lines), 900)
-    _, saved = lab.save(Path("saved"))  # all its inputs come after its last event
-    assert Lab.from_recording(saved, 700).chosen() == Lab.from_recording("run", 700).chosen()
+    entries = list(read_trace(write(lines[:900])))
+    for entry in [it for it in entries if isinstance(it.event, TurnsTaken)]:
+        empty = TurnsTaken(compress_block(encode([])), entry.event.setting)
+        entries[entry.seq] = Entry(entry.seq, entry.t, entry.node, empty)
+        entries.append(Entry(len(entries), entries[-1].t, entry.node, entry.event))
+    write_trace("late", entries)
+    assert Lab.from_recording("late", 700).chosen() == Lab.from_recording("run", 700).chosen()
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_past_of_a_saved_branch_is_read_only_as_far_as_needed(seed, lines, reads):
+    rng = random.Random(seed)
+    _, saved = Lab.from_recording(write(lines), rng.randrange(1_200, 1_500)).save(Path("saved"))
+    write_trace("plain", read_trace(saved))
+    at = rng.randrange(EARLY)
+    reads.clear()
+    labs = [Lab.from_recording(name, at) for name in ("plain", "run")]
+    assert max(reads) < Path("plain").stat().st_size / 2
+    for lab in labs:
+        lab.do("power-cut A1", "restart A1", "run-on")
+    assert labs[0].entries == labs[1].entries
 
 
 @pytest.mark.parametrize("damage", [b'{"seq": 9', b"\x00\xff\n"])
@@ -303,8 +320,17 @@ def test_the_lab_has_one_bar(job, lines):
     assert_rises(found[:-1])  # the turn at the cut may reach into one more chunk
 
 
-def test_a_seek_shows_its_own_share(lines):
-    timeline = open_timeline([write(lines[:1_500])])
+def test_a_far_seek_of_unknown_length_does_not_read_what_follows(lines, reads):
+    header = next(read_trace(write(lines)))
+    events = [Failed() if seq == 6_000 else TimerRanOut(()) for seq in range(1, 12_000)]
+    write_trace("run", [header, *(Entry(seq, 0, "A1", it) for seq, it in enumerate(events, 1))])
+    assert seek("go_to_event_of_interest", 1) == 6_000
+    assert max(reads) < Path("run").stat().st_size * 0.7
+
+
+@pytest.mark.parametrize("form", [bytes, gzip.compress])
+def test_a_seek_shows_its_own_share(lines, form):
+    timeline = open_timeline([write(lines[:1_500], form)])
     timeline.halt()
     for target in (700, None, 450):
         if target:

@@ -52,6 +52,7 @@ class TraceFile:
         self.start = Place(recording.line, next(recording))
         self.decoder = recording.decoder
         self.lines = 1
+        self.counted_share = 0.0  # roughly how much of the file `lines` covers
         self._header = recording.header
         self._seek_lines = [0]  # number of lines before each seek point
         self._seek_offsets = [0]
@@ -82,6 +83,7 @@ class TraceFile:
             self._scanner = self._scan()
         if next(self._scanner, self) is self:
             self._scanner = None
+            self.counted_share = 1.0
         return True
 
     def read(self, place: Place) -> EntryReader:
@@ -107,6 +109,7 @@ class TraceFile:
                 count += chunk.data.count(b"\n")
                 begins_line = chunk.data.endswith(b"\n")
                 self.lines = max(self.lines, count)
+                self.counted_share = self._file.position / max(1, self._size)
                 yield
         except (DamagedFile, OSError):
             return  # `EntryReader` will hit the same error and report it

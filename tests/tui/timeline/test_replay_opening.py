@@ -29,6 +29,7 @@ class LongTrace:
     """A practically endless trace that reports a violation when the test allows it."""
 
     is_growing = False
+    counted_share = 1.0
     header = HEADER
 
     def __init__(self) -> None:
