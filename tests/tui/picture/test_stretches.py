@@ -135,6 +135,9 @@ def test_a_lost_quorum_has_a_row() -> None:
     assert stretch_texts(view, rows=2)[0].endswith("1 outage")
     texts = stretch_texts(view)
     assert re.fullmatch("#12… .* 10 chosen under 1.L2 waited for a quorum", texts[1])
+    stretch = count_stretch(view, 12, 21)
+    held_up_twice = stretch._replace(incidents=stretch.incidents * 2)
+    assert stretch_remarks(view, held_up_twice)[0].text == "waited for a quorum"
 
 
 def test_a_vote_for_another_value_is_not_missed() -> None:
