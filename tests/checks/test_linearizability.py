@@ -264,6 +264,19 @@ def test_progress_goes_on_while_the_search_backtracks() -> None:
     assert shares == sorted(shares)
 
 
+def test_progress_goes_on_while_the_wrong_reply_is_looked_for() -> None:
+    written = ClientHistory()
+    for sequence in range(1, 100):
+        written.do(sequence, "get k", "never set")
+    history = linearizability.ClientHistory()
+    for entry in written.entries:
+        history.observe(entry)
+    shares = []
+    assert history.check(progress=lambda done, total: shares.append(done / total))
+    assert len(set(shares)) > 1
+    assert shares == sorted(shares)
+
+
 def test_the_same_history_with_a_possible_answer_is_decided_at_once() -> None:
     history = hard()
     history.entries.pop()

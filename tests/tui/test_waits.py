@@ -344,6 +344,15 @@ def test_a_seek_shows_its_own_share(lines, form):
         assert_rises(found)
 
 
+def test_the_share_of_end_is_true_before_the_lines_are_counted(lines):
+    timeline = open_timeline([write(lines)])
+    timeline.halt()
+    timeline.go_to_now()
+    while timeline.cursor.index.place.line < len(lines) / 2:
+        timeline.work_once()
+    assert 40 < timeline.seek_percent < 60
+
+
 class FakeTerminal(io.StringIO):
     """Text in memory that claims to be a terminal."""
 
