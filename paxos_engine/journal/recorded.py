@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos_engine.caller import user_path
+from paxos_engine.journal.block_reader import BlockReader, RecordedBlock
 from paxos_engine.journal.blocks import Stamps
 from paxos_engine.journal.codec import (
     JournalError,
@@ -24,45 +25,15 @@ from paxos_engine.journal.past import Past, starting_at
 from paxos_engine.journal.replay import Hole, InputPosition
 from paxos_engine.journal.run_config import RunConfig, wrong_rules
 from paxos_engine.node.inputs import MISSED
-from paxos_engine.progress import CHUNK, Progress, ignore_progress
+from paxos_engine.progress import Progress, ignore_progress
 from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry, Header, Skipped, TurnsTaken
 from paxos_engine.trace.recording.files import file_lines
-from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import Recording
 
 UNLIMITED_BYTES: Final = 1 << 40
 """A size limit so high that no block of a recording is ever dropped."""
-
-
-class _BlockReader:
-    """Reads a recording up to one `turns` line at a time. A cancelled read loses nothing."""
-
-    def __init__(self, path: Path, name: str) -> None:
-        self.file = PinnedFile(path)
-        self.recording = Recording(file_lines(self.file), name)
-        self._entries = self.recording.with_skips()
-        self._pending: list[Entry] = []
-
-    def read(self, progress: Progress, goal: int | None) -> tuple[list[Entry], TurnsTaken | None]:
-        """Return the next entries, and the inputs in the last of them; None at the file's end.
-
-        `progress` counts towards the entry `goal`, or towards the end if that comes first.
-        """
-        turns = None
-        for entry in self._entries:
-            self._pending.append(entry)
-            if isinstance(entry.event, TurnsTaken):
-                turns = entry.event
-                break
-            if entry.seq % CHUNK == 0 and self.file.position:
-                estimated_end = entry.seq * self.file.size // self.file.position
-                total = min(goal or estimated_end, estimated_end)
-                progress(min(entry.seq, total), total)
-        entries = self._pending
-        self._pending = []
-        return entries, turns
 
 
 class RecordedPast(Past):
@@ -74,7 +45,7 @@ class RecordedPast(Past):
         path: the recording.
         known: the rules that it may have used.
         name: what errors call it.
-        progress: called on the way to the first inputs. A simulated run has them at its end.
+        progress: called on the way to the first inputs.
 
     Raises:
         JournalError, TraceFormatError, OSError: as for `read_past`.
@@ -83,20 +54,21 @@ class RecordedPast(Past):
     def __init__(
         self, path: Path, known: Sequence[Rules], name: str, progress: Progress = ignore_progress
     ) -> None:
-        self._reader = _BlockReader(path, name)
+        self._reader = BlockReader(path, name, progress)
         recording = self._reader.recording
-        entries, turns = self._reader.read(progress, None)
-        if turns is None or turns.setting is None:
-            raise _without_turns(name, recording, entries)
-        rules = _rules_played(recording.header, turns.setting.get("wrong_rules"), known)
-        super().__init__(RunConfig.from_plain(turns.setting, rules), UNLIMITED_BYTES, prove=True)
+        block = self._reader.read(progress, None)
+        setting = self._reader.setting
+        if setting is None:
+            raise _without_turns(name, recording, block.entries)
+        rules = _rules_played(recording.header, setting.get("wrong_rules"), known)
+        super().__init__(RunConfig.from_plain(setting, rules), UNLIMITED_BYTES, prove=True)
         self._name = name
         self._reader_lock = threading.Lock()
         self._is_read = False  # to its end, or to damage
         self._undecodable = ""  # why inputs that were reached cannot be used
         self._last_event = 0
-        self._last_inputs = -1  # the `seq` of the last `turns` line that was not empty
-        self._append(entries, turns)
+        self._has_inputs = False
+        self._append(block)
 
     @property
     def last_event(self) -> int:
@@ -125,16 +97,15 @@ class RecordedPast(Past):
         return super().read(number)
 
     def load(self, seq: int | None, progress: Progress = ignore_progress) -> None:
-        """Read up to the first inputs after entry `seq`, or to the end for None.
+        """Read up to the block with entry `seq`, or to the end for None.
 
         Raises:
             JournalError: this version cannot decode the inputs up to there.
         """
-        while seq is None or self._last_inputs < seq:
+        while seq is None or self.newest < seq or not self._has_inputs:
             if self._undecodable:
                 raise JournalError(self._undecodable)
-            # The recording of a saved branch may have all inputs at its end.
-            if not self._read_block(progress, seq if self._last_inputs >= 0 else None):
+            if not self._read_block(progress, seq if self._has_inputs else None):
                 return
 
     def _read_until(self, holds: Callable[[], bool]) -> bool:
@@ -148,29 +119,29 @@ class RecordedPast(Past):
         with self._reader_lock:
             if self._is_read:
                 return False
-            entries, turns = self._reader.read(progress, goal)
+            block = self._reader.read(progress, goal)
             try:
-                self._append(entries, turns)
+                self._append(block)
             except JournalError as error:
                 self._undecodable = str(error)
                 self.error = self._undecodable
             if damage := self._reader.recording.damage:
                 self.error = f"{self._name} is {damage}"
-            self._is_read = turns is None or bool(self._undecodable)
+            self._is_read = self._reader.is_at_end or bool(self._undecodable)
             return True
 
-    def _append(self, entries: list[Entry], turns: TurnsTaken | None) -> None:
+    def _append(self, block: RecordedBlock) -> None:
+        entries, prefetched, turns = block
         inputs = decode(decompress_block(turns.data)) if turns else []
         nodes = range(len(self._node_index))
-        if any(at not in nodes for at, _ in inputs):
+        if any(at not in nodes for at, _ in chain(prefetched, inputs)):
             raise version_error("an input of an unknown node")
         if turns and _has_skips(entries):  # a `turns` line may be among the missing ones
             inputs = [(at, MISSED) for at in nodes]
-        self.take(inputs, entries)
+        self.take(prefetched + inputs, entries)
         events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
         self._last_event = next(events, self._last_event)
-        if inputs:
-            self._last_inputs = self.newest
+        self._has_inputs |= bool(prefetched or inputs)
 
     def _older_entries(self, first: int) -> Iterator[Entry]:
         with contextlib.suppress(JournalError):

@@ -30,8 +30,8 @@ from tests.virtual_time import current_runner
 EARLY = 200
 
 SMALL_LIMITS = {
+    "paxos_engine.journal.block_reader.CHUNK": 50,
     "paxos_engine.journal.past.CACHED_ENTRIES": 300,
-    "paxos_engine.journal.recorded.CHUNK": 50,
     "paxos_engine.lab.later_actions.MAX_COMMANDS": 3,
     "paxos_engine.progress.CHUNK": 50,
     "paxos_engine.simulation.past_cut.CHUNK": 50,

@@ -29,6 +29,8 @@ from paxos_engine import (
 from paxos_engine.checks.recording_checker import RecordingChecker
 from paxos_engine.progress import Progress, stages
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
+from paxos_engine.trace.recording.pinned_file import PinnedFile
+from paxos_engine.trace.recording.turns_search import head_and_tail
 from paxos_engine.trace.view.matrix import NO_INSTANCE
 from paxos_engine.why.client import is_client, node_of
 from paxos_engine.why.event import without_opening
@@ -246,7 +248,7 @@ def _lines(answer: Answer) -> Iterator[str]:
         yield from wrap(f"  This event is in {visible(answer.place, full=True)}.", 4)
 
 
-def _names_a_wrong_rule(files: traces.Files) -> bool | None:
+def _names_a_wrong_rule(files: dict[Path, PinnedFile]) -> bool | None:
     """Return whether the recording names a wrong rule; None if it does not name its rules.
 
     They are in the first `turns` event. A simulated run has that in its last line, and any other
@@ -255,8 +257,9 @@ def _names_a_wrong_rule(files: traces.Files) -> bool | None:
     header = traces.read(files).header
     is_simulated = not (header.is_foreign or any((header.ports or {}).values()))
     for file in files.values():
+        lines = head_and_tail(file) if is_simulated else islice(file_lines(file), FIRST_TURNS_LINES)
         with contextlib.suppress(DamagedFile):
-            for line in islice(file_lines(file), None if is_simulated else FIRST_TURNS_LINES):
+            for line in lines:
                 if b'"wrong_rules":' in line:
                     return _WRONG_RULES.search(line) is not None
     return None

@@ -27,7 +27,7 @@ def trace_name(paths: Iterable[Path]) -> str:
     return "the merged trace" if others else str(first)
 
 
-def pin(paths: Sequence[Path]) -> Files:
+def pin(paths: Sequence[Path]) -> dict[Path, PinnedFile]:
     """Open files so that they can be read more than once, even if they are pipes."""
     return {path: PinnedFile(path) for path in paths}
 
