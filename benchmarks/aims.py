@@ -121,6 +121,7 @@ def _backup(unit: str) -> Metric:
 
 
 EARLY_LAB: Final = Metric(lab.EARLY_TITLE, "lab", lab.EARLY_TITLE, lab.LONG, "CPU ms")
+EARLY_SAVED_LAB: Final = Metric(lab.SAVED_TITLE, "lab", lab.SAVED_TITLE, lab.LONG, "CPU ms")
 STATE_TAKEOVERS: Final = Metric(
     "snapshots of 50 MB", "state", large_state.TITLE, "50 MB", large_state.TAKEOVERS
 )
@@ -194,6 +195,7 @@ AIMS: Final = (
         for row in (old_moments.FAULT, old_moments.ENTER, old_moments.MOMENT)
     ),
     Aim(EARLY_LAB, "at most", 1.3, lab.SHORT),
+    Aim(EARLY_SAVED_LAB, "at most", 1.3, lab.SHORT),
     Aim(STATE_TAKEOVERS, "at most", 0),
     Aim(STATE_MEMORY, "at most", 4),
     Aim(FETCH, "at most", 10),

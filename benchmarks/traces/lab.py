@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -29,12 +29,13 @@ AIMS_MS: Final = {"enter": 500, "step": 16, "undo": 200}
 RECORDED_COMMANDS: Final = 30_000
 EARLY_EVENT: Final = 500
 EARLY_TITLE: Final = f"the lab at event {EARLY_EVENT} of a recording"
+SAVED_TITLE: Final = f"the lab at event {EARLY_EVENT} of a saved past, which has its inputs last"
 SHORT: Final = "its first tenth"
 LONG: Final = "the whole file"
 
 
 def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
-    """Yield the table of the three times, and that of a recording."""
+    """Yield the table of the three times, and those of a recording and of a saved past."""
     commands = min(COMMANDS, scale.commands) if scale.is_quick else COMMANDS
     table = Table(f"the lab after {commands:,} commands, with all checks")
     for outstanding in OUTSTANDING:
@@ -46,22 +47,22 @@ def measure(scale: Scale, progress: Progress) -> Iterator[Table]:
     table.notes.append("each includes the list of choices and the state of the acceptors")
     table.notes.append("aims: " + ", ".join(f"{case} {ms} ms" for case, ms in AIMS_MS.items()))
     yield table
-    yield _measure_early_event(scale, progress)
+    yield _measure_early_event(EARLY_TITLE, _record, scale, progress)
+    yield _measure_early_event(SAVED_TITLE, _save, scale, progress)
 
 
-def _measure_early_event(scale: Scale, progress: Progress) -> Table:
+def _measure_early_event(
+    title: str,
+    make_files: Callable[[Path, int], tuple[Path, Path]],
+    scale: Scale,
+    progress: Progress,
+) -> Table:
     """Compare the same moment in a recording, and in one that is ten times as long."""
     commands = RECORDED_COMMANDS // 10 if scale.is_quick else RECORDED_COMMANDS
-    table = Table(EARLY_TITLE)
+    table = Table(title)
     with tempfile.TemporaryDirectory() as directory:
-        long = Path(directory, "long.jsonl")
-        short = Path(directory, "short.jsonl")
         progress(f"recording {commands:,} commands")
-        versions.time_command(
-            versions.ROOT, "run", "--commands", str(commands), "--record", str(long)
-        )
-        lines = long.read_bytes().splitlines(keepends=True)
-        short.write_bytes(b"".join(lines[: len(lines) // 10]))
+        long, short = make_files(Path(directory), commands)
         samplers = {
             LONG: partial(run_isolated, enter_early, str(long)),
             SHORT: partial(run_isolated, enter_early, str(short)),
@@ -69,6 +70,26 @@ def _measure_early_event(scale: Scale, progress: Progress) -> Table:
         table.rows += make_rows(interleave(samplers, scale.rounds, progress), [SHORT])
     table.notes.append(f"the whole file has {commands:,} commands")
     return table
+
+
+def _record(directory: Path, commands: int) -> tuple[Path, Path]:
+    """Return the recording of a run, and its first tenth."""
+    long = directory / "long.jsonl"
+    short = directory / "short.jsonl"
+    versions.time_command(versions.ROOT, "run", "--commands", str(commands), "--record", str(long))
+    lines = long.read_bytes().splitlines(keepends=True)
+    short.write_bytes(b"".join(lines[: len(lines) // 10]))
+    return long, short
+
+
+def _save(directory: Path, commands: int) -> tuple[Path, Path]:
+    """Return the pasts that the lab saves at the end of an unrecorded run, and after a tenth."""
+    with ours.running(ours.Setup(options={"past_bytes": BYTES})) as cluster:
+        ours.submit_all(cluster, commands, max(OUTSTANDING))
+        lab = Lab.from_cluster(cluster)
+        _, long = lab.save(directory / "long")
+        _, short = Lab.from_cluster(cluster, lab.begins // 10).save(directory / "short")
+    return long, short
 
 
 def enter_early(path: str) -> Sample:
