@@ -295,6 +295,7 @@ class MessageRows:
             )
             row = self._merger.merge(new_row, row if fits else None)
             round_ = Round(row.seq)
+        row.sent = min(row.sent, sent.seq)
         self._rounds.put(topic, round_.add(row, message))
         if type(message.body) is Nack:
             self._explain_nacks(row, message.body)

@@ -254,6 +254,17 @@ def test_a_ladder_and_its_copy_do_not_change_each_other(seeds):
             ]
 
 
+@pytest.mark.parametrize("seed", range(6))
+def test_an_arrival_row_knows_when_the_earliest_of_its_messages_left(seed):
+    acceptors = ["A1", "A2", "A3"]
+    sent = [("L1", ev.Sent(f"to {name}", name, ACCEPT, 0)) for name in acceptors]
+    filler = [("L2", ev.Overflowed(1))] * MAX_OPEN_ROWS
+    random.Random(seed).shuffle(acceptors)
+    arrivals = [(name, ev.Delivered(f"to {name}", "L1")) for name in acceptors]
+    first, *_, last = ladder_of(trace(*sent, *filler, *arrivals)).rows
+    assert (len(last.messages), last.sent) == (3, first.seq)
+
+
 def test_a_copy_delivers_a_very_old_message_without_changing_the_original():
     filler = [("L2", ev.Overflowed(1))] * MAX_OPEN_ROWS
     *entries, arrival = trace(
