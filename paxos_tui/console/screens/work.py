@@ -134,6 +134,8 @@ class WorkScreen(DialogScreen[None]):
             self._text.update(text)
         done, total = job.progress
         hint = "stopping" if job.is_cancelled else job.hint
+        if self.holds_keys:
+            hint = ""
         elapsed = Part(f"{job.elapsed():.0f} s")
         percent = unfinished_percent(done, total)
         bar = [*progress_bar(percent, 100, MAX_BAR), Part(f"  {percent}%")] if total else []

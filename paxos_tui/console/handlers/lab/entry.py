@@ -15,7 +15,7 @@ from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
 from paxos_tui.timeline.lab import LabTimeline, as_lab, index_snapshot
 
-TYPE_AHEAD_SECONDS = 2.0
+TYPE_AHEAD_SECONDS = 1.0
 """If the lab opens within this time, it gets even an escape that was pressed meanwhile."""
 
 NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxos-tui lab."

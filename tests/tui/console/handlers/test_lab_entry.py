@@ -13,7 +13,7 @@ from paxos_tui.commands.reports.scenarios import run_and_record
 from paxos_tui.console.handlers.lab import entry
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
-from tests.tui.driving import TRACES, open_console, timeline_of
+from tests.tui.driving import TRACES, lines_of, open_console, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
 from tests.virtual_time import VirtualTime
 
@@ -133,6 +133,18 @@ async def test_a_value_that_is_begun_during_a_long_rebuild_arrives_whole(virtual
         await console.until(lambda: console.lab.moves)
         (move,) = console.lab.moves
         assert "set quorum 1" in move
+
+
+async def test_escape_cancels_a_rebuild_from_when_it_is_offered(virtual_time) -> None:
+    async with open_console((80, 24)) as console:
+        virtual_time.call_seconds = 1.8
+        console.press_at_once("O")
+        await console.wait_for_question("Rebuilding")
+        bar = console.app.screen.query_one("#bar")
+        await console.until(lambda: "escape: cancel" in "".join(lines_of(bar)))
+        assert not console.app.screen.holds_keys
+        console.press_at_once("\x1b")
+        await console.wait_for_text("Cancelled.")
 
 
 @pytest.mark.slow
