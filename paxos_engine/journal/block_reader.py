@@ -82,6 +82,8 @@ class BlockReader:
                     break
         else:
             self.is_at_end = True
+            if self._pending and self._pending[-1].seq < self._prefetched_seq:
+                self._prefetch(self._pending[-1].t)  # damage lies between events and inputs
         block = RecordedBlock(self._pending, self._prefetched, turns)
         self._pending = []
         self._prefetched = []

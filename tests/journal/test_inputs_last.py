@@ -261,6 +261,16 @@ def test_damaged_events_are_named_when_the_reading_arrives_there(kind, damage, m
         Lab.from_recording(path, 600)
 
 
+@pytest.mark.parametrize("seed", range(6))
+def test_the_last_events_before_damage_have_their_inputs(seed, runs, monkeypatch):
+    monkeypatch.setattr("paxos_engine.journal.block_reader.CHUNK", 300)
+    rng = random.Random(seed)
+    lines = list(runs[rng.choice(SAVED)])
+    at = rng.randrange(450, 590)
+    lines[at] = b"{\n"
+    assert Lab.from_recording(write(lines), at - 30).begins >= at - 30
+
+
 @pytest.mark.parametrize("message", ["damaged at line", "are missing", "a damaged block"])
 @pytest.mark.parametrize("kind", SAVED)
 def test_damaged_inputs_are_named_when_they_are_needed(kind, message, runs):
