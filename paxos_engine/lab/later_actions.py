@@ -100,8 +100,8 @@ class LaterActions:
             match entry.event:
                 case _ if entry.t > end:
                     return f"the limit is {MAX_SECONDS} s"
-                case ev.Skipped():
-                    return f"events from {entry.seq:,} on are missing"
+                case ev.Skipped(reason=reason):
+                    return reason or f"events from {entry.seq:,} on are missing"
                 case ev.Submitted(command=command) if not command.opens_session:
                     if self._commands == MAX_COMMANDS:
                         return f"the limit is {MAX_COMMANDS:,} commands"

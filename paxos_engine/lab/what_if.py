@@ -110,7 +110,14 @@ def what_if(
     last = sys.maxsize if isinstance(past, RecordedPast) else past.newest
     messages = _find(past.entries(at, last), ids, finding)
     lab = _enter_before_delivery(messages, partial(Lab.from_past, past, progress=entering))
-    return _in_run(lab, messages, past.entries(lab.begins + 1, last), repeating, is_scripted=False)
+    rest = chain(past.entries(lab.begins + 1, last), _unreadable_rest(past))
+    return _in_run(lab, messages, rest, repeating, is_scripted=False)
+
+
+def _unreadable_rest(past: Past) -> Iterator[ev.Entry]:
+    """Yield a `Skipped` that names the damage, if the reading of a recording has ended at some."""
+    if isinstance(past, RecordedPast) and past.error:
+        yield ev.Entry(past.newest + 1, 0.0, "trace", ev.Skipped(1, reason=past.error))
 
 
 def _in_run(

@@ -165,11 +165,13 @@ def past_origin(
     if at is None:
         at = past.last_event
         to_the_end, progress = stages(progress, 9, 1)  # the cut then starts at a checkpoint
-        network = network_at(past, at, to_the_end)
+        reached, network = network_at(past, at, to_the_end)
         is_quiet = all(type(e.message) in HOUSEKEEPING for e in network.in_flight())
         if is_quiet and network.last_accept > past.oldest:
-            at = network.last_accept
             note = "No message was under way, so the lab went back to the last accept."
+            if reached < at:
+                note = f"The recorded inputs end at event {reached:,}, so the lab begins earlier."
+            at = network.last_accept
     cut, positions = cut_past(past, at, progress)
     try:
         FaultPlan.from_dict(cut.faults)

@@ -73,17 +73,22 @@ def cut_past(past: Past, at: int, progress: Progress) -> PastCut:
     return PastCut(cut, replay.positions)
 
 
-def network_at(past: Past, at: int, progress: Progress) -> NetworkState:
-    """Return the state of the network after entry `at`. Raises LabError at a hole."""
+def network_at(past: Past, at: int, progress: Progress) -> tuple[int, NetworkState]:
+    """Return `at`, or the earlier entry at which the inputs end, and the network's state there.
+
+    Raises:
+        LabError: there is a hole before that entry.
+    """
     seq, state = _state_before(past, at)
     if past.ends_at(at):  # a recording: replay it once, and leave checkpoints for the cut
         with _refusing():
-            return _replay_to(past, at, progress)[1].network
+            replay, state = _replay_to(past, at, progress)
+        return min(at, replay.seq), state.network
     network = state.network.copy()
     for chunk in _chunks(past.entries(seq + 1, at)):
         network.observe_all(chunk)
         progress(chunk[-1].seq - seq, at - seq)
-    return network
+    return at, network
 
 
 @contextmanager

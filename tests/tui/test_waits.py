@@ -236,6 +236,22 @@ def test_damage_is_named_when_the_reading_arrives_there(damage, lines):
         Lab.from_recording(path, 950)
 
 
+@pytest.mark.parametrize("damage", [b"", b'{"seq": 9'])
+def test_what_if_says_when_damage_has_hidden_the_rest(damage, lines, monkeypatch):
+    monkeypatch.setattr("paxos_engine.lab.later_actions.MAX_COMMANDS", 100)
+    write([*lines[:500], damage])
+    said = " ".join(lose_an_accept())
+    assert ("left out" in said, "damaged at line 501" in said) == (bool(damage), bool(damage))
+
+
+def test_the_lab_does_not_call_a_run_quiet_whose_last_inputs_are_missing(lines):
+    sent = (it for it in read_trace(write(lines)) if isinstance(it.event, Sent))
+    accept = next(it for it in sent if it.seq > 500 and isinstance(it.event.body, Accept))
+    lab = Lab.from_recording(write(lines[: accept.seq + 1]))
+    assert lab.note.startswith("The recorded inputs end at event")
+    assert Lab.from_recording(write(lines)).note.startswith("No message was under way")
+
+
 def test_undecodable_inputs_are_named_each_time_that_they_are_reached(lines):
     path = write(lines)
     entries = list(read_trace(path))
