@@ -131,17 +131,16 @@ class RecordedPast(Past):
             return True
 
     def _append(self, block: RecordedBlock) -> None:
-        entries, prefetched, turns = block
-        inputs = decode(decompress_block(turns.data)) if turns else []
+        inputs = decode(decompress_block(block.turns.data)) if block.turns else []
         nodes = range(len(self._node_index))
-        if any(at not in nodes for at, _ in chain(prefetched, inputs)):
+        if any(at not in nodes for at, _ in chain(block.prefetched, inputs)):
             raise version_error("an input of an unknown node")
-        if turns and _has_skips(entries):  # a `turns` line may be among the missing ones
+        if block.turns and _has_skips(block.entries):  # a `turns` line may be missing too
             inputs = [(at, MISSED) for at in nodes]
-        self.take(prefetched + inputs, entries)
-        events = (e.seq for e in reversed(entries) if not isinstance(e.event, TurnsTaken))
+        self.take(block.prefetched + inputs, block.entries)
+        events = (e.seq for e in reversed(block.entries) if not isinstance(e.event, TurnsTaken))
         self._last_event = next(events, self._last_event)
-        self._has_inputs |= bool(prefetched or inputs)
+        self._has_inputs |= bool(block.prefetched or inputs)
 
     def _older_entries(self, first: int) -> Iterator[Entry]:
         with contextlib.suppress(JournalError):

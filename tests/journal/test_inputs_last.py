@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gzip
-import os
 import random
 from concurrent.futures import CancelledError
 from pathlib import Path
@@ -25,6 +24,7 @@ from paxos_engine.trace.recording.json_codec import from_line, to_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.turns_search import head_and_tail
 from paxos_tui.cli import cli
+from tests.file_reads import watch_reads
 from tests.runtime.driving import new_cluster
 from tests.virtual_time import current_runner
 
@@ -108,14 +108,7 @@ def small_limits(monkeypatch, tmp_path) -> None:
 @pytest.fixture
 def bytes_read(monkeypatch) -> list[int]:
     sizes = []
-    pread = os.pread
-
-    def noting(*arguments) -> bytes:
-        data = pread(*arguments)
-        sizes.append(len(data))
-        return data
-
-    monkeypatch.setattr(os, "pread", noting)
+    watch_reads(monkeypatch, lambda offset, data: sizes.append(len(data)))
     return sizes
 
 

@@ -24,6 +24,7 @@ from paxos_engine.scenarios import origins
 from paxos_tui.cli import cli
 from paxos_tui.commands.replay import open_timeline
 from paxos_tui.commands.shared.progress import progress_bar
+from tests.file_reads import watch_reads
 from tests.runtime.driving import new_cluster
 from tests.virtual_time import current_runner
 
@@ -70,13 +71,7 @@ def small_limits(monkeypatch, tmp_path) -> None:
 def reads(monkeypatch) -> list[int]:
     """Return the offsets at which files are read."""
     offsets = []
-    pread = os.pread
-
-    def noting(descriptor: int, size: int, offset: int) -> bytes:
-        offsets.append(offset)
-        return pread(descriptor, size, offset)
-
-    monkeypatch.setattr(os, "pread", noting)
+    watch_reads(monkeypatch, lambda offset, data: offsets.append(offset))
     return offsets
 
 
