@@ -14,9 +14,10 @@ from paxos_engine import ClusterConfig, read_past, read_trace, write_trace
 from paxos_engine.journal.block_reader import BlockReader
 from paxos_engine.journal.codec import compress_block, decode, decompress_block, encode
 from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.what_if import what_if
 from paxos_engine.node.inputs import Turn
 from paxos_engine.progress import ignore_progress
-from paxos_engine.roles.events import Entry, TurnsTaken, Violation
+from paxos_engine.roles.events import Delivered, Entry, TurnsTaken, Violation
 from paxos_engine.scenarios import origins
 from paxos_engine.simulation import record_run
 from paxos_engine.trace.recording.files import compressor
@@ -131,6 +132,20 @@ def test_the_lab_decodes_neither_later_events_nor_later_lines_of_inputs(kind, fo
     if kind in SAVED:
         inputs, _ = past.read(0)
         assert len(inputs) < EARLY
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_play_and_what_if_do_not_decode_the_later_events(kind, runs, monkeypatch):
+    monkeypatch.setattr("paxos_engine.lab.later_actions.MAX_SECONDS", 0.05)
+    path = write(runs[kind])
+    scenario, recording = Lab.from_recording(path, EARLY).save(Path("branch"))
+    path.replace(recording)  # the branch now continues the whole run
+    assert CliRunner().invoke(cli, ["play", str(scenario), "--headless"]).exit_code == 0
+    (past,) = origins._last_recording.values()
+    assert past.newest <= EARLY + 2 * BLOCK_LINES
+    arrival = next(it for it in past.entries(60, EARLY) if isinstance(it.event, Delivered))
+    what_if(past, arrival.event.message)
+    assert past.newest <= 3 * EARLY
 
 
 @pytest.mark.parametrize("form", SEEKABLE)
