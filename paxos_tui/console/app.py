@@ -397,8 +397,6 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
         elif not reads_cursor(name) or self.time.await_seek(partial(self.action_do, name, *args)):
             if group in FAULT_GROUPS:
                 self._scheduler.expect_effect()
-                if not self.timeline.is_now:
-                    self.time.now()  # jump to the present, where the effect is visible
             getattr(self.handlers.usual[group](), method)(*args)
 
     def _do_in_lab(self, name: str, *args: int | str) -> None:

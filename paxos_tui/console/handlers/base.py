@@ -1,14 +1,12 @@
-"""The base classes of handlers."""
+"""The base class of handlers."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
-from paxos_engine import Cluster, ClusterView
 from paxos_tui.console.dialogs import Dialogs
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.viewer import Viewer
-from paxos_tui.live_cluster import LiveCluster
 from paxos_tui.timeline.timeline import Timeline
 
 
@@ -39,22 +37,3 @@ class Handler:
     def selected_node(self) -> str:
         """The name of the selected node."""
         return self.main.selected_node
-
-
-class ClusterHandler(Handler):
-    """A handler that acts on the live cluster, never on a recording or scenario."""
-
-    def __init__(self, ui: Ui, cluster: LiveCluster) -> None:
-        super().__init__(ui)
-        self.cluster = cluster
-
-    @property
-    def local_cluster(self) -> Cluster:
-        """The cluster in this process, for the actions that an attached console does not have."""
-        assert isinstance(self.cluster, Cluster)
-        return self.cluster
-
-    @property
-    def view(self) -> ClusterView:
-        """The latest view of the cluster, regardless of the cursor."""
-        return self.viewer.home.latest

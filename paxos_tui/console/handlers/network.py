@@ -21,8 +21,7 @@ from paxos_engine.runtime.gap_maker import (
 )
 from paxos_engine.trace.view.reachability import newest_primary
 from paxos_engine.trace.wording import listed
-from paxos_tui.console.handlers.base import ClusterHandler
-from paxos_tui.console.handlers.seek import SeekHandler
+from paxos_tui.console.handlers.cluster import ClusterHandler
 from paxos_tui.console.handlers.submit import SubmitHandler
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.text import counted, sentence, visible
@@ -35,9 +34,8 @@ PROFILE_MESSAGE_SECONDS: Final = 8.0
 class NetworkHandler(ClusterHandler):
     """Handles the "network" actions."""
 
-    def __init__(self, seek: SeekHandler, submit: SubmitHandler) -> None:
-        super().__init__(submit.ui, submit.cluster)
-        self._seek = seek
+    def __init__(self, submit: SubmitHandler) -> None:
+        super().__init__(submit.ui, submit.cluster, submit.seek)
         self._submit = submit
         self._making_gap = False
 
@@ -53,7 +51,7 @@ class NetworkHandler(ClusterHandler):
     def _set_profile(self, name: str, hint: str = "") -> None:
         self.cluster.faults.set_profile(name)
         text = f"{_describe_profile(name)} {hint}".rstrip()
-        self.dialogs.show_status(text, seconds=PROFILE_MESSAGE_SECONDS)
+        self.show_change(text, seconds=PROFILE_MESSAGE_SECONDS)
 
     def isolate(self) -> None:
         """Cut the primary off with a minority of the acceptors."""
@@ -82,13 +80,13 @@ class NetworkHandler(ClusterHandler):
             self.dialogs.warn(str(error))
             return
         sides = " | ".join(",".join(sorted(group)) for group in groups)
-        self.dialogs.show_status(f"Partition: {sides}. Press h to heal it.")
+        self.show_change(f"Partition: {sides}. Press h to heal it.")
 
     def heal(self) -> None:
         """End every partition."""
         if self.cluster.faults.is_partitioned:
             self.cluster.faults.heal()
-            self.dialogs.show_status("Every partition is healed.")
+            self.show_change("Every partition is healed.")
         else:
             self.dialogs.warn("There is no partition.")
 
@@ -98,7 +96,7 @@ class NetworkHandler(ClusterHandler):
         count = len(self.view.open_gaps) + self.view.unlisted_gap_count
         can_make = not refusal(self.timeline, "network.make_gap")
         hint = " To see one, press G." if can_make else ""
-        self.dialogs.show_status(
+        self.show_change(
             f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}"
         )
 
@@ -124,6 +122,7 @@ class NetworkHandler(ClusterHandler):
 
         try:
             check_can_make_gap(self.local_cluster)
+            self.show_present()
             self.dialogs.show_guide(describe)
             filled, seq = await make_gap(self.local_cluster, found=found)
         except GapError as error:
@@ -142,7 +141,7 @@ class NetworkHandler(ClusterHandler):
         home = self.viewer.home
         self.main.close_explanation()
         self.main.show_overview()
-        self._seek.event(seq)
+        self.seek.event(seq)
 
         def describe() -> str:
             if not self.viewer.is_home or (home.is_now and not home.is_seeking):

@@ -39,9 +39,7 @@ class ProcessHandler(NodeHandler):
     def _kill(self, node: str) -> None:
         if self._check_reachable(node):
             self.cluster.crash(node)
-            self.dialogs.show_status(
-                f"{node} was killed. Press f to restart it. {self.availability(node)}"
-            )
+            self.show_change(f"{node} was killed. Press f to restart it. {self.availability(node)}")
 
     def _check_reachable(self, node: str) -> bool:
         if not (is_reachable := self.cluster.is_reachable(node)):

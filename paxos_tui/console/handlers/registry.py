@@ -44,7 +44,7 @@ class Handlers:
         self._settings = settings
         self._is_attached = ui.viewer.home.is_attached
         self.time = SeekHandler(self._ui)
-        self.submit = None if cluster is None else SubmitHandler(self._ui, cluster)
+        self.submit = None if cluster is None else SubmitHandler(self._ui, cluster, self.time)
         self.usual: dict[Group, Callable[[], object]] = {
             **dict.fromkeys((Group.COURSE, Group.LESSON), lambda: self.course),
             Group.TIME: lambda: self.time,
@@ -123,4 +123,4 @@ class Handlers:
         from paxos_tui.console.handlers.network import NetworkHandler
 
         assert self.submit is not None
-        return NetworkHandler(self.time, self.submit)
+        return NetworkHandler(self.submit)

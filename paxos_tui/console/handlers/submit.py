@@ -12,7 +12,9 @@ from functools import partial
 from paxos_engine import Cluster, ClusterFailed, NotSent, OutcomeUnknown, Reply, check_value
 from paxos_engine.roles.clients.typed import is_store_command, parse_value, stores_comment
 from paxos_engine.roles.history.machine import KeyValueStore
-from paxos_tui.console.handlers.base import ClusterHandler, Ui
+from paxos_tui.console.handlers.base import Ui
+from paxos_tui.console.handlers.cluster import ClusterHandler
+from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.load_pacer import Bottleneck, LoadPacer, Reading
 from paxos_tui.folding.notable_commands import BURST_PREFIX, LOAD_PREFIX
 from paxos_tui.live_cluster import LiveCluster
@@ -55,8 +57,8 @@ RATE_PROMPT = "Values per second"
 class SubmitHandler(ClusterHandler):
     """Handles the "submit" actions."""
 
-    def __init__(self, ui: Ui, cluster: LiveCluster) -> None:
-        super().__init__(ui, cluster)
+    def __init__(self, ui: Ui, cluster: LiveCluster, seek: SeekHandler) -> None:
+        super().__init__(ui, cluster, seek)
         self._has_store = cluster.config.machine is KeyValueStore
         self._pending: list[tuple[str, Future[Reply]]] = []
         self._history: list[str] = []
@@ -200,6 +202,7 @@ class SubmitHandler(ClusterHandler):
         if not commands:
             self.dialogs.warn("Nothing was submitted, because the value is empty.")
         elif len(commands) == 1:
+            self.show_present()
             self.viewer.home.notable_commands.expect_typed(self._parse(commands[0]))
             self._typed.append(commands[0])
             if self._has_store and stores_comment(commands[0]):
@@ -217,7 +220,11 @@ class SubmitHandler(ClusterHandler):
             if self._has_store and (lines := lines_with_comments(text)):
                 others = f" and {len(lines) - 1:,} more" if len(lines) > 1 else ""
                 question += f"\nComments would be stored too: line {lines[0]:,}{others}."
-            self.dialogs.confirm(lambda: question, lambda: self._pasted.extend(commands))
+            self.dialogs.confirm(lambda: question, lambda: self._paste(commands))
+
+    def _paste(self, commands: list[str]) -> None:
+        self._pasted.extend(commands)
+        self.show_present()
 
     def _submit(self, line: str) -> None:
         self._history.append(line)  # as typed: parsing it twice would remove further quotes
@@ -230,11 +237,13 @@ class SubmitHandler(ClusterHandler):
 
     def _burst(self, text: str) -> None:
         self._burst_left += int(text)
+        self.show_present()
 
     def workload(self) -> None:
         """Start or stop submitting values steadily."""
         if self._workload_at is None:
             self.start_workload(self._pacer.wanted)
+            self.show_present()
         else:
             self._workload_at = None
             self.main.footer.set_load(is_on=False)
@@ -246,6 +255,7 @@ class SubmitHandler(ClusterHandler):
 
     def _set_rate(self, text: str) -> None:
         self.start_workload(float(text))
+        self.show_present()
 
     @property
     def has_workload(self) -> bool:
@@ -274,7 +284,7 @@ class SubmitHandler(ClusterHandler):
         self._pasted.clear()
         self._burst_left = 0
         self.cluster.give_up()
-        self.dialogs.show_status(
+        self.show_change(
             "Stopped waiting. The outcome is unknown: these commands may or may not be chosen."
         )
 

@@ -56,7 +56,12 @@ async def use_the_other_keys(console: ConsoleDriver) -> None:
     assert "chosen" in await console.why("enter")
     await console.send("\x1b1")
     assert console.last_message().startswith("Ignored 1")
-    await console.press("1")
+    await console.press("s", "escape")
+    assert not console.app.timeline.is_now
+    await console.submit("incr apples")
+    await console.wait_for_text("request incr apples")
+    assert console.app.timeline.is_now
+    await console.press("up", "1")
     await console.wait_for_node("A1", "failed")
     await console.press("1", "d")
     await console.wait_for_text("DISKS SLOW")

@@ -28,7 +28,7 @@ def submitted_per_frame(rate: float, times: list[float]) -> list[int]:
     viewer.runner.process_cpu_clock.return_value = 0.0
     viewer.home = Mock(lag=0.0, latest=ClusterView())
     viewer.home.is_seeking = False
-    handler = SubmitHandler(Ui(viewer, Mock(), Mock()), cluster)
+    handler = SubmitHandler(Ui(viewer, Mock(), Mock()), cluster, Mock())
     handler._set_rate(str(rate))
     counts = []
     for viewer.runner.clock.return_value in times:

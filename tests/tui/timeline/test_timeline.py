@@ -199,7 +199,7 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
         await console.press("up", "up")
         looked_at = console.position
         assert " AGO   End returns to the present" in console.top()
-        await console.submit("second")
+        console.cluster.submit("second")
         await console.until(lambda: "second" in console.values())
         await console.wait_for_text("request second")
         assert console.position == looked_at

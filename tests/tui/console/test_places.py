@@ -1,0 +1,119 @@
+"""Wherever the user is, a change to the cluster is shown, and any other key leaves them there."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import asynccontextmanager
+
+import pytest
+from textual import events
+
+from tests.tui.driving import open_console, painted
+
+PASTE = "\x1b[200~incr a\nincr b\x1b[201~"
+
+PLACES = {
+    "the past": ["up", "up"],
+    "the present": [],
+    "paused": ["space"],
+    "scrolled": ["wheel"],
+    "an explanation": ["up", "enter"],
+    "the nodes' panes": ["up", "@"],
+    "a list": ["up", "tab", "up"],
+}
+
+CHANGES = {
+    "s": (["s", "type incr apples"], "incr apples"),
+    "b": (["b", "type 1"], "burst-1"),
+    "w": (["w"], "load 20/s"),
+    "W": (["W", "type 3"], "load 3/s"),
+    "paste": (["s", "paste", "enter", "enter"], "incr b"),
+    "mouse": (["click w load"], "load 20/s"),
+    "palette": (["palette steady load"], "load 20/s"),
+    "1": (["1"], "A1 failed"),
+    "a": (["a"], "ADVERSARY ON"),
+    "X": (["X", "type A1"], "SPLIT"),
+    "C": (["C", "enter"], "L1 crashed"),
+}
+"""The steps of each change, and a text that it brings to the screen."""
+
+NO_CHANGES = [
+    *([key, "escape"] for key in "sbWXCKD#"),
+    ["s", "enter"],
+    ["s", "paste", "enter", "escape"],
+    ["D", "type no"],
+    ["9"],
+    ["h"],
+]
+
+in_every_place = pytest.mark.parametrize("place", PLACES)
+
+
+async def do(console, steps):
+    main = console.app.main
+    for step in steps:
+        verb, _, text = step.partition(" ")
+        if verb == "type":
+            await console.type(text)
+        elif verb == "paste":
+            await console.send(PASTE)
+        elif verb == "click":
+            await console.pilot.click(main.footer, offset=(main.footer.text.index(text), 0))
+        elif verb == "wheel":
+            await console.pilot._post_mouse_events([events.MouseScrollUp], main.ladder)
+        elif verb == "palette":
+            await console.press(":", *text)
+            await asyncio.sleep(0.5)
+            await console.press("enter")
+        else:
+            await console.press(step)
+    await console.next_frame()
+
+
+@asynccontextmanager
+async def console_at(place, after=()):
+    async with open_console((80, 24)) as console:
+        console.cluster.submit("incr x")
+        await console.wait_for_answers(1)
+        await do(console, [*after, *PLACES[place]])
+        assert console.app.timeline.is_now == (place == "the present")
+        yield console
+
+
+def whereabouts(console):
+    app = console.app
+    moment = "now" if app.timeline.is_now else app.timeline.seq
+    return moment, app.screen, app.main.active, app.main.is_explaining
+
+
+@pytest.mark.quick_one_in(51)
+@pytest.mark.parametrize("change", CHANGES)
+@in_every_place
+async def test_a_change_is_shown_in_the_present_and_in_the_same_pane(place, change):
+    steps, text = CHANGES[change]
+    async with console_at(place) as console:
+        pane = console.app.main.active
+        await do(console, steps)
+        assert console.app.timeline.is_now
+        assert console.app.main.active == pane
+        await console.until(lambda: text in painted(console))
+
+
+@pytest.mark.quick_one_in(7)
+@in_every_place
+async def test_what_is_cancelled_or_refused_leaves_the_user_there(place):
+    async with console_at(place) as console:
+        before = whereabouts(console)
+        for steps in NO_CHANGES:
+            await do(console, steps)
+            assert whereabouts(console) == before, steps
+
+
+@pytest.mark.quick_one_in(7)
+@in_every_place
+async def test_stopping_a_load_leaves_the_user_there(place):
+    async with console_at(place, after="w") as console:
+        before = whereabouts(console)
+        await console.press("w")
+        assert not console.app.submit.has_workload
+        assert whereabouts(console) == before
