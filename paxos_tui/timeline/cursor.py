@@ -139,6 +139,7 @@ class Cursor:
         self._recent: Checkpoints[ViewCheckpoint] = Checkpoints()  # see `stop_following`
         self._ahead: tuple[Place, Ladder] | None = None  # the lookahead's end and its rows
         self._target_line: int | None = None  # None until the target is resolved
+        self._origin: ViewCheckpoint | None = None  # what an unfinished seek has left behind
         self.seek_share = 0.0  # how much of the pending seek is done
 
     # --- queries -------------------------------------------------------------------------
@@ -284,7 +285,9 @@ class Cursor:
         return not self.missed
 
     def cancel_seek(self) -> None:
-        """Give up the pending seek, and stay at the event that the cursor has reached."""
+        """Give up the pending seek, and return to where the cursor last stood still."""
+        if self._origin is not None:
+            self._restore(self._origin)
         self._clear_target()
 
     def go_home(self) -> None:
@@ -356,13 +359,16 @@ class Cursor:
         noun: str = "",
         share: Callable[[], float] | None = None,
     ) -> None:
+        origin = self._origin  # one seek may replace another
         self._clear_target()
+        self._origin = origin
         self.target = SeekTarget(label, find, noun or label, share)
 
     def _clear_target(self) -> None:
         self.moves += 1
         self.target = None
         self._target_line = None
+        self._origin = None
         self.seek_share = 0.0
         self.missed = ""
 
@@ -384,18 +390,29 @@ class Cursor:
                 self._index_towards(target, max_entries)
                 return
             if line == 0:
-                self.target = None
+                self.cancel_seek()
                 self.missed = target.noun
                 return
             self._target_line = line
-            self._rewind(line)
+            self._set_out(line, max_entries)
         remaining = self._target_line - self._place.line
         for _ in range(max_entries):
             if not self._advance(self._target_line):
                 self.target = None
                 self._target_line = None
+                self._origin = None
                 return
         self.seek_share += (1 - self.seek_share) * max_entries / max(1, remaining)
+
+    def _set_out(self, line: int, max_entries: int) -> None:
+        """Rewind for a seek to `line`. Keep the present state, unless one slice gets there."""
+        self.stop_following()
+        here = ViewCheckpoint(self._place, self._view, self._ladder, self._ladder_place)
+        self._rewind(line)
+        if self._origin is None and line - self._place.line >= max_entries:
+            self._origin = here
+            if self._place is here.place:
+                self._restore(here)  # to go on with a copy
 
     def _index_towards(self, target: SeekTarget, max_entries: int) -> None:
         """Index more entries. The seek is over at its target, or else at the source's end."""
@@ -434,7 +451,6 @@ class Cursor:
 
     def _rewind(self, line: int) -> None:
         """Restore the last checkpoint up to `line`, unless the cursor is a closer start."""
-        self.stop_following()
         recent = self._recent.before(line)
         found = [recent, self._near.before(line)]
         if recent is None or line > recent[1].ladder_place.line:  # else no rows need to be built

@@ -42,6 +42,8 @@ class TimelineLog:
         self._found_sentences: tuple[str, object, list[IncidentFold]] = ("", None, [])
         self._found_folds: dict[int, Fold] = {}  # by `id`: those among the lines of a filter
         self._selection: Selection | None = None
+        self._followed_before_seek = False
+        self._selection_before_seek: Selection | None = None
         self._top_seq = 0  # of the first line on the page
         self._top_layout: object = None  # the layout that `_top_seq` is for
 
@@ -85,6 +87,7 @@ class TimelineLog:
         self._cursor = cursor
         self._move_ends = move_ends
         self._selection = None
+        self._selection_before_seek = None
         self._search = RowSearch(len(cursor.source.header.acceptors))  # a `seq` may be reused
 
     @property
@@ -271,6 +274,19 @@ class TimelineLog:
         self._folded.move_anchor(seq, self.ladder(), self._cursor.view.incidents)
 
     # --- moving --------------------------------------------------------------------------
+
+    def remember_place(self) -> None:
+        """Note where the user is before a move, unless the cursor is still on its way there."""
+        if not self._is_seeking:
+            self._followed_before_seek = self._cursor.follows
+            self._selection_before_seek = self.selection
+
+    def restore_place(self) -> None:
+        """Follow the present again after a cancelled seek, or select the same line as before it."""
+        if self._followed_before_seek:
+            self._cursor.follow()
+        elif selection := self._selection_before_seek:
+            self._selection = selection._replace(cursor_moves=self._cursor.moves)
 
     def step(self, step: int) -> bool:
         """Go one event forward, or back if `step` is negative; return whether there was one."""

@@ -267,6 +267,7 @@ class SeekHandler(Handler):
             return False
         with self._moving_cursor():
             self.timeline.cancel_seek()
+            self.timeline.log.restore_place()
             self.dialogs.show_status("Cancelled.")
         return True
 
@@ -316,6 +317,7 @@ class SeekHandler(Handler):
         timeline = self.timeline
         was_seeking = timeline.is_seeking
         selected = timeline.log.selection
+        timeline.log.remember_place()
         timeline.halt()
         yield
         is_far = was_seeking or abs(timeline.log.seq - timeline.seq) > NEAR_ENTRIES
@@ -398,6 +400,7 @@ class SeekHandler(Handler):
         wants_event_row = self._event_row_pending
         self._event_row_pending = False
         if missed := self.timeline.pop_missed_target():
+            self.timeline.log.restore_place()
             self.dialogs.warn(f"There is no {missed} here.")
             self._violation_pending = False
         elif instance is not None:

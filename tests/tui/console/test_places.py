@@ -8,6 +8,8 @@ from contextlib import asynccontextmanager
 import pytest
 from textual import events
 
+from paxos_tui.console.handlers import seek
+from paxos_tui.timeline import timeline
 from tests.tui.driving import open_console, painted
 
 PASTE = "\x1b[200~incr a\nincr b\x1b[201~"
@@ -117,3 +119,27 @@ async def test_stopping_a_load_leaves_the_user_there(place):
         await console.press("w")
         assert not console.app.submit.has_workload
         assert whereabouts(console) == before
+
+
+@pytest.mark.parametrize(
+    "place",
+    [
+        pytest.param(place, marks=[] if place in ("the past", "the present") else pytest.mark.slow)
+        for place in PLACES
+    ],
+)
+async def test_escape_during_a_jump_returns_there(place, monkeypatch):
+    async with console_at(place) as console:
+        app = console.app
+        before = whereabouts(console)
+        selection = app.timeline.log.selection
+        monkeypatch.setattr(timeline, "CHUNK", 1)
+        for budget in ("MAX_WAIT_SECONDS", "WORK_SECONDS", "SLICE_SECONDS"):
+            monkeypatch.setattr(seek, budget, 0)
+        for _ in range(2):
+            app.time.event(100)
+            await console.until(lambda: app.timeline.seq < 100)
+            await console.tap("escape")
+            assert console.last_message() == "Cancelled."
+            assert whereabouts(console) == before
+            assert not selection or app.timeline.log.selection.seq == selection.seq

@@ -300,3 +300,41 @@ def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None
     playback.finish_seek()
     playback.rows()
     assert not any(reference() for reference in left)
+
+
+@pytest.mark.quick_one_in(4)
+@pytest.mark.parametrize("seed", range(4))
+def test_seeks_that_are_given_up_leave_the_cursor_where_it_last_stood(seed):
+    rng = random.Random(seed)
+    entries = entries_of("load")
+    playback = cursor_over(MemorySource(entries))
+    playback.go_to_end()
+    playback.finish_seek()
+    returns = 0
+    for _ in range(10):
+        playback.go_to_event(rng.choice(entries).seq)
+        playback.finish_seek()
+        stood_at = playback.position
+        for _ in range(rng.randint(1, 3)):
+            playback.go_to_event(rng.choice([entries[-1], rng.choice(entries)]).seq)
+            playback.work(rng.randint(1, 20))
+            if playback.target is None:
+                stood_at = playback.position
+        returns += playback.position != stood_at
+        if rng.random() < 0.7:
+            playback.cancel_seek()
+        else:
+            playback.go_to_instance(10**9)
+            assert not playback.finish_seek()
+        assert_cursor_at(playback, entries, stood_at)
+    assert returns >= 5
+
+
+def test_a_cancelled_seek_forwards_has_not_changed_the_state_that_it_left():
+    entries = entries_of("load")
+    playback = cursor_over(MemorySource(entries))
+    playback.go_to_event(entries[30].seq)
+    while playback.position == 0:
+        playback.work(20)
+    playback.cancel_seek()
+    assert_cursor_at(playback, entries, 0)
