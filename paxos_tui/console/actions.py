@@ -185,7 +185,10 @@ _NETWORK: Final = (
         f"Step through the network profiles: {', '.join(PROFILES)}",
     ),
     Action(
-        "network.isolate", "x", "partition", "Isolate the primary with a minority of the acceptors"
+        "network.isolate",
+        "x",
+        "partition",
+        "Isolate the primary with a minority of the acceptors; again: heal",
     ),
     Action(
         "network.partition",

@@ -80,8 +80,9 @@ def _main_buttons(app: PaxosApp) -> list[Button]:
     # Quitting is too easy to hit among them, and the page always has a button for Escape.
     left_out = ("look.quit", "look.back")
     entries = [entry for entry in app.main.footer.entries if entry.action.name not in left_out]
-    usual = [_footer_button(entry) for entry in entries if not entry.is_pinned]
-    last = [_footer_button(entry) for entry in entries if entry.is_pinned]
+    kept = [entry for entry in entries if entry.is_pinned or entry.is_remedy]
+    usual = [_footer_button(entry) for entry in entries if entry not in kept]
+    last = [_footer_button(entry) for entry in kept]
     is_in_past = not (app.timeline.follows or app.timeline.is_recorded)
     if is_in_past or app.main.table() is not None:  # a swipe or a tap has selected a line
         enter = [button for button in usual if button.key == "enter"]

@@ -54,8 +54,11 @@ class NetworkHandler(ClusterHandler):
         self.show_change(text, seconds=PROFILE_MESSAGE_SECONDS)
 
     def isolate(self) -> None:
-        """Cut the primary off with a minority of the acceptors."""
+        """Cut the primary off with a minority of the acceptors, or heal a partition."""
         cluster = self.cluster
+        if cluster.faults.is_partitioned:
+            self.heal()
+            return
         primary = newest_primary(self.view.leaders) or cluster.leaders[-1]
         phase1 = cluster.quorums.phase1
         phase2 = cluster.quorums.phase2

@@ -118,11 +118,11 @@ def footer_actions(
         actions = {**actions, "escape": _RETURN}
     if timeline.violation and lesson is None:
         last = {"!": "violation", **last}
-    pinned = set(last)
+    remedies = {"D"}
     can_heal = can_change if lesson is None else lesson.session.can_move
     if can_heal and timeline.latest.fault_rules.is_partitioned:
         labels = {**labels, "h": _CLUSTER["h"]}
-        pinned.add("h")
+        remedies.add("h")
     switched_on = _switched_on(timeline)
     return [
         FooterEntry(
@@ -131,7 +131,8 @@ def footer_actions(
             label,
             is_on=key in switched_on,
             is_refused=bool(refusal(timeline, actions[key].name)),
-            is_pinned=key in pinned,
+            is_pinned=key in last,
+            is_remedy=key in remedies,
         )
         for key, label in (*labels.items(), *last.items())
         if key not in spec.omitted_keys

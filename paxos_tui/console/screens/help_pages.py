@@ -61,7 +61,7 @@ MAIN_KEYS: Final[Mapping[Mode, Mapping[str, str]]] = {
         "up down": "Step through the message log; end returns to the present",
         **_LOOKING,
         "U": "Learn Paxos in short lessons",
-        "x": "Cut the primary off; h heals the partition",
+        "x": "Cut the primary off; again: heal the partition",
     },
     Mode.RECORDING: {
         ">": "Go to the next notable event",

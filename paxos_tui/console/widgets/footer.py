@@ -26,6 +26,7 @@ class FooterEntry(NamedTuple):
         is_on: the effect of the key lasts, as with a load or a failed node.
         is_refused: the key does not work at the moment.
         is_pinned: the entry is shown however narrow the footer is.
+        is_remedy: the key ends a present fault, so it may displace keys that are not on.
     """
 
     action: Action
@@ -34,6 +35,7 @@ class FooterEntry(NamedTuple):
     is_on: bool = False
     is_refused: bool = False
     is_pinned: bool = False
+    is_remedy: bool = False
 
     @property
     def width(self) -> int:
@@ -51,12 +53,26 @@ class FooterEntry(NamedTuple):
 
 
 def fit_entries(entries: Sequence[FooterEntry], width: int) -> list[FooterEntry]:
-    """Return the pinned entries, and as many of the first other ones as fit in `width`."""
-    others = [entry for entry in entries if not entry.is_pinned]
+    """Return the first entries that fit in `width`, with remedies in place of unlit ones."""
+    remedies = [entry for entry in entries if entry.is_remedy]
+    usual = [entry for entry in entries if not entry.is_remedy]
+    usual = _drop_to_fit(usual, usual, width)
+    unlit = [entry for entry in usual[1:] if not entry.is_on]  # the main key stays
+    wanted = [entry for entry in entries if entry.is_remedy or entry in usual]
+    return _drop_to_fit(wanted, [*remedies, *unlit], width)
+
+
+def _drop_to_fit(
+    entries: Sequence[FooterEntry], optional: Sequence[FooterEntry], width: int
+) -> list[FooterEntry]:
+    """Return `entries` without the last `optional` ones that do not fit. Pinned ones stay."""
+    kept = list(entries)
     needed = len(MARGIN) + sum(entry.width + len(SEPARATOR) for entry in entries) - len(SEPARATOR)
-    while others and needed > width:
-        needed -= others.pop().width + len(SEPARATOR)
-    return [entry for entry in entries if entry.is_pinned or entry in others]
+    for entry in reversed(optional):
+        if needed > width and not entry.is_pinned:
+            kept.remove(entry)
+            needed -= entry.width + len(SEPARATOR)
+    return kept
 
 
 def footer_parts(entries: Sequence[FooterEntry]) -> list[Part]:
@@ -101,7 +117,7 @@ class KeyLine(Line):
     def on_click(self, event: events.Click) -> None:
         """Run the action that was clicked."""
         start = len(MARGIN)
-        for entry in fit_entries(self._entries, self.size.width):
+        for entry in fit_entries(self.entries, self.size.width):
             if start <= event.x < start + entry.width:
                 self.post_message(Do(entry.action.name, *entry.action.args))
             start += entry.width + len(SEPARATOR)

@@ -143,3 +143,26 @@ async def test_escape_during_a_jump_returns_there(place, monkeypatch):
             assert console.last_message() == "Cancelled."
             assert whereabouts(console) == before
             assert not selection or app.timeline.log.selection.seq == selection.seq
+
+
+def lit_keys(console):
+    return [entry.key[0] for entry in console.app.main.footer.entries if entry.is_on]
+
+
+@pytest.mark.quick_one_in(35)
+@pytest.mark.parametrize("key", "xwpa1")
+@in_every_place
+async def test_a_lit_key_switches_off(place, key):
+    async with console_at(place, after=key) as console:
+        assert lit_keys(console) == [key]
+        await console.press(key)
+        await console.until(lambda: not lit_keys(console))
+
+
+@pytest.mark.slow
+async def test_a_click_finds_a_lit_key_that_has_moved_for_h():
+    async with console_at("the present", after="wa1x") as console:
+        keys = " s submit  w LOAD  1-5 FAIL ACCEPTOR  a ADVERSARY  h heal  ? help  q quit"
+        assert console.app.main.footer.text == keys
+        await do(console, ["click a ADVERSARY"])
+        assert console.cluster.faults.profile == "calm"

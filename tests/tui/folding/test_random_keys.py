@@ -93,16 +93,19 @@ def screens(monkeypatch):
 
 
 async def press_on_primary(console, key, entries):
-    """Press p or x, and see that it acts on the primary with the highest number."""
+    """Press p or x, and see that it acts on the primary with the highest number, or heals."""
     facts = Facts()
     for entry in entries:
         facts.read(entry)
     primary = facts.primary
     recovers = facts.claims.keys() & facts.down
+    was_split = console.cluster.faults.is_partitioned
     await console.press(key)
     if primary and key == "p" and not recovers:
         assert console.cluster.is_failed(primary)
-    if primary and key == "x":
+    if key == "x" and was_split:
+        assert not console.cluster.faults.is_partitioned
+    elif primary and key == "x":
         assert primary in console.cluster.faults.rules.groups[0]
 
 

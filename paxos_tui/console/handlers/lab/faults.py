@@ -188,10 +188,16 @@ class FaultHandler(LabHandler):
         self.change(switch, self.dialogs.show_status)
 
     def isolate(self) -> None:
-        """Cut the primary off with a minority of the acceptors."""
+        """Cut the primary off with a minority of the acceptors, or heal a partition."""
         header = self.timeline.header
         minority = isolated_acceptors(header.acceptors, *header.quorum)
-        self._do_for(lambda lab: self._partition([{lab.primary or header.leaders[-1], *minority}]))
+
+        def move(lab: Lab) -> str:
+            if lab.faults.is_partitioned:
+                return "heal"
+            return self._partition([{lab.primary or header.leaders[-1], *minority}])
+
+        self._do_for(move)
 
     def partition(self) -> None:
         """Prompt for the groups of a partition; unnamed nodes form one more group."""

@@ -123,12 +123,13 @@ async def test_every_fault_key_is_a_move_without_a_question() -> None:
         *[("1", "fail A1"), ("1", "recover A1"), ("]", "fail L2"), ("r", "recover L2")],
         *[("p", "fail L1"), ("p", "recover L1"), ("v", "pause L1"), ("v", "resume L1")],
         *[("x", "partition A1,L1 | A2,A3,L2"), ("h", "heal")],
+        *[("x", "partition A1,L1 | A2,A3,L2"), ("x", "heal")],
         ("Xa3\r", "partition A3 | A1,A2,L1,L2"),
         *[("a", "network hostile"), ("A", "network calm")],
         *[("d", "slow-disks 0.5 s"), ("d", "slow-disks 0 s"), ("u", "give-up C1")],
         *[("nC", "crash L2"), ("f", "restart L2"), ("K", "power-cut L2"), ("F", "write-off L2")],
         *[("nD", "wipe A1"), ("D", "new-disk A1"), ("Mcut L1->A2\r", "cut L1->A2")],
-        ("b2\r", "submit v24.1 at L1\nsubmit v24.2 at L1"),
+        ("b2\r", "submit v26.1 at L1\nsubmit v26.2 at L1"),
     ]
     async with open_lab() as console:
         console.press_at_once("".join(keys for keys, _ in expected) + "w")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import random
+
 import pytest
 
 from paxos_engine import Cluster, ClusterConfig
@@ -70,7 +72,23 @@ def test_a_partition_offers_h_at_every_width_in_place_of_the_last_keys(monkeypat
             text = footer(split, width).lower()
             before, _ = text.split("  h heal  ")
             assert len(text) <= width
-            assert footer(whole, width).lower().startswith(before)
+            unlit = before.removesuffix("  x partition")
+            assert footer(whole, width).lower().startswith(unlit)
+
+
+def test_h_displaces_no_lit_key_and_never_submit_help_or_quit(monkeypatch) -> None:
+    monkeypatch.setattr(RecordedTimeline, "is_live", True)
+    split = footer_actions(indexed("two_primaries"))
+    rng = random.Random(1)
+    for width in [80] * 30 + [*range(60, 140)]:
+        lit = {"x", *rng.sample(["w", "1-5", "p", "a"], rng.randint(0, 4))}
+        entries = [entry._replace(is_on=entry.key in lit) for entry in split]
+        without_h = fit_entries([entry for entry in entries if entry.key != "h"], width)
+        shown = fit_entries(entries, width)
+        keys = {entry.key for entry in shown}
+        assert keys >= {"s", "?", "q", *(entry.key for entry in without_h if entry.is_on)}
+        assert "h" in keys or keys <= {"s", "?", "q", *lit}
+        assert len(text_of(footer_parts(shown))) <= width
 
 
 def test_every_footer_fits_and_ends_with_help_and_quit() -> None:
