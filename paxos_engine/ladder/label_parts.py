@@ -133,13 +133,16 @@ def fate_phrase(row: Row, fate: str, count: int, at: int) -> str:
     return f"{count if is_exact else 'some'} {fate}"
 
 
-def chosen_part(row: Row, count: int) -> LabelPart:
-    """Return the CHOSEN badge, with a count if only some of the row's instances are chosen."""
+def chosen_part(row: Row, count: int, at: int) -> LabelPart:
+    """Return the CHOSEN badge of a row whose votes have chosen `count` instances by entry `at`."""
     if row.second:
         return LabelPart("[A SECOND VALUE IS CHOSEN]", "wrong", "[SECOND VALUE]")
     if count >= instance_count(row):
         if more := row.more_chosen:
             return LabelPart(f"[CHOSEN] with {more:,} more", "chosen", f"[CHOSEN] +{more:,}")
         return LabelPart("[CHOSEN]", "chosen")
+    with_quorum = sum(tally.until(at) >= row.quorum for tally in row.tallies)
+    if with_quorum == instance_count(row):  # the others are marked in another row
+        return LabelPart("[ALL CHOSEN]", "chosen")
     # A bare count would read as that of the values, or of the votes.
     return LabelPart(f"[{counted(count, 'instance')} CHOSEN]", "chosen", "[SOME CHOSEN]")

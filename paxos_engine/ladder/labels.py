@@ -275,7 +275,7 @@ def _lost(links: list[RowMessage], at: int) -> Iterator[LabelPart]:
     """Label the lost message, or the number lost."""
     lost = [message for message in links if message.fate_at(at) == "lost"]
     if lost and len(lost) == len(links):
-        yield LabelPart("all lost" if len(lost) > 1 else "lost", "wrong")
+        yield LabelPart("all lost" if len(lost) > 1 else "lost", "wrong", "lost")
     elif lost:
         one = f"{lost[0].sender} to {lost[0].to} lost"
         yield LabelPart(one if len(lost) == 1 else f"{len(lost)} messages lost", "why", "")
@@ -438,7 +438,7 @@ def _event(row: Row) -> Iterator[LabelPart]:
             yield LabelPart(text_of(row.subject), "what", row.short or None)
         case "chosen":
             yield instances_part(row)
-            yield chosen_part(row, 1)
+            yield chosen_part(row, 1, row.seq)
             yield LabelPart(f"{row.node} goes down before it can tell anybody", "wrong")
         case "missing":
             events = counted(row.count, "event is", plural="events are")

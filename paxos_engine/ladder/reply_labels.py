@@ -188,7 +188,7 @@ def accepted_label(row: Row, acceptors: int, at: int, brevity: Brevity) -> Itera
     if is_plain and heard and not follows_badge:
         yield _count_part(len(heard), acceptors, brevity, "by ")
     if chosen:
-        badge = chosen_part(row, chosen)
+        badge = chosen_part(row, chosen, until)
         yield (
             badge._replace(short="[2 VALUES]") if row.second and brevity >= Brevity.TERSE else badge
         )

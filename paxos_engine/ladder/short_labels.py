@@ -75,7 +75,7 @@ def _votes(row: Row, acceptors: int, at: int, drawn: Container[str]) -> Iterator
         return  # the full label says that the vote is not on disk
     start = [LabelPart("accepted", "what"), *_shortened([instances_part(row)])]
     if chosen := row.chosen_until(until):
-        start += _shortened([chosen_part(row, chosen)])
+        start += _shortened([chosen_part(row, chosen, until)])
     voters = list(voter_parts(row, acceptors, at))
     fates = _fates(row, at)
     yield [*start, *voters, *_phrase(fates)]

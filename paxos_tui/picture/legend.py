@@ -44,6 +44,7 @@ NOTATION: Final = {
     "#4": "the fourth instance of the history",
     "1.L2": "a proposal number: round 1 of leader L2. The higher one wins",
     "3 of 5": "how many of the acceptors' promises or votes in this row have reached the leader",
+    "by 3 of 5": "how many have voted so far, in earlier rows too; votes in flight may be missing",
     "L1 heard": "whose replies have reached L1; a leader acts only on what it has heard",
     "[CHOSEN]": "a quorum has accepted it under one number: no other value can be chosen any more",
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",

@@ -127,6 +127,13 @@ def test_each_chosen_instance_appears_in_exactly_one_row() -> None:
             about = sum(high - low + 1 for low, high in row.instances)
             count = len(row.choices)
             some = f"[{counted(count, 'instance')} CHOSEN]" if count < about else "[CHOSEN]"
+            decided = {
+                it for other in ladder.rows for vote, it in other.choices if vote <= row.last_seq
+            }
+            if count < about and all(
+                {*range(low, high + 1)} <= decided for low, high in row.instances
+            ):
+                some = "[ALL CHOSEN]"
             assert not row.choices or some in label_text(row)
 
 
@@ -301,17 +308,26 @@ def test_an_answer_that_is_repeated_says_so():
     assert rows == ["reply #1 session 1", "reply again #1 session 1"]
 
 
-def test_a_full_count_never_stands_above_the_row_that_says_chosen():
+def labels_of_votes(**last_instances):
+    """Return the labels after each acceptor has voted in all instances up to its last."""
     number = ProposalNumber(1, 1)
     events = [("cluster", ev.Header(("A1", "A2", "A3"), ("L1",), (2, 2), "multi", 0, {}))]
-    for name, last in (("A1", 1), ("A2", 2), ("A3", 1)):
+    for name, last in last_instances.items():
         events += [(name, ev.AcceptedValue(at, number, NOOP, at)) for at in range(1, last + 1)]
         events.append((name, ev.Synced(last, last, 0)))
         events.append((name, ev.Sent(name, "L1", Accepted(number, ((1, last),)), last)))
     ladder = ladder_of(
         delivered(Entry(seq, seq / 1000, *event) for seq, event in enumerate(events))
     )
-    assert [*map(label_text, ladder.rows)] == [
+    return [*map(label_text, ladder.rows)]
+
+
+def test_a_row_that_chooses_the_last_of_its_instances_calls_all_chosen():
+    assert "accepted #1 to #2 [ALL CHOSEN]" in labels_of_votes(A1=2, A2=1, A3=2)[-1]
+
+
+def test_a_full_count_never_stands_above_the_row_that_says_chosen():
+    assert labels_of_votes(A1=1, A2=2, A3=1) == [
         "accepted #1 by 1 of 3",
         "accepted #1 to #2 [1 instance CHOSEN] L1 heard A2",
         "accepted #1 already chosen L1 heard A3",

@@ -155,7 +155,7 @@ def test_where_there_is_little_room_rows_say_less_and_do_not_end_in_the_middle()
     assert "╎    ●────▶────▶───▷│    accept #3 no-op  WRONG: must be X …" in broken
     assert "L1 gives way to 2.L2 …\n" in rows(played("S21").recording)
     lossy = rows(recorded("adversarial"))
-    assert "accepted #7… [SOME CHOSEN] …" in lossy
+    assert "accepted #7… [ALL CHOSEN] …" in lossy
     assert "L1 is missing 6 instances" in lossy
     assert "asks for #1 to #12" in lossy
 
