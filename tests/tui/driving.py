@@ -47,6 +47,12 @@ def lines_of(widget: Drawn) -> list[str]:
     return ["".join(part.text for part in widget.line(y, width).parts) for y in range(height)]
 
 
+def warnings_of(widget: Drawn, height: int = 0) -> list[str]:
+    """Return the texts in the warning colour. `height` is for a widget that is about to grow."""
+    lines = (widget.line(y, widget.size.width) for y in range(height or widget.size.height))
+    return [part.text for line in lines for part in line.parts if part.paint == "fault"]
+
+
 def key_event(key: str) -> events.Key:
     """Return the event of a character, or of a key with Textual's name."""
     if len(key) > 1:

@@ -17,6 +17,7 @@ from paxos_tui.picture.status import (
     LoadNote,
     active_faults,
     cluster_summaries,
+    current_outage,
     is_routine,
     names,
     recovery_hint,
@@ -134,7 +135,7 @@ class StatusLine(Line):
         self._wrapped = lines
 
     def _show_message(self, message: Part, timeline: Timeline, spec: ViewSpec, width: int) -> None:
-        """Show a message, and who leads and is down: always after a result, else if it fits."""
+        """Show a message, and the cluster's state: after a result, in an outage, or if it fits."""
         texts = [message.text]
         if 0 < width < cell_len(message.text):
             texts = [
@@ -148,7 +149,7 @@ class StatusLine(Line):
             room = width - cell_len(texts[-1]) - 1
             if fitting := next((way for way in ways if width_of(way) <= room), None):
                 lines[-1] += [Part(" "), *fitting]
-            elif message.paint == "result":
+            elif message.paint == "result" or current_outage(timeline.view):
                 lines.append(ways[0])
         self._set_wrapped(lines if len(lines) > 1 else ())
         self.set_parts(lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)])
@@ -231,7 +232,7 @@ def fit_status(
     advice: Sequence[Part] = (),
     hint: Sequence[Part] = (),
 ) -> list[Part]:
-    """Choose the sentences of the status line. The note on the load gives way to a fault.
+    """Choose the sentences of the status line. The note on the load gives way to trouble.
 
     Args:
         notes: background activity.
@@ -239,13 +240,15 @@ def fit_status(
         others: the remaining sentences about the cluster.
         width: the available cells.
         advice: sentences that follow the notes, and are always kept.
-        hint: shown last, if it displaces only routine sentences.
+        hint: shown last, if it displaces only routine sentences, or in a fault redundant ones.
     """
     first = [*map(_note, notes), *advice]
     news = [other for other in others if not is_routine(other)]
-    if _width([*first, *redundant, *news, *hint]) > width:
+    has_fault = any(new.paint == "fault" for new in news)
+    if _width([*first, *(() if has_fault else redundant), *news, *hint]) > width:
         hint = ()
-    if _width([*first, *(new for new in news if new.paint == "fault")]) > width:
+    trouble = [new for new in news if new.paint != "dim"]
+    if _width([*first, *trouble]) > width:
         first = [*(_note(note) for note in notes if not isinstance(note, LoadNote)), *advice]
     kept = [*others, *hint]
     for sentence in filter(is_routine, others):

@@ -10,7 +10,7 @@ from textual import events
 
 from paxos_tui.console.handlers import seek
 from paxos_tui.timeline import timeline
-from tests.tui.driving import open_console, painted
+from tests.tui.driving import open_console, painted, warnings_of
 
 PASTE = "\x1b[200~incr a\nincr b\x1b[201~"
 
@@ -166,3 +166,24 @@ async def test_a_click_finds_a_lit_key_that_has_moved_for_h():
         assert console.app.main.footer.text == keys
         await do(console, ["click a ADVERSARY"])
         assert console.cluster.faults.profile == "calm"
+
+
+def warnings(console):
+    return " ".join(warnings_of(console.app.main._status))
+
+
+@pytest.mark.quick_one_in(21)
+@pytest.mark.parametrize(
+    ("keys", "warning"), [("123", "No quorum"), ("5x", "No quorum"), ("[]", "No leader")]
+)
+@in_every_place
+async def test_a_cluster_that_cannot_choose_says_so_until_it_can(place, keys, warning):
+    async with console_at(place) as console:
+        await do(console, keys)
+        assert warning in warnings(console), "beside the message of the key"
+        await console.wait_for_status("Press r to recover.")
+        assert warning in warnings(console)
+        await do(console, "a")
+        assert warning in warnings(console), "beside a longer message"
+        await do(console, "r")
+        assert warning not in console.status() + warnings(console)

@@ -19,6 +19,9 @@ UNFILLED = ("open", "left to the next primary", "forgotten in a crash")
 
 LOSS = re.compile("lost|got none|no leader receives|before it can tell|…")
 
+OUTAGE = re.compile(r"No quorum|No leader")
+OUTAGE_AS_CAUSE = re.compile(r"waited.*: .*(acceptors|quorum|leader)")
+
 
 class Panes(NamedTuple):
     """What the main screen shows after event `seq`, at the time `now`."""
@@ -29,6 +32,7 @@ class Panes(NamedTuple):
     table: list[str]
     status: str
     warnings: list[str]  # the parts of the log that have the warning colour
+    status_warnings: list[str]  # those of the status line
     seq: int
     now: float
 
@@ -48,10 +52,23 @@ class Facts:
         self._known = defaultdict(set)  # instances, by leader
         self._voters = defaultdict(set)  # by instance and number
         self._quorum = 0
+        self._header = None
 
     @property
     def primary(self):
         return max(self.claims.keys() - self.down, key=self.claims.get, default=None)
+
+    @property
+    def can_choose(self):
+        """Whether some leader that is up reaches as many acceptors as its next value needs."""
+        header = self._header
+        acceptors = set(header.acceptors) - self.down
+        for leader in set(header.leaders) - self.down:
+            skips_phase_one = leader in self.claims and header.mode != "classic"
+            needed = self._quorum if skips_phase_one else max(header.quorum)
+            if sum(not self.rules.blocked(leader, name) for name in acceptors) >= needed:
+                return True
+        return False
 
     def read(self, entry):
         self._read_instances(entry)
@@ -79,6 +96,7 @@ class Facts:
         match event := entry.event:
             case ev.Header():
                 self._quorum = event.quorum[1]
+                self._header = event
             case ev.AcceptedValue():
                 voters = self._voters[event.instance, event.number]
                 voters.add(entry.node)
@@ -112,6 +130,7 @@ def disagreements(panes, facts):
     yield from _commands_outside_incidents(lines, facts)
     yield from _false_waits(panes, lines, facts)
     yield from _stale_warnings(panes, facts)
+    yield from _wrong_outage(panes, facts)
     for name in re.findall(r"(L\d) (?:is )?primary\.", panes.status):
         is_alone = len(facts.claims.keys() - facts.down) == 1
         if is_alone and name != max(facts.claims, key=facts.claims.get):
@@ -231,3 +250,12 @@ def _stale_warnings(panes, facts):
         is_over = re.search(r"\b(was|were|waited)\b|^network is (calm|whole again)$", text)
         if is_calm or is_over:
             yield f"a warning is left: {text}"
+
+
+def _wrong_outage(panes, facts):
+    warnings = " ".join(panes.status_warnings)
+    if facts.can_choose:
+        if OUTAGE.search(panes.status):
+            yield "the cluster can choose"
+    elif not (OUTAGE.search(warnings) or OUTAGE_AS_CAUSE.search(warnings)):
+        yield "the status line does not warn that the cluster cannot choose"

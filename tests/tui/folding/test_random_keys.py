@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 import re
+from operator import attrgetter
 from typing import NamedTuple
 
 import pytest
@@ -13,9 +14,9 @@ from paxos_engine import ClusterConfig
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.ladder import LadderPane
-from paxos_tui.console.widgets.lines import StatusLine
+from paxos_tui.console.widgets.lines import MAX_MESSAGE_LINES, StatusLine
 from tests.runtime.driving import new_cluster
-from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console
+from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console, warnings_of
 from tests.tui.folding.log_oracle import Run, Screen
 from tests.tui.folding.panes_oracle import Facts, Panes, disagreements
 
@@ -64,7 +65,7 @@ def frames(monkeypatch):
 
 @pytest.fixture
 def screens(monkeypatch):
-    """Return a list that gets the panes of the present whenever the log or the gaps change."""
+    """Return a list that gets the panes of the present whenever log, gaps or status change."""
     painted = []
     show = MainScreen.show
 
@@ -72,19 +73,19 @@ def screens(monkeypatch):
         show(main, timeline, *args)
         if not (main.is_fully_mounted and timeline.follows):
             return
-        width, height = main.ladder.size
-        parts = [part for y in range(height) for part in main.ladder.line(y, width).parts]
         panes = Panes(
             log=lines_of(main.ladder)[1:],
             gaps=lines_of(main.query_one(GapSummary)),
             gap_list=timeline.view.gap_ranges,
             table=lines_of(main.picture.instances),
             status=" ".join(lines_of(main.query_one(StatusLine))),
-            warnings=[part.text for part in parts if part.paint == "fault"],
+            warnings=warnings_of(main.ladder),
+            status_warnings=warnings_of(main.query_one(StatusLine), MAX_MESSAGE_LINES),
             seq=timeline.seq,
             now=timeline.view.now,
         )
-        is_new = not painted or (panes.log, panes.gaps) != (painted[-1].log, painted[-1].gaps)
+        texts = attrgetter("log", "gaps", "status")
+        is_new = not painted or texts(panes) != texts(painted[-1])
         if is_new and panes.gaps:
             painted.append(panes)
 
@@ -195,6 +196,8 @@ async def test_all_panes_are_true_after_random_keys(seed, count, frames, screens
         pytest.param(7, "s123hhhwrw", id="a load that begins in an outage"),
         pytest.param(0, "sxsps", id="p with two primaries"),
         pytest.param(0, "sxsxs", id="x with two primaries"),
+        pytest.param(0, "5xnnnsnnx", id="no side has a quorum"),
+        pytest.param(0, "12annnnnsnnnn", id="silences with a bare quorum"),
     ],
 )
 async def test_all_panes_are_true_after(seed, keys, screens):

@@ -34,7 +34,8 @@ def test_the_primary_is_the_one_with_the_highest_number(old, new):
 
 def test_a_deposed_leader_is_not_called_primary_when_its_successor_fails():
     summaries = cluster_summaries(split("L2", "L1", failed=["L1"]))
-    assert [it[0].text for it in summaries] == ["L2 believes that it is primary.", "L2 deposed."]
+    openings = ["L2 believes that it is primary.", "L2 deposed.", "No quorum."]
+    assert [it[0].text for it in summaries] == openings
 
 
 @pytest.mark.parametrize(("failed", "count"), [([], 2), (["A2"], 0), (["A2", "L1", "L2"], 0)])

@@ -159,3 +159,13 @@ def test_no_spare_acceptor_is_claimed_while_links_are_cut() -> None:
     view = view_of(*events, (0.0, "network", cuts))
     assert "may fail" not in status_line(view)
     assert [*active_faults(view)] == ["2 LINKS CUT"]
+
+
+def test_a_node_that_is_down_outlives_the_note_on_the_budget() -> None:
+    limit = "the console's budget; paxos-tui run has none"
+    notes = [load_note(5_000, is_held_back=False, running=800, limit=limit)]
+    leading, *others = status_sentences(view_of((0.0, "cluster", HEADER), (0.0, "A1", ev.Failed())))
+    assert "A1 is down." in text_of(fit_status(notes, [leading], others, 78))
+    assert "has none.There is no primary.A1 is down." in text_of(
+        fit_status(notes, [leading], others, 118)
+    )

@@ -199,6 +199,7 @@ async def test_without_a_quorum_commands_wait_and_say_why_or_are_given_up(
         await console.until(lambda: not console.cluster.unanswered)
         assert not submit.notes()
 
+        await console.resize(220, 24)  # the note on the load gives way to all this trouble
         await console.press("W")  # a workload is held back, and nothing of it is made up later
         await console.type("1000")
         await console.wait_for_text("load 1000/s, held back")
