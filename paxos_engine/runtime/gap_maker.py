@@ -27,6 +27,8 @@ from paxos_engine.trace.level import TraceLevel
 
 GAP_VALUE: Final = "X"
 LATER_VALUE: Final = "Y"
+LONG_LATER_VALUE: Final = LATER_VALUE * (MAX_COMMAND_BYTES // 2)
+STAGED_VALUES: Final = frozenset({GAP_VALUE, LATER_VALUE, LONG_LATER_VALUE})
 
 MAX_ATTEMPTS: Final = 8
 """An election or a delayed message from earlier faults can spoil an attempt."""
@@ -84,6 +86,7 @@ class _Attempt:
     def __init__(self, cluster: Cluster, found: bool) -> None:
         self._cluster = cluster
         self._found = found
+        self._needs_spare_acceptors = cluster.quorums.phase2 > cluster.quorums.phase1
         self._lock = threading.RLock()
         self._primary = ""
         self._instance = 0  # of the gap
@@ -171,6 +174,8 @@ class _Attempt:
                     self._on_primary_event(event)
                 else:
                     self._on_other_event(event)
+            elif self._witnesses and self._needs_spare_acceptors:
+                self._on_takeover_event(event)
 
     def _on_first_proposal(self, leader: str, event: ev.Proposed) -> None:
         if all(command.value != GAP_VALUE for command in commands_of(event.value)):
@@ -198,7 +203,8 @@ class _Attempt:
             case ev.Failed() | ev.Crashed():
                 self._primary_is_down = True
                 self._heal()
-                self._force_witness_into_quorum()
+                if not self._needs_spare_acceptors:
+                    self._force_witness_into_quorum()
             case ev.Yielded() | ev.Prepared():
                 self._finished = True
                 self._heal()
@@ -210,14 +216,21 @@ class _Attempt:
             case ev.ValueChosen(instance) if instance > self._instance:
                 self._stop_primary()
 
+    def _on_takeover_event(self, event: ev.Event) -> None:
+        """Narrow the network for phase 1 only: the pre-vote and phase 2 need more acceptors."""
+        match event:
+            case ev.Prepared():
+                self._force_witness_into_quorum()
+            case ev.Proposed(instance=self._instance):
+                self._witnesses = ()
+                self._heal()
+
     def _submit_later_value(self) -> None:
         """Submit a full batch, by count or by size: a partial one would wait for the gap."""
         self._later_submitted = True
         batch = self._cluster.config.batch
-        if batch <= MIN_WINDOW // 4:
-            values = [LATER_VALUE] * batch
-        else:
-            values = [LATER_VALUE * (MAX_COMMAND_BYTES // 2)] * 2
+        is_small = batch <= MIN_WINDOW // 4
+        values = [LATER_VALUE] * batch if is_small else [LONG_LATER_VALUE] * 2
         for value in values:
             self._cluster.submit(value)
 

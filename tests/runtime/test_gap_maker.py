@@ -30,6 +30,11 @@ OPTIONS = [
     {"data_dir": True},
     {"profile": "hostile"},
     pytest.param({"threads": "each"}, marks=pytest.mark.real_time),
+    {"phase1": 4, "phase2": 2},
+    {"phase1": 1, "phase2": 5},
+    {"phase1": 2, "phase2": 4},
+    {"phase1": 2, "phase2": 4, "thrifty": True},
+    {"phase1": 2, "phase2": 4, "mode": "classic"},
 ]
 
 
