@@ -62,6 +62,7 @@ class TaskAdvisor:
         self._lab = start.fork()  # for earlier positions; a worker thread may be using the other
         self._assessments = {start.moves: Assessment(len(lesson.unmet(start)))}
         self._hints = Hints(lesson, self._lab_after)
+        self._last_moves = start.moves  # where the student was last seen
         self.is_hint_new = False  # no move was made since it was asked for
 
     def observe(self, lab: Lab) -> None:
@@ -71,27 +72,57 @@ class TaskAdvisor:
         for count in range(len(self._last_assessed(moves)) + 1, len(moves) + 1):
             position = lab if count == len(moves) else self._lab_after(moves[:count])
             self._assessments[position.moves] = self._assess(position)
+        self._follow(moves)
 
     def next_hint(self, moves: tuple[str, ...]) -> None:
         """Go to the next hint that applies after `moves`."""
-        self._hints.advance(moves)
+        self._follow(moves)
+        kept = self._moves_to_keep(moves)
+        if self._hints.is_shown and self._aside(moves):  # the student cannot see that hint
+            self._hints.go_back(kept)
+        self._hints.advance(kept)
         self.is_hint_new = True
 
     def paragraphs(self, moves: tuple[str, ...]) -> Iterator[Paragraph]:
         """Yield the advice after `moves`: at most one remark, and then the way out, if any."""
         assessment = self._assessments[self._last_assessed(moves)]
         way_out = self._way_out(assessment, moves)
-        aside = assessment.aside
-        if aside and assessment.lost_at and not aside.setback:
-            aside = None  # it may tell the student to go on
-        if aside and not self.is_hint_new:
+        if aside := self._aside(moves):
             yield Paragraph(aside.say)
         elif self._hints.is_shown:
-            yield Paragraph(self._hints.text(moves, is_astray=way_out is not None), "accepted")
+            kept = self._moves_to_keep(moves)
+            hint = self._hints.text(kept, _undo_keys(kept, moves), is_astray=way_out is not None)
+            yield Paragraph(hint, "accepted")
         elif assessment.has_violation and way_out is None:
             yield Paragraph("The checker has noticed the wrong rule. The task needs more.")
         if way_out is not None:
             yield way_out
+
+    def _aside(self, moves: tuple[str, ...]) -> Aside | None:
+        """Return the aside that is shown after `moves`, in place of a hint."""
+        assessment = self._assessments[self._last_assessed(moves)]
+        aside = assessment.aside
+        if aside and assessment.lost_at and not aside.setback:
+            return None  # it may tell the student to go on
+        return None if self.is_hint_new else aside
+
+    def _follow(self, moves: tuple[str, ...]) -> None:
+        """Take the hints back with a student who has undone a move."""
+        has_gone_back = moves[: len(self._last_moves)] != self._last_moves
+        self._last_moves = moves
+        if has_gone_back and self._hints.are_in_use:
+            self._hints.go_back(self._moves_to_keep(moves))
+
+    def _moves_to_keep(self, moves: tuple[str, ...]) -> tuple[str, ...]:
+        """Return `moves` if the hints lead on from there, or else those before the mistake."""
+        if self._hints.lead_to_goal(moves):
+            return moves
+        assessed = self._last_assessed(moves)
+        assessment = self._assessments[assessed]
+        noticed_at = assessment.lost_at or assessment.setback_at or len(assessed)
+        if not noticed_at:
+            return ()
+        return moves[: self._first_to_undo(moves[:noticed_at]) - 1]
 
     def _way_out(self, assessment: Assessment, moves: tuple[str, ...]) -> Paragraph | None:
         """Warn if the task is lost. If it only may be, offer to go back."""
@@ -181,6 +212,15 @@ def _name_move(number: int, moves: tuple[str, ...]) -> str:
 
 def _undo_advice(number: int, moves: tuple[str, ...], what: str) -> str:
     """Say how to get to the position before move `number`, which the sentence calls `what`."""
-    presses = len(moves) - number + 1
-    times = "" if presses == 1 else f" {presses} times"
-    return f"Press Backspace{times} to undo {what}. {RESTART}"
+    return f"Press {_backspaces(len(moves) - number + 1)} to undo {what}. {RESTART}"
+
+
+def _undo_keys(kept: tuple[str, ...], moves: tuple[str, ...]) -> str:
+    """Return the keys that take back all `moves` but those to be `kept`; "" if none is needed."""
+    if kept == moves:
+        return ""
+    return _backspaces(len(moves) - len(kept)) if kept else "Home"
+
+
+def _backspaces(presses: int) -> str:
+    return "Backspace" if presses == 1 else f"Backspace {presses} times"

@@ -27,28 +27,46 @@ class Hints:
         self._puzzle = lesson.puzzle
         self._next_move = cache(lambda moves: next_solution_move(lesson, lab_after(moves)))
         self._index: int | None = None  # of the hint on show; one beyond the last offers V
+        self._resume_at: int | None = None  # the next hint, if the student has gone back
 
     @property
     def is_shown(self) -> bool:
-        """Whether the student has asked for a hint."""
+        """Whether a hint is on show."""
         return self._index is not None
+
+    @property
+    def are_in_use(self) -> bool:
+        """Whether the student has asked for a hint."""
+        return self.is_shown or self._resume_at is not None
 
     def lead_to_goal(self, moves: tuple[str, ...]) -> bool:
         """Return whether some rest of the solution meets the goal after `moves`."""
         return self._next_move(moves) is not None
 
+    def go_back(self, moves: tuple[str, ...]) -> None:
+        """Let the next hint be the one for `moves`, if the student has read that far."""
+        due = self._describing(self._next_move(moves) or 0)
+        if self._index is None or self._index >= due:
+            self._resume_at = due
+            if self._index != due:  # it does not apply here
+                self._index = None
+
     def advance(self, moves: tuple[str, ...]) -> None:
         """Go to the next hint that `moves` leave open; after the last, offer the solution."""
         count = len(self._puzzle.hints)
         first = 0 if self._index is None or self._index == count else self._index + 1
+        if self._resume_at is not None:
+            first = self._resume_at
+            self._resume_at = None
         still_open = (index for index in range(first, count) if not self._is_done(index, moves))
         self._index = next(still_open, count)
 
-    def text(self, moves: tuple[str, ...], *, is_astray: bool) -> str:
+    def text(self, moves: tuple[str, ...], undo: str, *, is_astray: bool) -> str:
         """Return the present hint as it applies after `moves`.
 
         Args:
-            moves: the student's moves.
+            moves: the student's moves, as far as they lead to the goal.
+            undo: the keys that take the other moves back, such as "Home"; "" if there are none.
             is_astray: whether the student is being told to go back.
         """
         hints = self._puzzle.hints
@@ -58,11 +76,12 @@ class Hints:
         title = f"Hint {index + 1} of {len(hints)}"
         if self._is_done(index, moves):
             return f"{title} is behind you. H gives the next one."
+        if condition := self._condition(index, moves, undo, is_astray=is_astray):
+            title += f", {condition}"
         if (move := self._move_within(index, moves)) is not None:
             _, line = self._puzzle.solution[move]
             return f"{title}, next step: {as_clause(describe_move(line))}"
-        condition = self._condition(index, moves, is_astray=is_astray)
-        return f"{title}{', ' if condition else ''}{condition}: {hints[index]}"
+        return f"{title}: {hints[index]}"
 
     def _described(self, index: int) -> range:
         """Return the indexes of the solution's moves that a hint is known to describe."""
@@ -77,21 +96,19 @@ class Hints:
         later = self._described(index)[1:]
         return self._next_move(moves) if later and self._next_move(moves) in later else None
 
-    def _condition(self, index: int, moves: tuple[str, ...], *, is_astray: bool) -> str:
+    def _condition(self, index: int, moves: tuple[str, ...], undo: str, *, is_astray: bool) -> str:
         """Return what has to come before a hint, such as "after Home", or nothing."""
-        described = self._described(index)
-        if not described:
+        if not self._puzzle.hint_moves:  # then any hint may give orders
             if is_astray:
                 return "after Home"
-            may_give_orders = not self._puzzle.hint_moves
-            return "from the start of the task" if moves and may_give_orders else ""
-        next_move = self._next_move(moves)
-        first = ["Home"] if next_move is None else []
-        if described.start > (next_move or 0):
-            first.append(f"hint {self._leading_to(described.start) + 1}")
+            return "from the start of the task" if moves or undo else ""
+        described = self._described(index)
+        first = [undo] if undo and (described or is_astray) else []
+        if described.start > (self._next_move(moves) or 0):
+            first.append(f"hint {self._describing(described.start - 1) + 1}")
         return f"after {' and '.join(first)}" if first else ""
 
-    def _leading_to(self, move: int) -> int:
-        """Return the index of the first hint that describes the move before `move`."""
+    def _describing(self, move: int) -> int:
+        """Return the index of the first hint that describes a move of the solution, or else 0."""
         hint_moves = self._puzzle.hint_moves
-        return next(index for index, described in enumerate(hint_moves) if move - 1 in described)
+        return next((index for index, described in enumerate(hint_moves) if move in described), 0)

@@ -94,6 +94,8 @@ async def test_question_hints_dead_end_solution_and_next_lesson() -> None:
         await console.keys(">")
         assert "out of reach since move 3: deliver accept" in text(console)
         assert "Press Backspace 4 times to undo move 1 too. Home restarts" in text(console)
+        await console.keys("H")
+        assert "Hint 2 of 2, after Home" in text(console), "the aside had covered it"
         await console.keys("H H")
         assert "Hint 1 of 2, after Home" in text(console)
         assert "out of reach" in text(console)

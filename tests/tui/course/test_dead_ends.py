@@ -42,7 +42,11 @@ def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, 
     is_lost = WARNING in said(session)
     session.give_hint()
     assert RESTART in said(session)
-    assert "after Home" in said(session) or not is_lost
+    if is_lost:
+        presses = int(NAMED_MOVE.search(said(session))["presses"] or 1)
+        keys_back = "Backspace" if presses == 1 else f"Backspace {presses} times"
+        is_whole_task = presses == len(session.timeline.lab.moves)
+        assert re.search(f"after {'Home' if is_whole_task else keys_back}[:,]", said(session))
     assert (WARNING in said(session)) == is_lost
     session.restart()
     assert RESTART not in said(session)

@@ -150,6 +150,9 @@ def follow_hint(session):
         obey(session, as_order(re.search(r"next step: (.*?)\.( |$)", text)[1]))
     elif "Home" in condition:
         session.restart()
+    elif undo := re.search(r"Backspace(?: (\d+) times)?", condition):
+        for _ in range(int(undo[1] or 1)):
+            press(session, "backspace")
     elif not condition:
         obey(session, READINGS[session.lesson.scenario.id][int(title["number"]) - 1])
 
@@ -190,11 +193,12 @@ def test_from_any_position_the_hints_lead_to_the_goal_and_never_into_a_dead_end(
         lab = session.timeline.lab
         wander(session, rng)
         start = lab.moves
-        for _ in range(80):
+        puzzle = session.lesson.puzzle
+        for _ in range(rng.randint(1, len(puzzle.hints) + 1)):  # some students read ahead
+            session.give_hint()
+        for _ in range(2 * (len(puzzle.hints) + len(puzzle.solution))):
             if session.is_solved:
                 break
-            for _ in range(rng.randint(1, 2)):  # some students read ahead
-                session.give_hint()
             text = said(session)
             was_lost = "out of reach" in text
             moves = lab.moves
@@ -203,7 +207,60 @@ def test_from_any_position_the_hints_lead_to_the_goal_and_never_into_a_dead_end(
             # A hint that could be followed at once must not leave a position without a solution.
             if ", after" not in text and lab.moves != moves:
                 assert session.is_solved or has_solution(session), (seed, moves, text)
+            if lab.moves == moves:
+                session.give_hint()
         assert session.is_solved, (seed, start, lab.moves)
+
+
+@pytest.mark.quick_one_in(13)
+@pytest.mark.parametrize("name", READINGS)
+@seeds(3, many=20)
+def test_after_going_back_one_h_gives_a_hint_that_applies_at_once(name, seeds):
+    for seed in seeds:
+        rng = random.Random(f"{name} {seed}")
+        session = at_task(name)
+        puzzle = session.lesson.puzzle
+        moves = [move for _, move in puzzle.solution][: rng.randrange(1, len(puzzle.solution))]
+        for _ in range(len(puzzle.hints) + rng.randint(0, 1)):
+            session.give_hint()
+        obey(session, "; ".join(moves))
+        if rng.random() < 0.5:
+            session.restart()
+        else:
+            for _ in range(rng.randint(1, len(moves))):
+                press(session, "backspace")
+        assert "no more hints" not in said(session), seed
+        session.give_hint()
+        title = TITLE.search(said(session))
+        assert title, (seed, said(session))
+        assert title["condition"] in (None, "next step"), (seed, said(session))
+        assert READINGS[name][int(title["number"]) - 1] or not any(READINGS[name])
+
+
+def test_a_late_slip_costs_one_backspace_and_not_the_whole_task():
+    session = at_task("no-op")
+    for key in ">.l.l.l":
+        press(session, key)
+    obey(session, f"p; T; {phase_one('L2')}")
+    session.give_hint()
+    session.give_hint()
+    press(session, "L")
+    assert len(session.timeline.lab.moves) == 12
+    assert "Hint 3 of 3, after Backspace, next step: deliver accept from L2." in said(session)
+    assert "Home" not in said(session)
+    for _ in range(3):
+        follow_hint(session)
+    assert session.is_solved
+
+
+def test_h_brings_back_a_hint_that_an_aside_has_covered():
+    session = at_task("raft")
+    session.give_hint()
+    session.give_hint()
+    obey(session, "T; lose prepare L2->A1; deliver prepare L2->*")
+    assert "Hint" not in said(session)
+    session.give_hint()
+    assert "Hint 2 of 2, next step: deliver promise" in said(session)
 
 
 def go_back_as_advised(session):
@@ -235,7 +292,7 @@ def test_going_back_as_advised_ends_the_warning_and_the_hints_then_solve_the_tas
             if session.is_solved:
                 break
             session.give_hint()
-            assert not re.search("Press Backspace|after Home", said(session)), play
+            assert not re.search("Press Backspace|after (Home|Backspace)", said(session)), play
             follow_hint(session)
         assert session.is_solved, play
 
@@ -290,8 +347,7 @@ def test_a_hint_that_is_read_ahead_says_what_comes_first():
     assert "Hint 3 of 3, after hint 2: " in said(session)
     obey(session, "deliver accept L2->*")
     session.give_hint()
-    session.give_hint()
-    assert "Hint 1 of 3, after Home: " in said(session)
+    assert "Hint 2 of 3, after Home: " in said(session)
 
 
 def test_the_hints_in_the_manual_fit_its_example(tmp_path):
