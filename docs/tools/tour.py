@@ -72,8 +72,8 @@ STEPS: Final = (
     ),
     Step("recovered", ("r",), ("accept again #4", "reply #4 '3'"), seconds=1.0),
     Step("takeover", ("p",), ("tries to lead", "prepare", "promise", "leads"), seconds=3.0),
-    Step("gap", ("r", "G"), ("Gap #5 is open", "◇", "reports #6 Y"), seconds=2.0),
-    Step("back", (Answer("#", "5"),), ("accept #5 X", "✗", "later")),
+    Step("gap", ("r", "G"), ("Gap #5 is open", "◇", "accept #5 X", "reports #6 Y"), seconds=2.0),
+    Step("back", (Answer("#", "5"),), ("accept #5 X", "✗")),
     Step("why", (Repeat("↓", "accept #5 no-op"), "Enter"), ("They had accepted nothing for #5",)),
     Step(
         "lab",

@@ -26,6 +26,9 @@ from paxos_tui.folding.run_outline import RunOutline
 MAX_MOVING_ROWS: Final = 8
 """The newest rows scroll by unfolded. They get about a quarter of the pane, up to this many."""
 
+GAP_LINES: Final = 30
+"""Enough lines below the cursor to step from the lost accept of a staged gap to its no-op."""
+
 MAX_SLOW_ROWS: Final = 64
 SLOW_RATE: Final = 1.0
 """A load of up to so many instances a second can be read, so its rows also get the spare lines."""
@@ -167,7 +170,9 @@ class FoldedLog:
             latest = Layout(self._outline.whole(), self._latest_headlines.read(record))
             first = max(self.anchor.following, self._first or self.anchor.following, key=SEQ)
             end = self._latest.end_marker()
-            later = latest.fit_after_cursor(first, end, self._room, self._page_commands)
+            has_gap = bool(self.anchor.outline.commands.staged)
+            room = max(self._room, GAP_LINES) if has_gap else self._room
+            later = latest.fit_after_cursor(first, end, room, self._page_commands)
             unused = {fold.key: fold for fold in self.opened}
             lines = [
                 *self._with_opened(page, at_anchor, near, unused),

@@ -63,8 +63,9 @@ class _Submission(NamedTuple):
 class NotableCommands:
     """The commands of a run that are not part of a load, and their proposals.
 
-    A command that was typed in this console is always notable. A trace does not say who submitted
-    the others, so they are notable unless the console generated them or they come too fast.
+    A command that was typed or staged in this console is always notable. A trace does not say who
+    submitted the others, so they are notable unless the console generated them or they come too
+    fast.
     """
 
     def __init__(self) -> None:
@@ -73,6 +74,7 @@ class NotableCommands:
         self._load_changes: list[int] = []  # the entries at which a load began and ended, in turn
         self._last_load_at = 0.0
         self._typed: Counter[str | bytes] = Counter()  # values that the trace has not shown yet
+        self.staged: frozenset[str] = frozenset()  # the values with which the console makes gaps
         self._recent: deque[_Submission] = deque(maxlen=MAX_BY_HAND + 1)
         self._is_notable: BoundedDict[CommandKey, bool] = BoundedDict(MAX_REMEMBERED)
         self._proposals: list[NotableProposal] = []  # ordered by instance
@@ -127,7 +129,7 @@ class NotableCommands:
         command = event.command
         if command.opens_session:
             return
-        if command.value in self._typed:
+        if command.value in self._typed or command.value in self.staged:
             self._typed -= Counter([command.value])
             self._add_notable(_Submission(CommandKey.of(command), entry.t, entry.seq))
         elif isinstance(command.value, str) and _GENERATED.fullmatch(command.value):

@@ -7,6 +7,8 @@ from itertools import islice, pairwise
 from typing import Final
 
 from paxos_engine.ladder.rows import Row
+from paxos_engine.roles.events import Crashed, Failed
+from paxos_engine.roles.messages import Promise
 from paxos_tui.folding.command_rows import CommandFinder, CommandRows
 from paxos_tui.folding.importance import PHASE_ONE, Importance, is_chatter
 from paxos_tui.folding.notable_commands import CommandKey
@@ -227,8 +229,19 @@ class PageFiller:
             command = older._replace(steps=sorted({accept, *older.steps}))
             if page.add_commands(self._finder.with_batch(command), Price.REQUIRED_FOLDS):
                 self._drawn.append(command)
+                self._add_discovery_of_gap(afterwards)
                 return True
         return False
+
+    def _add_discovery_of_gap(self, afterwards: range) -> None:
+        """Draw the failure that has left a gap, the next primary, and the promises before that."""
+        outline = self._outline
+        faults = outline.positions(Importance.FAULT, afterwards)
+        failure = [at for at in faults if outline.lines[at].row.event in (Failed, Crashed)][:1]
+        takeover = outline.positions(Importance.OUTCOME, afterwards)[:1]
+        election = range(afterwards.start, min(takeover, default=afterwards.stop))[-EXCERPT_LINES:]
+        promises = [at for at in election if _has_reports(outline.lines[at].row)][-1:]
+        self._page.add_rows([*failure, *promises, *takeover], Price.REQUIRED_FOLDS)
 
     def _shows_network(self, command: CommandRows) -> bool:
         return self._outline.shows_network(self._outline.lines[command.steps[-1]].row)
@@ -252,6 +265,11 @@ class PageFiller:
                 page.add_more_of(command, [at], Price.ALL_FOLDS)
             elif line.importance < Importance.FAULT and _is_related(line.row) and not line.commands:
                 page.add_rows([at], Price.ALL_FOLDS)
+
+
+def _has_reports(row: Row) -> bool:
+    """Return whether a row has promises that report a vote."""
+    return any(isinstance(it.body, Promise) and it.body.reported for it in row.messages)
 
 
 def _is_related(row: Row) -> bool:

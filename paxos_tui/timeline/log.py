@@ -111,10 +111,12 @@ class TimelineLog:
 
     @property
     def is_folded(self) -> bool:
-        """Whether the run has had a load or an adversary. A lab and a scenario are never folded."""
+        """Whether the run has had a load, an adversary or a staged gap, and is not scripted."""
         index = self._cursor.index
         has_adversary = index.outline.has_adversary and not self._is_simulated
-        return (index.milestones.commands.has_load or has_adversary) and not self._is_scripted
+        commands = index.milestones.commands
+        is_busy = commands.has_load or has_adversary or bool(commands.staged)
+        return is_busy and not self._is_scripted
 
     @property
     def is_under_load(self) -> bool:

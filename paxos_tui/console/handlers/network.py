@@ -15,6 +15,7 @@ from paxos_engine.runtime.gap_maker import (
     GAP_VALUE,
     LATER_VALUE,
     POLL_INTERVAL,
+    STAGED_VALUES,
     GapError,
     check_can_make_gap,
     make_gap,
@@ -125,6 +126,7 @@ class NetworkHandler(ClusterHandler):
 
         try:
             check_can_make_gap(self.local_cluster)
+            self.viewer.home.notable_commands.staged = STAGED_VALUES
             self.show_present()
             self.dialogs.show_guide(describe)
             filled, seq = await make_gap(self.local_cluster, found=found)

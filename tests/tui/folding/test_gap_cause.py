@@ -42,12 +42,32 @@ async def test_the_lost_accept_comes_first_until_another_command_is_typed(shape,
     assert "request set later 1" in small_page(entries)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("keys", ["w", "a", "wa", "1aar"])
-async def test_g_shows_the_lost_accept_on_a_small_screen(keys):
-    async with open_console((80, 24), ClusterConfig(seed=1)) as console:
+STORY = r"(?s)✗[^\n]* accept #(\d+) X.*L\d fails.*promise[^\n]*#\d+ ([^\n]*).*L\d leads"
+
+
+async def step_down_to_no_op(console):
+    rows = []
+    while "no-op" not in console.cursor_row():
+        await console.press("down")
+        rows.append(console.cursor_row())
+        assert not console.app.timeline.is_now, "\n".join(rows)
+
+
+@pytest.mark.quick_one_in(28)
+@pytest.mark.parametrize("keys", ["", "G", "pp", "w", "a", "wa", "1aar"])
+@pytest.mark.parametrize("batch", [8, 1])
+@pytest.mark.parametrize("size", [(80, 24), (120, 36)], ids=str)
+async def test_g_shows_how_the_gap_came_about_and_down_reaches_the_no_op(size, batch, keys):
+    async with open_console(size, ClusterConfig(seed=1, batch=batch)) as console:
         for key in f"{keys}G":
             await console.press(key)
             await asyncio.sleep(1)
         await console.wait_for_status("is open: the primary")
-        assert re.search(r"✗.* accept #\d+ X", "\n".join(console.ladder())), console.screen()
+        story = re.search(STORY, "\n".join(console.ladder()))
+        assert story, console.screen()
+        gap, first_report = story.groups()
+        assert "Y" in first_report or keys == "wa", "only there may earlier instances be missing"
+        await step_down_to_no_op(console)
+        await console.press("#")
+        await console.type(gap)
+        await step_down_to_no_op(console)
