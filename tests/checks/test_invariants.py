@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib
 import re
 from pathlib import Path
@@ -34,10 +35,15 @@ def test_the_names_are_different_and_all_there() -> None:
 
 def test_every_rule_that_the_checks_can_report_is_in_the_table() -> None:
     names = {rule.name for rule in (*INVARIANTS, LINEARIZABLE)}
-    for path in Path(room.__path__[0]).glob("*.py"):
-        text = path.read_text(encoding="utf-8")
-        for constant in re.findall(r"Violation\(\s*([A-Z_]+)[,.]", text):
-            if constant == "LINEARIZABLE":
-                continue
-            module = importlib.import_module(f"{room.__name__}.{path.stem}")
-            assert getattr(module, constant) in names, f"{path.name}: {constant}"
+    position_of_rule = {"new_violation": 0, "violated": 1}
+    reported = set()
+    for path in Path(room.__path__[0]).glob("[a-z]*.py"):
+        module = importlib.import_module(f"{room.__name__}.{path.stem}")
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+            match node:
+                case ast.Call(ast.Name(function), arguments) if function in position_of_rule:
+                    rule = ast.unparse(arguments[position_of_rule[function]])
+                    if rule.isupper():
+                        reported.add(getattr(module, rule))
+    assert len(reported) > len(names) / 2, "the search no longer finds the calls"
+    assert reported <= names

@@ -8,7 +8,7 @@ from itertools import permutations
 from typing import NamedTuple
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -387,16 +387,17 @@ def test_the_search_agrees_with_trying_every_order(history: list[ClientOperation
     assert as_trace(history).linearizable == brute_force_linearizable(history)
 
 
-@given(small_histories())
-def test_the_first_answer_that_cannot_be_explained_is_the_one_that_is_named(
-    history: list[ClientOperation],
-) -> None:
-    trace = as_trace(history)
+@given(small_histories(), st.data())
+def test_the_first_answer_that_cannot_be_explained_is_the_one_that_is_named(history, data) -> None:
+    answered = [it for it in history if it.answered is not None]
+    assume(answered)
+    spoilt = data.draw(st.sampled_from(answered))
+    trace = as_trace([it._replace(result="never set") if it is spoilt else it for it in history])
     violation = check_linearizable(trace.entries)
-    if violation is not None:
-        last = violation.evidence[-1]
-        assert check_linearizable(trace.entries[: last - 1]) is None
-        assert check_linearizable(trace.entries[:last]) is not None
+    assert violation is not None
+    last = violation.evidence[-1]
+    assert check_linearizable(trace.entries[: last - 1]) is None
+    assert check_linearizable(trace.entries[:last]) is not None
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from hashlib import blake2b, sha256
 from typing import Any
 
@@ -233,14 +234,25 @@ nonsense = plain | st.lists(
 
 
 @for_any(head=st.just(HEAD) | plain, content=nonsense)
-def test_nonsense_with_a_right_mac_is_refused_or_is_a_proper_message(
-    head: Any, content: Any
-) -> None:
-    try:
-        envelopes = CODEC.decode(forge(head, content), "A1")
-    except WireError:
-        return
-    for envelope in envelopes:
+def test_nonsense_with_a_right_mac_raises_nothing_but_a_wire_error(head: Any, content: Any) -> None:
+    with suppress(WireError):
+        CODEC.decode(forge(head, content), "A1")
+
+
+@for_any(message=messages, junk=plain)
+def test_a_message_with_nonsense_in_a_field_is_refused_or_is_a_proper_message(message, junk):
+    [(data, _)] = CODEC.encode("L1", 1, ["A1"], [message])
+    head_ends = 25 + int.from_bytes(data[23:25], "big")
+    [fields] = msgpack.unpackb(data[head_ends:])
+    decoded = []
+    for at, field in enumerate(fields):
+        for other in (field, junk, 0, 1, -1, None, "", []):
+            with suppress(WireError):
+                decoded += CODEC.decode(
+                    forge(HEAD, [[*fields[:at], other, *fields[at + 1 :]]]), "A1"
+                )
+    assert decoded
+    for envelope in decoded:
         [(again, _)] = CODEC.encode("L1", 1, ["A1"], [envelope.message])
         assert CODEC.decode(again, "A1")[0].message == envelope.message
 

@@ -217,7 +217,7 @@ async def test_one_looks_back_and_into_scenarios_while_the_cluster_runs_on() -> 
         assert not console.cluster.is_failed("A1")
         await console.press("escape")
         assert console.position == 0
-        assert "You look at a scenario" not in console.status()
+        assert "This is a scenario" not in console.status()
         await console.press("end")
         assert " AGO " not in console.top()
         await console.wait_for_answers(2)

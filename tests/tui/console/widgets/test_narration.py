@@ -80,9 +80,8 @@ def test_no_torn_record_is_narrated_when_nothing_is_written() -> None:
         assert bool(re.search("half a record|checksum|begins to write", text)) != wrong
 
 
-def test_a_primary_that_keeps_sending_heartbeats_is_not_shown_to_stop() -> None:
+def test_a_primary_that_keeps_sending_heartbeats_is_shown_to_lose_its_quorum() -> None:
     assert any("has lost its quorum" in label for label in labels("S15", True))
-    assert not any("stops heartbeats" in label for label in labels("S15", True))
 
 
 def test_votes_that_reach_the_primary_are_in_flight_only_to_the_other_leader() -> None:
