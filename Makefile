@@ -84,7 +84,7 @@ format: setup-test $(if $(HAS_NODE),$(NODE_MODULES))
 	$(LEFT_OUT)
 
 soak: setup-dev
-	$(BIN)/pytest -n $(JOBS) -m soak --timeout 3600 $(ARGS)
+	$(BIN)/pytest -n $(JOBS) -m 'soak or hypothesis' --hypothesis-profile many --timeout 3600 $(ARGS)
 
 mutants: setup-dev setup-mutants
 	PYTHONHASHSEED=0 $(BIN)/python -m tests.mutants $(ARGS)

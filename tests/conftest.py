@@ -20,7 +20,7 @@ from paxos_engine.distributed.init import create
 from paxos_engine.trace.store.quota import DEFAULT_BYTES, QUOTA
 from tests.real_time import FOLDERS_OF_PROCESSES, refusing_real_time
 from tests.virtual_time import VirtualTime, current_runner, on_virtual_time
-from tests.work_budget import bounded_work
+from tests.work_budget import SOAK_EXAMPLES, bounded_work, is_soak_profile
 
 settings.register_profile(
     "few",
@@ -30,7 +30,13 @@ settings.register_profile(
     deadline=None,
     suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large],
 )
-settings.register_profile("many", settings.get_profile("few"), max_examples=100)  # make soak
+settings.register_profile(  # make soak
+    "many",
+    settings.get_profile("few"),
+    max_examples=SOAK_EXAMPLES,
+    derandomize=False,
+    print_blob=True,
+)
 settings.load_profile("few")
 
 MAX_CLUSTER_PORTS = 48
@@ -126,7 +132,8 @@ def _default_quota() -> None:
 @pytest.fixture(autouse=True)
 def _no_test_takes_long(request: pytest.FixtureRequest) -> Iterator[None]:
     """Limit each test that is not marked `soak` to about ten seconds of work."""
-    with bounded_work(soak=request.node.get_closest_marker("soak") is not None):
+    is_campaign = request.node.get_closest_marker("soak") is not None
+    with bounded_work(soak=is_campaign or is_soak_profile()):
         yield
 
 

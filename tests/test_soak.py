@@ -38,13 +38,6 @@ def test_many_commands_end_with_the_memory_and_the_disks_of_half_as_many(
     assert end["disk_mib"] < 1.5 * half["disk_mib"]
 
 
-def test_every_property_holds_for_many_examples() -> None:
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--timeout", "3600"]
-    command += ["-m", "hypothesis and not soak", "--hypothesis-profile", "many"]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout
-
-
 @pytest.mark.parametrize("classic", [False, True])
 @pytest.mark.parametrize("part", range(4))
 def test_a_thousand_runs_keep_agreement_and_end_in_answers(part: int, classic: bool) -> None:

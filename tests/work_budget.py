@@ -9,6 +9,7 @@ from functools import wraps
 from typing import Any, Final
 
 import pytest
+from hypothesis import settings
 
 from paxos_engine import Cluster
 from paxos_engine.simulation.nodes import SimulatedNodes
@@ -18,6 +19,18 @@ COMMANDS = "commands submitted to a real cluster"
 
 WORK_LIMITS: Final = {TURNS: 50_000, COMMANDS: 10_000}
 """Each limit is at most five seconds of work on an idle machine, or ten on a slow one."""
+
+SOAK_EXAMPLES: Final = 1_000
+
+
+def is_soak_profile() -> bool:
+    """Return whether Hypothesis draws new examples, as under `make soak`."""
+    return not settings.default.derandomize
+
+
+def examples(few: int) -> int:
+    """Return the number of examples for a property: `few`, except under `make soak`."""
+    return SOAK_EXAMPLES if is_soak_profile() else few
 
 
 def seeds(few: int, many: int) -> pytest.MarkDecorator:

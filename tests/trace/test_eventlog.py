@@ -23,6 +23,7 @@ from paxos_engine.roles.events import ALL_EVENTS, Crashed, Dropped, Event, Sent,
 from paxos_engine.roles.messages import KINDS, SnapshotChunk
 from paxos_engine.roles.values import Command
 from tests.trace.entries import instances_of
+from tests.work_budget import examples
 
 
 def write(writer: EventWriter, numbers: range) -> list[Event]:
@@ -50,7 +51,7 @@ def read(directory: Path, parser: EventParser | None = None) -> list[Event]:
 
 
 @pytest.mark.parametrize("kind", [*ALL_EVENTS, *KINDS], ids=lambda kind: kind.__name__)
-@settings(max_examples=4, derandomize=True, phases=[Phase.generate])
+@settings(max_examples=examples(4), phases=[Phase.generate])
 @given(data=st.data())
 def test_every_event_and_message_is_decoded_as_it_was(kind: type, data: st.DataObject) -> None:
     drawn = data.draw(instances_of(kind))

@@ -31,7 +31,7 @@ from paxos_engine.trace.recording.json_codec import (
     to_json,
 )
 from tests.trace.entries import entries_of, instances_of
-from tests.work_budget import one_in
+from tests.work_budget import SOAK_EXAMPLES, examples, one_in
 
 N = ProposalNumber(3, 2)
 
@@ -43,7 +43,7 @@ def form(event: Event) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("event", ALL_EVENTS, ids=lambda event: event.name)
-@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+@pytest.mark.parametrize("count", one_in(2, [6, SOAK_EXAMPLES]))
 def test_every_event_comes_back_from_a_file_as_it_was(event: type[Event], count: int) -> None:
     @settings(max_examples=count, suppress_health_check=[HealthCheck.too_slow], deadline=None)
     @given(entries_of(event))
@@ -54,7 +54,7 @@ def test_every_event_comes_back_from_a_file_as_it_was(event: type[Event], count:
 
 
 @pytest.mark.parametrize("message", KINDS, ids=KINDS.get)
-@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+@pytest.mark.parametrize("count", one_in(2, [6, SOAK_EXAMPLES]))
 def test_every_message_comes_back_from_a_file_as_it_was(message: type[Any], count: int) -> None:
     @settings(max_examples=count, deadline=None)
     @given(instances_of(message))
@@ -187,7 +187,7 @@ anything = st.recursive(
 )
 
 
-@settings(max_examples=50, deadline=None)
+@settings(max_examples=examples(50), deadline=None)
 @given(st.sampled_from(sorted(ACCEPTED)), anything)
 def test_whatever_stands_in_a_field_is_read_or_refused_in_one_way(key: str, junk: Any) -> None:
     with contextlib.suppress(TraceFormatError):

@@ -15,6 +15,7 @@ from paxos_engine.trace.event_text import tell
 from tests.bundled_scenarios import BUNDLED_SCENARIOS, played
 from tests.checks.histories import History, check_all, cmd, n, report
 from tests.trace.entries import entries_of
+from tests.work_budget import examples
 
 X = cmd("x", 1)
 Y = cmd("y", 2)
@@ -93,7 +94,7 @@ def test_of_a_long_report_only_what_is_asked_about_is_told() -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=settings.default.max_examples // 3)  # each has one event of every kind
+@settings(max_examples=examples(5))  # each has one event of every kind
 @given(st.tuples(*map(entries_of, ev.ALL_EVENTS)))
 def test_every_event_can_be_told_in_one_line(entries: tuple[ev.Entry, ...]) -> None:
     for entry in entries:

@@ -43,7 +43,7 @@ from tests.wire.strategies import (
     STRATEGY_BY_TYPE,
     heartbeat,
 )
-from tests.work_budget import one_in
+from tests.work_budget import SOAK_EXAMPLES, one_in
 
 
 def test_every_kind_of_message_has_a_form_on_the_wire_and_a_property_here() -> None:
@@ -51,7 +51,7 @@ def test_every_kind_of_message_has_a_form_on_the_wire_and_a_property_here() -> N
 
 
 @pytest.mark.parametrize("kind", list(STRATEGY_BY_TYPE), ids=lambda kind: str(KINDS[kind]))
-@pytest.mark.parametrize("count", one_in(2, [6, 50]))
+@pytest.mark.parametrize("count", one_in(2, [6, SOAK_EXAMPLES]))
 def test_a_message_arrives_as_it_was_sent(kind: type[Message], count: int) -> None:
     @settings(max_examples=count, deadline=None, database=None)
     @given(message=STRATEGY_BY_TYPE[kind])
