@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from paxos_engine.lab import Lab, LabError
-from paxos_engine.lessons.dead_ends import describe_dead_end, messages_sent
+from paxos_engine.lessons.dead_ends import messages_sent
 from paxos_engine.scenarios.expectations import Check
 from paxos_engine.scenarios.model import Aside, Puzzle, Scenario, ScenarioStep
 from paxos_engine.scenarios.parser import ScenarioError
@@ -75,16 +75,8 @@ class Lesson:
             checks.append(safety)
         return [check for check in checks if not check.met]
 
-    def is_out_of_reach(self, lab: Lab) -> bool:
-        """Return whether it is certain that no further moves meet the goal."""
-        return bool(describe_dead_end(self.puzzle.goal, lab))
-
-    def latest_aside(self, lab: Lab) -> Aside | None:
-        """Return the aside that the student's moves triggered last, if any."""
-        return self.latest_aside_with_move(lab)[0]
-
     def latest_aside_with_move(self, lab: Lab) -> tuple[Aside | None, int]:
-        """Return `latest_aside`, and the number of the move that triggered it, or 0."""
+        """Return the aside that was triggered last and the number of that move, or None and 0."""
         messages = messages_sent(lab)
 
         def first_seq(pattern: EventPattern) -> int:

@@ -31,9 +31,6 @@ ALLOWED_ACTIONS: Final = frozenset(
 )
 """Those that write a file in a terminal make a download instead: see `handlers.py`."""
 
-LEFT_OUT_ACTIONS: Final[frozenset[str]] = frozenset()
-"""Actions that are knowingly kept from visitors. A test demands that each is in one of the sets."""
-
 ALLOWED_APP_ACTIONS: Final = ("do", "leave_now", "redraw", "command_palette")
 """Textual's application has more, which suspend the process or write a screenshot."""
 

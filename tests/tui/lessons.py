@@ -65,3 +65,8 @@ def at_task(name: str, course: Course = COURSE) -> LessonSession:
         session.marked = 1
         session.proceed()
     return session
+
+
+def latest_aside(lesson, lab):
+    aside, _ = lesson.latest_aside_with_move(lab)
+    return aside

@@ -16,7 +16,7 @@ from paxos_engine.lessons.catalog import read_course
 from paxos_tui.console.settings import settings_path
 from paxos_tui.console.view_spec import view_spec
 from paxos_tui.web import console as web_console
-from paxos_tui.web.allowed import ALLOWED_ACTIONS, LEFT_OUT_ACTIONS, NOT_ALLOWED
+from paxos_tui.web.allowed import ALLOWED_ACTIONS, NOT_ALLOWED
 from paxos_tui.web.console import VisitorApp
 from paxos_tui.web.guard import guard
 from paxos_tui.web.handlers import UNREADABLE_LESSON, RemoteProgress, VisitorBranches
@@ -42,12 +42,12 @@ async def visit(view="course", statuses=None, last="", course=COURSE, lesson="")
         yield console
 
 
-def test_every_action_is_allowed_or_knowingly_left_out():
+def test_every_action_is_knowingly_allowed():
     sources = "".join(path.read_text() for path in (TUI / "console").rglob("*.py"))
     named = {*re.findall(r'(?:Action|Do|_do)\(\s*(?:\*\()?"(\w+\.\w+)"', sources)}
     handlers = "|".join({name.partition(".")[0] for name in named})
     named |= {*re.findall(rf'"((?:{handlers})\.\w+)"', sources)}
-    assert named == ALLOWED_ACTIONS | LEFT_OUT_ACTIONS, "decide in paxos_tui/web/allowed.py"
+    assert named == ALLOWED_ACTIONS, "decide in paxos_tui/web/allowed.py"
 
 
 async def test_a_refused_move_is_read_out_as_json():

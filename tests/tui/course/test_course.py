@@ -18,7 +18,7 @@ from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
 from tests.tui.driving import lines_of, new_console, painted, timeline_of
 from tests.tui.lab_driving import LabDriver, open_lab
-from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, at_task, attempt, lesson
+from tests.tui.lessons import COURSE, EXAMPLE, SOLUTIONS, at_task, attempt, latest_aside, lesson
 from tests.tui.vocabulary import Vocabulary
 
 
@@ -198,7 +198,7 @@ def test_a_forgotten_promise_is_not_shown_as_a_number() -> None:
     ],
 )
 def test_the_obvious_wrong_attempt_is_explained(name: str, moves: str) -> None:
-    assert COURSE.find(name).latest_aside(attempt(name, moves)).setback
+    assert latest_aside(COURSE.find(name), attempt(name, moves)).setback
 
 
 def test_a_repeated_accept_also_makes_a_counter_count_twice() -> None:

@@ -12,7 +12,7 @@ from paxos_tui.timeline.lab import LabTimeline
 from tests.ladder.reading import label_text, ladder_of
 from tests.tui.driving import painted
 from tests.tui.lab_driving import open_lab
-from tests.tui.lessons import COURSE, attempt, lesson
+from tests.tui.lessons import COURSE, attempt, latest_aside, lesson
 
 REPEATED_VOTE = "deliver accept L1->A1; double accepted A1->L1; deliver accepted A1->L1"
 
@@ -70,7 +70,7 @@ def test_the_lesson_on_many_decisions_needs_two() -> None:
     assert {"reply #2 ok", "reply #3 ok"} <= set(log_of(solved("commands")))
     first = attempt("commands", "; ".join(move for _, move in found.puzzle.solution[:5]))
     assert found.unmet(first)
-    assert "press s" in found.latest_aside(first).say
+    assert "press s" in latest_aside(found, first).say
 
 
 @pytest.mark.parametrize(

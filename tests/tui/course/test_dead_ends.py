@@ -9,6 +9,7 @@ import pytest
 
 from paxos_engine.lab import Lab
 from paxos_engine.lab.narration import describe_move
+from paxos_engine.lessons.dead_ends import describe_dead_end
 from paxos_engine.lessons.possible_outcomes import MODELLED_RULES, PossibleOutcomes, Undecided
 from paxos_engine.roles import events as ev
 from paxos_tui.course.advice import MAX_MOVES_WITHOUT_PROGRESS, RESTART
@@ -23,6 +24,10 @@ NAMED_MOVE = re.compile(
 )
 NAMES = [lesson.scenario.id for lesson in COURSE.lessons]
 RANDOM_KEYS = [*"....>>>>lLT*", "down", "down", "right", "backspace"]
+
+
+def is_out_of_reach(lesson, lab):
+    return bool(describe_dead_end(lesson.puzzle.goal, lab))
 
 
 @pytest.mark.quick_one_in(39)
@@ -127,7 +132,7 @@ def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds
         if session.is_solved:
             continue
         text = said(session)
-        assert (WARNING in text) >= session.lesson.is_out_of_reach(lab), seed
+        assert (WARNING in text) >= is_out_of_reach(session.lesson, lab), seed
         if found := NAMED_MOVE.search(text):
             *before, named = lab.moves[: int(found["number"])]
             assert describe_move(named).lower() in text.lower(), seed
@@ -137,9 +142,9 @@ def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds
             assert WARNING not in said(session), seed
             assert "setback" not in said(session), seed
             lab.go_to(before)
-            assert not session.lesson.is_out_of_reach(lab), seed
+            assert not is_out_of_reach(session.lesson, lab), seed
             lab.do(named)
-            assert session.lesson.is_out_of_reach(lab) == (WARNING in text), seed
+            assert is_out_of_reach(session.lesson, lab) == (WARNING in text), seed
         else:
             assert WARNING not in text, seed
 
@@ -163,7 +168,7 @@ def test_setbacks_in_a_row_are_undone_together():
 def test_a_failed_attempt_is_no_dead_end_while_another_can_succeed():
     lesson = COURSE.find("highest")
     lab = attempt("highest", "deliver promise *->L1; deliver accept L1->A1,A2")
-    assert not lesson.is_out_of_reach(lab)
+    assert not is_out_of_reach(lesson, lab)
     lab.do("claim L2", "deliver prepare L2->*", "deliver promise A3->L2", "deliver promise *->L2")
     lab.do("deliver accept L2->*")
     assert not lesson.unmet(lab)
@@ -226,4 +231,4 @@ def test_no_random_moves_win_a_task_that_was_called_lost(name):
             if not lesson.unmet(lab):
                 assert not was_lost, lab.moves
                 break
-            was_lost = was_lost or lesson.is_out_of_reach(lab)
+            was_lost = was_lost or is_out_of_reach(lesson, lab)

@@ -15,7 +15,7 @@ from paxos_tui.course.pages import feedback, pseudocode
 from paxos_tui.course.session import LessonSession, Stage
 from tests.layers import ROOT
 from tests.tui.command import call
-from tests.tui.lessons import COURSE, EXAMPLE, at_task, attempt
+from tests.tui.lessons import COURSE, EXAMPLE, at_task, attempt, latest_aside
 
 
 def play(session: LessonSession, *moves: str) -> None:
@@ -180,8 +180,8 @@ def test_a_violation_in_another_instance_does_not_meet_the_goal() -> None:
     ],
 )
 def test_an_aside_is_withdrawn_once_it_is_untrue(name: str, dead_end: str, way_out: str) -> None:
-    assert COURSE.find(name).latest_aside(attempt(name, dead_end)).setback
-    assert not COURSE.find(name).latest_aside(attempt(name, f"{dead_end}; {way_out}"))
+    assert latest_aside(COURSE.find(name), attempt(name, dead_end)).setback
+    assert not latest_aside(COURSE.find(name), attempt(name, f"{dead_end}; {way_out}"))
 
 
 ADMITTED = "new-disk A1; wait; deliver rejoin A1->L1; deliver admit L1->A1"
@@ -200,7 +200,7 @@ TAKEOVER = "claim L2; deliver prepare L2->*; deliver promise *->L2"
     ],
 )
 def test_a_wrong_attempt_with_the_new_disk_gets_its_reason(moves: str, reason: str) -> None:
-    assert reason in COURSE.find("new-disk").latest_aside(attempt("new-disk", moves)).say
+    assert reason in latest_aside(COURSE.find("new-disk"), attempt("new-disk", moves)).say
 
 
 def test_the_node_state_follows_both_instances_of_a_task() -> None:

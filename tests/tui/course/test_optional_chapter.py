@@ -13,7 +13,7 @@ from paxos_tui.course.progress import CourseProgress
 from tests.tui.command import call
 from tests.tui.driving import painted
 from tests.tui.lab_driving import open_lab
-from tests.tui.lessons import COURSE, EXAMPLE, FIRST_TWENTY, attempt, lesson
+from tests.tui.lessons import COURSE, EXAMPLE, FIRST_TWENTY, attempt, latest_aside, lesson
 
 
 def save_as_solved(names) -> CourseProgress:
@@ -110,4 +110,4 @@ TAKEOVER = "claim L2; deliver prepare L2->*; deliver promise *->L2"
 def test_an_attempt_that_falls_short_gets_its_reason(name: str, moves: str, reason: str) -> None:
     lab = attempt(name, moves)
     assert COURSE.find(name).unmet(lab)
-    assert reason in COURSE.find(name).latest_aside(lab).say
+    assert reason in latest_aside(COURSE.find(name), lab).say
