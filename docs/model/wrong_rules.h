@@ -1,6 +1,5 @@
 /* The wrong rules. Each replaces exactly one rule of paxos.pml, and two values are decided.
- * RULE names the one to run; "S04" and the like are scenarios that show it. `make reference`
- * copies the comment on each to the manual.
+ * RULE names the one to run; "S04" and the like are scenarios that show it.
  */
 
 #define LastReplyOnly         1

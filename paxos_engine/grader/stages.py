@@ -56,7 +56,7 @@ class Stage(NamedTuple):
     """One search of a cluster or of a node: of random runs, or else of every state.
 
     Args:
-        number: its number in the manual.
+        number: the group of searches that it belongs to, which JSON calls `stage`.
         bounds: its limits; None for random runs of a cluster.
         runs: the most random runs that it makes.
         budget: the work after which it is cut short (see `grader/budget.py`).
