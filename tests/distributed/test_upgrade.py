@@ -32,6 +32,7 @@ RELEASES = {
     "0.9.0": "a37b528",
     "1.0.0": "6d71244",
     "1.1.0": "99eb4a3",
+    "1.2.0": "c14be33",
 }
 REPOSITORY = Path(__file__).parents[2]
 

@@ -196,7 +196,7 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
 @pytest.mark.slow
 @each_release_with(
     "nodes.tar.xz",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
+    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3", "c14be33"),
     soak=("b7d54aa",),
 )
 @pytest.mark.real_time
@@ -283,7 +283,17 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 @pytest.mark.slow
 @each_release_with(
     "unsafe.py.txt",
-    soak=("b7d54aa", "547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
+    soak=(
+        "b7d54aa",
+        "547f02c",
+        "03556d9",
+        "ad3f5c4",
+        "4b1b5e8",
+        "a37b528",
+        "6d71244",
+        "99eb4a3",
+        "c14be33",
+    ),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
@@ -292,7 +302,7 @@ def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> No
 
 @each_release_with(
     "right-log.py.txt",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3"),
+    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3", "c14be33"),
 )
 @pytest.mark.parametrize(
     ("name", "verdict"),
@@ -348,6 +358,13 @@ def test_a_directory_that_names_its_machine_opens_without_a_warning(release, tmp
         assert locks.call(cluster, "holder", "lock0") == "1 owner"
         assert locks.call(cluster, "acquire", "new", "owner") == str(KEYS * ROUNDS + 1)
     assert caplog.messages == []
+
+
+@each_release_with("own-machine.jsonl.gz")
+def test_a_recording_of_an_own_machine_says_so_and_stays_safe(release):
+    path = release / "own-machine.jsonl.gz"
+    assert read_trace(path).header.has_own_machine
+    assert judge_trace(path).verdict == "safe"
 
 
 @each_release_with("bookmarks.json")

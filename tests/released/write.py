@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from unittest.mock import patch
@@ -164,13 +165,16 @@ def _write_new_disks(folder: Path, directory: Path) -> None:
 
 
 def _write_own_machine(folder: Path, directory: Path) -> None:
-    """Archive a data directory that has the name and a snapshot of a user's state machine."""
+    """Archive a data directory with a user's state machine, and record its next start."""
     config = ClusterConfig(**SHAPE, data_dir=directory, machine=locks.Locks, snapshot_every=KEYS)
     with Cluster(config) as cluster:
         for n in range(KEYS * ROUNDS):
             locks.call(cluster, "acquire", f"lock{n}", "owner")
     with tarfile.open(folder / "own-machine.tar.xz", "w:xz") as archive:
         archive.add(directory, "locks", filter=_without_owner)
+    with Cluster(replace(config, record=folder / "own-machine.jsonl.gz")) as cluster:
+        for _ in range(2):  # the built-in store could not give these answers
+            cluster.submit("incr n").result(60)
 
 
 def _write_resent_values(folder: Path) -> None:
