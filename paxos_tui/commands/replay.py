@@ -74,7 +74,7 @@ def replay(
     Several files, one for each process, are merged by their messages, as they are at the start.
 
     First keys: space plays, . and , step, ! goes to a violation, # to an event, ? explains all.
-    "paxos-tui help console" explains them too.
+    "paxos-tui help keys" lists them too.
     """
     if width is not None and not (ladder or chart):
         fail("--width needs --ladder or --chart")

@@ -122,5 +122,12 @@ def test_every_page_that_a_help_text_names_is_there() -> None:
     commands = [cli, *(cli.get_command(context, name) for name in cli.list_commands(context))]
     texts = [command.get_help(click.Context(command)) for command in commands]
     named = {name for text in texts for name in re.findall(r"paxos-tui\s+help\s+([a-z-]+)", text)}
-    assert {"console", "scenarios", "trace-format"} <= named <= set(PAGES)
+    assert {"keys", "scenarios", "trace-format"} <= named <= set(PAGES)
     assert not [text for text in texts if "docs/" in text]
+
+
+def test_the_help_of_replay_names_a_page_that_has_its_keys():
+    words = " ".join(CliRunner().invoke(cli, ["replay", "--help"]).output.split())
+    (page,) = re.findall(r'"paxos-tui help (\w+)"', words.partition("Options:")[0])
+    text = CliRunner().invoke(cli, ["help", page]).output
+    assert all(f"`{key}`" in text for key in ("space", "!", "#"))
