@@ -38,6 +38,13 @@ GZIP_MAGIC: Final = b"\x1f\x8b"
 ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
 """The magic bytes at the start of each compressed block."""
 
+ZSTD_STARTS: Final = (ZSTD_MAGIC, *(bytes([low]) + b"\x2a\x4d\x18" for low in range(0x50, 0x60)))
+"""A zstd stream may also begin with a skippable frame, as those of `pzstd` do."""
+
+WINDOW_TOO_LARGE: Final = (
+    "its zstd window is over the limit of 128 MiB (--long=27): unpack it with zstd -d --long=31"
+)
+
 WIDE_ENCODINGS: Final = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
 
 Compress: TypeAlias = Callable[[bytes], bytes]
@@ -225,7 +232,7 @@ def _decompressor(head: bytes, path: Path) -> Callable[[], Decompressor] | None:
     """
     if head.startswith(GZIP_MAGIC):
         kind = ".gz"
-    elif head.startswith(ZSTD_MAGIC):
+    elif head.startswith(ZSTD_STARTS):
         kind = ".zst"
     else:
         is_text = all(0x20 <= byte < 0x7F or byte in b"\t\n\r" for byte in head[:16])
@@ -258,8 +265,12 @@ def _decompressed(
             try:
                 chunk = block.decompress(data, READ_BYTES)
             except (zlib.error, zstd.ZstdError) as error:
+                if "too much memory" in str(error):  # the module gives no error codes
+                    raise DamagedFile(WINDOW_TOO_LARGE) from None
                 raise DamagedFile(f"the next compressed block is damaged ({error})") from None
             data = b""
+            if not chunk:
+                continue  # readers tell the encoding and the line starts from a chunk's content
             unverified.append(FileChunk(start, chunk, position=position))
             start = None
             size += len(chunk)

@@ -10,7 +10,13 @@ from itertools import filterfalse, islice
 from typing import Final
 
 from paxos_engine.roles.events import TurnsTaken
-from paxos_engine.trace.recording.files import GZIP_MAGIC, ZSTD_MAGIC, DamagedFile, file_lines
+from paxos_engine.trace.recording.files import (
+    GZIP_MAGIC,
+    ZSTD_MAGIC,
+    ZSTD_STARTS,
+    DamagedFile,
+    file_lines,
+)
 from paxos_engine.trace.recording.json_codec import TraceFormatError, from_line
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 
@@ -54,6 +60,8 @@ def parse_turns(line: bytes) -> tuple[int, TurnsTaken] | None:
 def _tail_offset(file: PinnedFile) -> int:
     """Bisect for a seek point before the final `turns` lines. In doubt, return an earlier one."""
     magic = file.reader(0)(len(ZSTD_MAGIC))
+    if magic in ZSTD_STARTS:
+        magic = ZSTD_MAGIC
     is_compressed = magic.startswith((GZIP_MAGIC, ZSTD_MAGIC))
     low = 0
     high = file.size
