@@ -217,7 +217,7 @@ def _inputs_up_to(past: Past, positions: Sequence[InputPosition]) -> Iterator[li
 
 def _without_turns(name: str, recording: Recording, entries: Iterable[Entry]) -> JournalError:
     cause = (
-        "it was written by an earlier version, by the lab, by attach,"
+        "it ends before the first, or was written by an earlier version, by the lab, by attach,"
         " or with a state machine of its own"
     )
     if recording.damage:

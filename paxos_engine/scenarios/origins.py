@@ -30,7 +30,7 @@ from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_instance_rules
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError, RunCut
-from paxos_engine.simulation.past_cut import cut_past, network_at
+from paxos_engine.simulation.past_cut import PastCut, cut_past, network_at
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.recording.json_codec import TraceFormatError
@@ -163,16 +163,9 @@ def past_origin(
         raise LabError(past.error or f"there is no event {at or 0:,}: the last is {past.newest:,}")
     note = ""
     if at is None:
-        at = past.last_event
-        to_the_end, progress = stages(progress, 9, 1)  # the cut then starts at a checkpoint
-        reached, network = network_at(past, at, to_the_end)
-        is_quiet = all(type(e.message) in HOUSEKEEPING for e in network.in_flight())
-        if is_quiet and network.last_accept > past.oldest:
-            note = "No message was under way, so the lab went back to the last accept."
-            if reached < at:
-                note = f"The recorded inputs end at event {reached:,}, so the lab begins earlier."
-            at = network.last_accept
-    cut, positions = cut_past(past, at, progress)
+        (cut, positions), note = _cut_at_end(past, progress)
+    else:
+        cut, positions = cut_past(past, at, progress)
     try:
         FaultPlan.from_dict(cut.faults)
     except ValueError as error:
@@ -180,6 +173,25 @@ def past_origin(
     if code is None and isinstance(played := cut.config.rules, Variant):
         code = RuleSet(played.name, "the variant of this run", played)
     return Origin(cut, Setup(at=cut.seq), [past.header], past, positions, note, cut.seq + 1, code)
+
+
+def _cut_at_end(past: Past, progress: Progress) -> tuple[PastCut, str]:
+    """Return the last cut that is possible or, if idle, the last accept; and why it is earlier."""
+    end = past.last_event
+    to_the_end, cutting = stages(progress, 9, 1)  # the cut then starts at a checkpoint
+    reached, network = network_at(past, end, to_the_end)
+    is_quiet = all(type(e.message) in HOUSEKEEPING for e in network.in_flight())
+    goes_back = is_quiet and network.last_accept > past.oldest
+    found = cut_past(past, network.last_accept if goes_back else reached, cutting)
+    note = ""
+    if reached < end:
+        place = "there" if found.cut.seq == reached else "earlier"
+        note = f"The recorded inputs end at event {reached:,}, so the lab begins {place}."
+    elif goes_back:
+        note = "No message was under way, so the lab went back to the last accept."
+    elif found.cut.seq < end and past.ends_at(end):
+        note = f"The recording ends within a turn, so the lab begins at event {found.cut.seq:,}."
+    return found, note
 
 
 def recording_origin(
