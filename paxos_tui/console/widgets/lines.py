@@ -170,7 +170,7 @@ class StatusLine(Line):
             self._show_message(message, timeline, spec, width)
             return
         self._set_wrapped(())
-        is_over = timeline.is_recorded and timeline.is_now
+        is_over = timeline.is_recorded and timeline.is_now and not timeline.is_growing
         leading, *others = status_sentences(timeline.view, is_over=is_over)
         redundant = [leading]
         if timeline.is_live and not timeline.is_now:
