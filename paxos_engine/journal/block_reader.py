@@ -36,10 +36,15 @@ class RecordedBlock(NamedTuple):
 
 
 class BlockReader:
-    """Reads a recording one block at a time. A cancelled read loses nothing.
+    """Reads a recording one block at a time. After an exception it must not be used again.
 
     The first inputs, and the `turns` lines right after them, are read ahead as the events need
     them. So an early moment is quick even in a file that has all its inputs last.
+
+    The invariant between two reads: every entry taken from `_entries` has been returned in a block.
+    Every input taken from `_ahead` has been returned too, or waits in `_prefetched`. Those are the
+    inputs of the `turns` lines up to `_prefetched_seq`, and they reach `_prefetched_time`. An
+    exception breaks this: it loses what was taken, and a generator that it ends looks exhausted.
 
     Args:
         path: the recording.
@@ -57,7 +62,6 @@ class BlockReader:
         self.setting: dict[str, Any] | None = None
         self.is_at_end = False
         self._entries = self.recording.with_skips()
-        self._pending: list[Entry] = []
         self._prefetched: list[NodeInput] = []
         self._prefetched_seq = -1  # of the last `turns` line that was read ahead
         self._prefetched_time = -math.inf
@@ -69,9 +73,10 @@ class BlockReader:
 
         `progress` counts towards the entry `goal`, or towards the end if that comes first.
         """
+        entries = []
         turns = None
         for entry in self._entries:
-            self._pending.append(entry)
+            entries.append(entry)
             if isinstance(entry.event, TurnsTaken) and entry.seq >= self._prefetched_seq:
                 self.setting = self.setting or entry.event.setting
                 turns = entry.event if entry.seq > self._prefetched_seq else None
@@ -82,10 +87,9 @@ class BlockReader:
                     break
         else:
             self.is_at_end = True
-            if self._pending and self._pending[-1].seq < self._prefetched_seq:
-                self._prefetch(self._pending[-1].t)  # damage lies between events and inputs
-        block = RecordedBlock(self._pending, self._prefetched, turns)
-        self._pending = []
+            if entries and entries[-1].seq < self._prefetched_seq:
+                self._prefetch(entries[-1].t)  # damage lies between events and inputs
+        block = RecordedBlock(entries, self._prefetched, turns)
         self._prefetched = []
         return block
 

@@ -70,8 +70,9 @@ class Checkpoints(Generic[T]):
         if index and self._positions[index - 1] == place:
             self._checkpoints[index - 1] = moment
             return
-        self._positions.insert(index, place)
-        self._checkpoints.insert(index, moment)
+        # Not `insert`: Ctrl-C can strike after a call, and would leave the lists out of step.
+        self._positions[index:index] = [place]
+        self._checkpoints[index:index] = [moment]
 
     def before(self, place: int) -> tuple[int, T] | None:
         """Return the last (position, checkpoint) at or before position `place`, or None."""
@@ -256,10 +257,9 @@ class PackedCheckpoints(Checkpoints[P]):
         if not HAS_THREADS:
             self._pack(*arguments)
             return
-        self._packer = threading.Thread(
-            target=self._pack, args=arguments, name="paxos-pack", daemon=True
-        )
-        self._packer.start()
+        packer = threading.Thread(target=self._pack, args=arguments, name="paxos-pack", daemon=True)
+        packer.start()
+        self._packer = packer  # only a thread that has started can be joined
 
     def _pack(self, place: int, checkpoint: P, previous: threading.Thread | None) -> None:
         if previous is not None:

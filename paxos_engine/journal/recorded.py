@@ -39,7 +39,8 @@ UNLIMITED_BYTES: Final = 1 << 40
 class RecordedPast(Past):
     """The past of a recording, which is read only as far as it is needed.
 
-    Events that cannot be replayed are read from the recording again.
+    Events that cannot be replayed are read from the recording again. If an exception interrupts the
+    reading of a block, the earlier ones stay usable, which is all that an open lab needs.
 
     Args:
         path: the recording.
@@ -65,10 +66,19 @@ class RecordedPast(Past):
         self._name = name
         self._reader_lock = threading.Lock()
         self._is_read = False  # to its end, or to damage
+        self._is_within_block = False  # stays set after an exception
         self._undecodable = ""  # why inputs that were reached cannot be used
         self._last_event = 0
         self._has_inputs = False
         self._append(block)
+
+    @property
+    def is_reusable(self) -> bool:
+        """Whether reading on gives the same as reading the file anew."""
+        with self._reader_lock:
+            if self._is_within_block or self._reader.file.has_failed:
+                return False
+            return not self.error or self._reader.recording.damage is not None
 
     @property
     def last_event(self) -> int:
@@ -119,6 +129,9 @@ class RecordedPast(Past):
         with self._reader_lock:
             if self._is_read:
                 return False
+            if self._is_within_block:
+                raise JournalError(f"the reading of {self._name} was interrupted: try again")
+            self._is_within_block = True
             block = self._reader.read(progress, goal)
             try:
                 self._append(block)
@@ -128,6 +141,7 @@ class RecordedPast(Past):
             if damage := self._reader.recording.damage:
                 self.error = f"{self._name} is {damage}"
             self._is_read = self._reader.is_at_end or bool(self._undecodable)
+            self._is_within_block = False
             return True
 
     def _append(self, block: RecordedBlock) -> None:

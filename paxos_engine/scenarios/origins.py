@@ -216,7 +216,9 @@ def recorded_past(
     try:
         stat = path.stat()
         version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns, code)
-        past = _last_recording.get(version) or RecordedPast(path, rules, name, report)
+        past = _last_recording.pop(version, None)  # it returns only if the loading succeeds
+        if past is None or not past.is_reusable:
+            past = RecordedPast(path, rules, name, report)
         past.load(at, report)
     except OSError as error:
         raise LabError(f"{name} cannot be read: {error.strerror or error}") from error

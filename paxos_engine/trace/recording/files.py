@@ -145,9 +145,13 @@ def file_chunks(file: Path | PinnedFile, start: int = 0) -> Iterator[FileChunk]:
 def _pinned_chunks(file: PinnedFile, start: int) -> Iterator[FileChunk]:
     """Yield the chunks from the offset `start`, and note in `file` how far they have been taken."""
     source = _ByteSource(file.reader(start), start)
-    for chunk in _chunks(source, file.path):
-        file.position = chunk.position
-        yield chunk
+    try:
+        for chunk in _chunks(source, file.path):
+            file.position = chunk.position
+            yield chunk
+    except OSError:
+        file.has_failed = True
+        raise
     file.position = 0
     file.finished_bytes += source.offset - start
 

@@ -37,6 +37,7 @@ class PinnedFile:
     Attributes:
         position: how far the current pass of `file_chunks` has come, for progress bars.
         finished_bytes: the bytes of all its passes that have reached the end.
+        has_failed: whether one of them has met an `OSError`, which the next may not meet.
 
     Raises:
         OSError: the file cannot be read.
@@ -46,6 +47,7 @@ class PinnedFile:
         self.path = path
         self.position = 0
         self.finished_bytes = 0
+        self.has_failed = False
         with path.open("rb") as file:
             mode = os.fstat(file.fileno()).st_mode
             if stat.S_ISREG(mode):
