@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import math
 from collections.abc import Iterable, Iterator
-from copy import copy
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -56,7 +55,7 @@ class BlockReader:
         is_at_end: whether the file was read to its end, or to damage.
     """
 
-    def __init__(self, path: Path, name: str, progress: Progress) -> None:
+    def __init__(self, path: Path | PinnedFile, name: str, progress: Progress) -> None:
         self.file = PinnedFile(path)
         self.recording = Recording(file_lines(self.file), name)
         self.setting: dict[str, Any] | None = None
@@ -65,7 +64,7 @@ class BlockReader:
         self._prefetched: list[NodeInput] = []
         self._prefetched_seq = -1  # of the last `turns` line that was read ahead
         self._prefetched_time = -math.inf
-        self._ahead = _first_inputs(copy(self.file), progress)  # the copy has its own position
+        self._ahead = _first_inputs(PinnedFile(self.file), progress)  # with its own position
         self._prefetch(0.0)
 
     def read(self, progress: Progress, goal: int | None) -> RecordedBlock:

@@ -30,6 +30,7 @@ from paxos_engine.roles.assembly.config import RIGHT, Rules
 from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.events import Entry, Header, Skipped, TurnsTaken
 from paxos_engine.trace.recording.files import file_lines
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.reader import Recording
 
 UNLIMITED_BYTES: Final = 1 << 40
@@ -53,7 +54,11 @@ class RecordedPast(Past):
     """
 
     def __init__(
-        self, path: Path, known: Sequence[Rules], name: str, progress: Progress = ignore_progress
+        self,
+        path: Path | PinnedFile,
+        known: Sequence[Rules],
+        name: str,
+        progress: Progress = ignore_progress,
     ) -> None:
         self._reader = BlockReader(path, name, progress)
         recording = self._reader.recording

@@ -34,6 +34,7 @@ from paxos_engine.simulation.past_cut import PastCut, cut_past, network_at
 from paxos_engine.simulation.variant_errors import VariantError
 from paxos_engine.simulation.variant_quorums import quorum_sizes
 from paxos_engine.trace.recording.json_codec import TraceFormatError
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 
 LAB_COMMAND: Final = "paxos-tui lab"
 
@@ -203,7 +204,7 @@ def recording_origin(
 
 
 def recorded_past(
-    path: Path,
+    path: Path | PinnedFile,
     at: int | None,
     progress: Progress | None = None,
     name: str = "",
@@ -215,7 +216,7 @@ def recorded_past(
     name = name or str(path)
     try:
         stat = path.stat()
-        version = (path.resolve(), name, stat.st_ino, stat.st_size, stat.st_mtime_ns, code)
+        version = (name, stat.st_dev, stat.st_ino, stat.st_size, stat.st_mtime_ns, code)
         past = _last_recording.pop(version, None)  # it returns only if the loading succeeds
         if past is None or not past.is_reusable:
             past = RecordedPast(path, rules, name, report)

@@ -6,7 +6,6 @@ A timeline is read-only: it never acts on a cluster.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
@@ -17,6 +16,7 @@ from paxos_engine import (
     Header,
     Ladder,
     Past,
+    Place,
     TraceFile,
     Violation,
 )
@@ -70,7 +70,7 @@ class Timeline:
     is_single = False  # the textbook case: one instance, and no clients or elections
     rules: RuleSet = RIGHT_RULES  # as the user has chosen them; see also `rules_played`
     narrated: NarratedScenario | None = None
-    origin: Past | Path | Scenario | None = None  # the run that a lab continues
+    origin: Past | TraceFile | Scenario | None = None  # the run that a lab continues
     variant: RuleSet | None = None  # the user's file, which such a lab may run
 
     def __init__(
@@ -121,6 +121,11 @@ class Timeline:
     def senders(self) -> Collection[str]:
         """The nodes and clients that have sent a message."""
         return self.cursor.index.ladder.senders
+
+    @property
+    def place(self) -> Place:
+        """The entry at the cursor, with its line."""
+        return self.cursor.place
 
     @property
     def entry(self) -> Entry:
@@ -533,4 +538,4 @@ class RecordedTimeline(Timeline):
 
     def __init__(self, source: Source, title: str, search: CauseSearch | None = None) -> None:
         super().__init__(source, RecordedIndex(source, search), title)
-        self.origin = source.path if isinstance(source, TraceFile) else None
+        self.origin = source if isinstance(source, TraceFile) else None

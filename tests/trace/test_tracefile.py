@@ -172,3 +172,16 @@ def test_data_overwritten_by_another_program_is_not_read(tmp_path: Path, name: s
     assert list(reader) == []
     assert reader.damage is not None
     assert reader.damage.line == 52
+
+
+@pytest.mark.parametrize("changed", [0, 5])
+def test_an_overwritten_file_is_not_handed_to_another_reader(tmp_path: Path, changed: int) -> None:
+    path = tmp_path / "t.jsonl"
+    written = write(path, 9)
+    file = scanned(path)
+    seen = Place(6, written[5])
+    assert file.pinned(seen).size == path.stat().st_size
+    written[changed] = replace(written[changed], t=9.0)
+    path.write_bytes(b"".join(map(to_line, written)))
+    with pytest.raises(files.DamagedFile, match="overwritten"):
+        file.pinned(seen)

@@ -26,13 +26,25 @@ def _spool(pipe: BinaryIO) -> int:
         raise OSError(error.errno, cause) from error
 
 
+def _open(path: Path) -> int:
+    """Return a descriptor of a file, or of a copy if it is a pipe."""
+    with path.open("rb") as file:
+        mode = os.fstat(file.fileno()).st_mode
+        if stat.S_ISREG(mode):
+            return os.dup(file.fileno())
+        if (stat.S_ISCHR(mode) or stat.S_ISBLK(mode)) and not file.isatty():
+            # A copy of /dev/zero would fill the disk.
+            raise OSError(errno.EINVAL, "it is a device, not a file or a pipe")
+        return _spool(file)
+
+
 class PinnedFile:
     """Random read access to a file, through a descriptor that lives as long as this object.
 
     A pipe can be read only once, so it is first copied to an anonymous temporary file.
 
     Args:
-        path: the file.
+        path: the file, or a pinned one to share, with positions of its own.
 
     Attributes:
         position: how far the current pass of `file_chunks` has come, for progress bars.
@@ -43,34 +55,35 @@ class PinnedFile:
         OSError: the file cannot be read.
     """
 
-    def __init__(self, path: Path) -> None:
-        self.path = path
+    def __init__(self, path: Path | PinnedFile) -> None:
+        self.path: Path = path.path if isinstance(path, PinnedFile) else path
         self.position = 0
         self.finished_bytes = 0
         self.has_failed = False
-        with path.open("rb") as file:
-            mode = os.fstat(file.fileno()).st_mode
-            if stat.S_ISREG(mode):
-                self._descriptor = os.dup(file.fileno())
-            elif (stat.S_ISCHR(mode) or stat.S_ISBLK(mode)) and not file.isatty():
-                # A copy of /dev/zero would fill the disk.
-                raise OSError(errno.EINVAL, "it is a device, not a file or a pipe")
-            else:
-                self._descriptor = _spool(file)
+        if isinstance(path, PinnedFile):
+            self._descriptor: int = os.dup(path.fileno())
+            self._last_stat: os.stat_result = path.stat()
+        else:
+            self._descriptor = _open(path)
+            self._last_stat = os.fstat(self._descriptor)
         weakref.finalize(self, os.close, self._descriptor)
-        self._last_stat = os.fstat(self._descriptor)
 
     @property
     def size(self) -> int:
         """The current file size in bytes."""
-        return self._stat().st_size
+        return self.stat().st_size
 
     @property
     def mtime(self) -> float:
         """The last modification time, in seconds since the epoch."""
-        return self._stat().st_mtime
+        return self.stat().st_mtime
 
-    def _stat(self) -> os.stat_result:
+    def fileno(self) -> int:
+        """Return the descriptor, which is closed with this object."""
+        return self._descriptor
+
+    def stat(self) -> os.stat_result:
+        """Return the status of the open file, whatever its path names by now."""
         # On the Windows drives of WSL, fstat fails once the open file has lost its name.
         with contextlib.suppress(FileNotFoundError):
             self._last_stat = os.fstat(self._descriptor)

@@ -90,14 +90,28 @@ class TraceFile:
         """Return the entries that follow `place`."""
         return EntryReader(self._lines_after(place), *place, self.decoder)
 
+    def pinned(self, place: Place) -> PinnedFile:
+        """Return the open file, for another reader of the run that was seen at `place`.
+
+        Raises:
+            DamagedFile: its header or that line has been overwritten.
+            OSError: the file cannot be read.
+        """
+        self._seek_past(self.start)
+        self._seek_past(place)
+        return self._file
+
     def _lines_after(self, position: Place) -> Iterator[bytes]:
-        """Yield the lines after `position`, first checking that its own line is unchanged."""
+        yield from self._seek_past(position)  # lazily, so that the reader reports the errors
+
+    def _seek_past(self, position: Place) -> Iterator[bytes]:
+        """Return the lines after `position`, first checking that its own line is unchanged."""
         index = bisect_right(self._seek_lines, position.line - 1) - 1
         lines = file_lines(self._file, self._seek_offsets[index])
         line = next(islice(lines, position.line - 1 - self._seek_lines[index], None), b"")
         if not self._holds(line, position):
             raise DamagedFile("another program has overwritten the file")
-        yield from lines
+        return lines
 
     def _scan(self) -> Iterator[None]:
         """Count lines from the last seek point and add seek points, yielding per chunk."""

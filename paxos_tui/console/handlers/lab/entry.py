@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
-from paxos_engine.lab import Lab
+from paxos_engine import Past, Place, TraceFile
+from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.what_if import what_if
 from paxos_engine.ladder.rows import Row
-from paxos_engine.progress import stages
+from paxos_engine.progress import Progress, stages
+from paxos_engine.roles.assembly.rule_set import RuleSet
 from paxos_engine.scenarios import Scenario
 from paxos_engine.scenarios.origins import recorded_past
+from paxos_engine.trace.recording.files import DamagedFile
 from paxos_tui.console.handlers.lab.base import JobHandler
 from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
@@ -21,6 +22,17 @@ TYPE_AHEAD_SECONDS = 1.0
 NO_JOURNAL = "The lab needs the nodes' inputs, and this run keeps none. Try paxos-tui lab."
 
 THIS_FILE = "this file"  # in errors, where a long path would push the reason off the line
+
+
+def _past_of(
+    file: TraceFile, seen: Place, at: int | None, progress: Progress, variant: RuleSet | None
+) -> Past:
+    """Return the journal of the open recording up to `at`, if it still holds what was `seen`."""
+    try:
+        pinned = file.pinned(seen)
+    except (DamagedFile, OSError) as error:
+        raise LabError(f"this run cannot be read again: {error}") from error
+    return recorded_past(pinned, at, progress, THIS_FILE, variant)
 
 
 class EntryHandler(JobHandler):
@@ -41,6 +53,7 @@ class EntryHandler(JobHandler):
         wrong = self._is_wrong
         known = index_snapshot(timeline)
         newest = timeline.seq
+        seen = timeline.place
         row = self._row()
         ids = [message.ident for message in row.messages] if row and at is not None else []
 
@@ -49,9 +62,9 @@ class EntryHandler(JobHandler):
             if isinstance(origin, Scenario):
                 seq = newest if at is None else at
                 lab = Lab.from_scenario(origin, seq, wrong=wrong, progress=rebuilding)
-            elif isinstance(origin, Path):
+            elif isinstance(origin, TraceFile):
                 reading, replaying = stages(rebuilding, 1, 3)
-                past = recorded_past(origin, at, reading, THIS_FILE, timeline.variant)
+                past = _past_of(origin, seen, at, reading, timeline.variant)
                 lab = Lab.from_past(past, at, replaying, variant=timeline.variant)
             else:
                 origin.wait_for(newest)
@@ -108,12 +121,13 @@ class EntryHandler(JobHandler):
             return
         wrong = self._is_wrong
         known = index_snapshot(timeline)
+        seen = timeline.place
 
         def compare(job: Job[LabTimeline]) -> LabTimeline:
             reading, comparing, indexing = stages(job.report, 1, 5, 4)
             run = source
-            if isinstance(run, Path):
-                run = recorded_past(run, at, reading, THIS_FILE, timeline.variant)
+            if isinstance(run, TraceFile):
+                run = _past_of(run, seen, at, reading, timeline.variant)
             result = what_if(run, ids, at=at, wrong=wrong, progress=comparing)
             opened = LabTimeline(result.lab, "what if", known, indexing)
             details = [line for line in result.lines if line not in result.summary]
