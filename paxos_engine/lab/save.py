@@ -22,6 +22,7 @@ from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
+from paxos_engine.scenarios.runner import source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.tomlfile import parse_toml, read_text_file
@@ -56,6 +57,7 @@ def save_branch(
     start = replace(origin.start, revision=origin.revision)
     if past is None:
         files = {path: _scenario_text(path, _relative_start(start, path), branch)}
+        _refuse_changed_source(origin, start, progress)
     elif past.oldest > 0:
         files = {recording: chain([origin.header()], origin.history(1), branch.entries)}
     else:
@@ -153,6 +155,19 @@ def _relative_start(start: Setup, path: Path) -> Setup:
     if source.resolve() == path.resolve():
         raise LabError(f"this lab continues {path.name}, so save it under another name")
     return replace(start, source=os.path.relpath(source.resolve(), path.parent.resolve()))
+
+
+def _refuse_changed_source(origin: Origin, start: Setup, progress: Progress | None) -> None:
+    """Raise LabError unless the files behind `start` still play the run that the lab continues."""
+    if origin.scenario is None or _is_built_in(start.source):
+        return
+    problem = f"the file {Path(start.source).name} no longer plays the run that this lab continues"
+    try:
+        found = source_origin(replace(origin.scenario, start=start), progress=progress)
+    except ScenarioError as error:
+        raise LabError(f"{problem}: {error.__cause__}") from error
+    if found.entries[1:] != origin.entries[1:]:  # the header has the path as it was typed
+        raise LabError(f"{problem}: restore it and the files that it starts from")
 
 
 def _scenario_text(path: Path, start: Setup, branch: SavedBranch) -> str:

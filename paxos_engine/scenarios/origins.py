@@ -25,7 +25,7 @@ from paxos_engine.roles.events import Answered, Entry, Header, Sent, Submitted, 
 from paxos_engine.roles.messages import Accept
 from paxos_engine.scenarios.actions import parse_action
 from paxos_engine.scenarios.lab_world import HOUSEKEEPING
-from paxos_engine.scenarios.model import SINGLE_START, Setup
+from paxos_engine.scenarios.model import SINGLE_START, Scenario, Setup
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
 from paxos_engine.scenarios.single import CLIENT, SingleInstanceLeader, single_instance_rules
 from paxos_engine.scenarios.wrong_rules import rule_sets
@@ -55,6 +55,7 @@ class Origin:
         note: one line for the user, if the cut is not where they may expect it.
         clients_from: the first entry that counts for linearizability.
         code: the user's own Paxos or variant, if moves may switch to it.
+        scenario: the one that was played up to the cut, if any.
     """
 
     cut: RunCut
@@ -65,6 +66,7 @@ class Origin:
     note: str = ""
     clients_from: int = 0
     code: RuleSet | None = None
+    scenario: Scenario | None = None
 
     @property
     def revision(self) -> int:

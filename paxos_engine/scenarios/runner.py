@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Callable, Iterable
-from dataclasses import replace
+from dataclasses import dataclass, fields, replace
 from itertools import chain
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -182,6 +182,22 @@ def source_origin(scenario: Scenario, depth: int = 0, progress: Progress | None 
         raise failure from error
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _PinnedScenario(Scenario):
+    origin: Origin
+
+
+def pin_source(scenario: Scenario, progress: Progress | None = None) -> Scenario:
+    """Return a scenario that keeps the run that it continues, whatever happens to the files.
+
+    Its start and its code must not be replaced afterwards. Raises ScenarioError as `perform` does.
+    """
+    if not scenario.start.source:
+        return scenario
+    values = {field.name: getattr(scenario, field.name) for field in fields(Scenario)}
+    return _PinnedScenario(**values, origin=source_origin(scenario, progress=progress))
+
+
 def _source_scenario(start: Setup, path: Path) -> Scenario | None:
     """Return the scenario that `start` continues, in the revision that it needs; or None."""
     source = shipped_edition(start.source, start.edition)
@@ -242,8 +258,10 @@ class _ScenarioRunner:
         self._input_log = InputLog()
         self._stop_at: int | None = None  # the entry at which to cut
         self._origin: Origin | None = None
-        cutting, emitting = stages(progress, 2, 1)
-        if scenario.start.source:
+        cutting, emitting = stages(progress, 0 if isinstance(scenario, _PinnedScenario) else 2, 1)
+        if isinstance(scenario, _PinnedScenario):
+            self._origin = scenario.origin
+        elif scenario.start.source:
             self._origin = source_origin(scenario, depth, cutting)
         self._max_entries = MAX_ENTRIES
         if self._origin is None:
@@ -310,6 +328,7 @@ class _ScenarioRunner:
             note="The lab begins where the scenario's steps begin." if is_early else "",
             clients_from=self._origin.clients_from if self._origin else 0,
             code=scenario.code,
+            scenario=scenario,
         )
 
     def _apply_opening_rules(self) -> None:

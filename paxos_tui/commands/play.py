@@ -96,12 +96,14 @@ def play(
 
 def _timeline(scenario: Scenario, wrong: bool, record: Path | None) -> ScenarioTimeline:
     """Play a scenario, and return it as the console shows it."""
+    from paxos_engine.scenarios.runner import pin_source
     from paxos_tui.commands.reports.scenarios import run_and_record
     from paxos_tui.timeline.narrated_scenario import NarratedScenario
     from paxos_tui.timeline.scenario import ScenarioTimeline
 
     with progress_bar("replaying") as bar:
-        playing, preloading = stages(bar, 5, 2)
+        pinning, playing, preloading = stages(bar, 3, 2, 2)
+        scenario = pin_source(scenario, pinning)  # the lab and what if play it again
         performance = run_and_record(scenario, wrong, record, playing)
         return ScenarioTimeline(NarratedScenario(performance).preloaded(preloading))
 

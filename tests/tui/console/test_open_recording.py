@@ -7,7 +7,10 @@ from pathlib import Path
 import pytest
 
 from paxos_engine import TraceFile, write_trace
+from paxos_engine.lab import Lab, LabError
+from paxos_engine.lab.what_if import what_if
 from paxos_engine.scenarios import origins, perform, read_scenario, shipped_scenario
+from paxos_tui.commands.play import _timeline
 from tests.tui.driving import open_trace
 
 RUN = Path("run.jsonl")
@@ -91,3 +94,22 @@ async def test_the_lab_continues_a_replaced_run_and_refuses_an_overwritten_one()
         Path("same").write_bytes(RUN.read_bytes())
         await console.press("O")
         await console.wait_for_status("cannot be read again: another program has overwritten")
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_played_branch_keeps_its_past_and_saves_no_branch_of_another(is_deleted):
+    lab = Lab.from_recording(RUN, 190)
+    message = lab.pending()[0].id
+    branch, past = lab.save("branch")
+    shown = _timeline(read_scenario(branch), False, None).origin
+    expected = what_if(shown, message).lines
+    past.rename("kept")
+    if not is_deleted:
+        record(past, wrong=False)
+    again = Lab.from_scenario(shown)
+    assert list(again.history(1)) == list(lab.history(1))
+    assert what_if(shown, message).lines == expected
+    with pytest.raises(LabError, match="no longer plays"):
+        again.save("second")
+    Path("kept").replace(past)
+    assert perform(read_scenario(again.save("second")[0])).good
