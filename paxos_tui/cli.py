@@ -142,7 +142,7 @@ def cli(context: click.Context, /, **options: Any) -> None:
     require_terminal("paxos-tui run")
     refuse_recording_to_screen(options["record"])
     with importing():
-        setup = prepare_console(**pop_console_options(options))
+        setup = prepare_console(**pop_console_options(options), record=options["record"])
     if options["threads"] == "auto":
         options["threads"] = "each"
     cluster = make_cluster(make_config(**options, past_bytes=QUOTA.journal_bytes))

@@ -25,6 +25,12 @@ def rules_of(program: Program) -> RuleSet:
     return RuleSet(USER_CODE, f"your code in {program.path.name}", classes)
 
 
+def program_of(rules: RuleSet) -> Program:
+    """Return the program behind a result of `rules_of`."""
+    program: Program = vars(rules.classes.acceptor)["program"]
+    return program
+
+
 def play_counterexample(
     program: Program, counterexample: Counterexample, moves: Iterable[Move]
 ) -> Lab:

@@ -68,6 +68,7 @@ class RecordedPast(Past):
             raise _without_turns(name, recording, block.entries)
         rules = _rules_played(recording.header, setting.get("wrong_rules"), known)
         super().__init__(RunConfig.from_plain(setting, rules), UNLIMITED_BYTES, prove=True)
+        self.file = self._reader.file
         self._name = name
         self._reader_lock = threading.Lock()
         self._is_read = False  # to its end, or to damage
@@ -81,7 +82,7 @@ class RecordedPast(Past):
     def is_reusable(self) -> bool:
         """Whether reading on gives the same as reading the file anew."""
         with self._reader_lock:
-            if self._is_within_block or self._reader.file.has_failed:
+            if self._is_within_block or self.file.has_failed:
                 return False
             return not self.error or self._reader.recording.damage is not None
 
@@ -166,7 +167,7 @@ class RecordedPast(Past):
             for entry in super()._older_entries(first):
                 first = entry.seq + 1
                 yield entry
-        yield from starting_at(Recording(file_lines(self._reader.file)).with_skips(), first)
+        yield from starting_at(Recording(file_lines(self.file)).with_skips(), first)
 
 
 def read_past(path: Path | str, rules: Rules = RIGHT) -> Past:

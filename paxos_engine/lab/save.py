@@ -13,7 +13,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from paxos_engine.journal.recorded import recording_of
+from paxos_engine.journal.recorded import RecordedPast, recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
 from paxos_engine.lab.narration import describe_move
@@ -22,10 +22,12 @@ from paxos_engine.roles.events import Entry
 from paxos_engine.scenarios.model import BUILT_IN_STARTS, DEFAULT_START, Scenario, Setup
 from paxos_engine.scenarios.origins import Origin
 from paxos_engine.scenarios.parser import ScenarioError, parse_scenario
-from paxos_engine.scenarios.runner import source_origin
+from paxos_engine.scenarios.runner import scenario_files, source_origin
 from paxos_engine.scenarios.shipped import shipped_scenario
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.tomlfile import parse_toml, read_text_file
+from paxos_engine.trace.recording.overwriting import overwritten_input
+from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.recorder import RecorderError, TraceWriter
 
 RECORDING_SUFFIX: Final = ".jsonl.zst"
@@ -65,6 +67,9 @@ def save_branch(
             path: _scenario_text(path, replace(start, source=recording.name), branch),
             recording: recording_of(past, origin.cut.seq, origin.positions),
         }
+    for target in files:
+        if overwritten_input(target, _files_continued(origin)):
+            raise LabError(f"this lab continues {target.name}, so save it under another name")
     for target in files:
         if not overwrite and os.path.lexists(target):
             raise FileExistsError(errno.EEXIST, "the file already exists", str(target))
@@ -152,9 +157,15 @@ def _relative_start(start: Setup, path: Path) -> Setup:
     source = Path(start.source)
     if not source.is_file():
         raise LabError(f"this lab continues {source}, but there is no such file")
-    if source.resolve() == path.resolve():
-        raise LabError(f"this lab continues {path.name}, so save it under another name")
     return replace(start, source=os.path.relpath(source.resolve(), path.parent.resolve()))
+
+
+def _files_continued(origin: Origin) -> Iterator[Path | PinnedFile]:
+    if isinstance(origin.past, RecordedPast):
+        yield origin.past.file
+    if origin.scenario is not None and not _is_built_in(origin.start.source):
+        # The start's path is absolute, and the working directory may have changed.
+        yield from scenario_files(replace(origin.scenario, file=origin.start.source))
 
 
 def _refuse_changed_source(origin: Origin, start: Setup, progress: Progress | None) -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, fields, replace
 from itertools import chain
 from pathlib import Path
@@ -42,7 +42,7 @@ from paxos_engine.scenarios.parser import ScenarioError, read_scenario
 from paxos_engine.scenarios.patterns import EventPattern
 from paxos_engine.scenarios.performance import Performance, Told, expectations_of, main_violation
 from paxos_engine.scenarios.scripted_world import ScriptedWorld, plan_of
-from paxos_engine.scenarios.shipped import is_shipped_file, shipped_edition
+from paxos_engine.scenarios.shipped import is_shipped_file, shipped_edition, shipped_scenario
 from paxos_engine.scenarios.wrong_rules import rule_sets
 from paxos_engine.simulation.cut import LabError
 from paxos_engine.simulation.input_log import InputLog
@@ -155,7 +155,7 @@ def scenario_origin(
 def source_origin(scenario: Scenario, depth: int = 0, progress: Progress | None = None) -> Origin:
     """Load the origin that `from` names in `[start]`; a path is relative to the scenario."""
     start = scenario.start
-    path = Path(scenario.file).resolve().parent / start.source
+    path = _source_path(scenario)
     variant = scenario.code if scenario.plays_variant else None
     try:
         if start.source in BUILT_IN_STARTS:
@@ -196,6 +196,25 @@ def pin_source(scenario: Scenario, progress: Progress | None = None) -> Scenario
         return scenario
     values = {field.name: getattr(scenario, field.name) for field in fields(Scenario)}
     return _PinnedScenario(**values, origin=source_origin(scenario, progress=progress))
+
+
+def scenario_files(scenario: Scenario) -> Iterator[Path]:
+    """Yield the file of a scenario that has been played, and all that it starts from."""
+    for _ in range(MAX_SOURCE_DEPTH + 1):
+        if shipped_scenario(scenario.file) is None:
+            yield Path(scenario.file)
+        if scenario.start.source in ("", *BUILT_IN_STARTS):
+            return
+        path = _source_path(scenario)
+        source = _source_scenario(scenario.start, path)
+        if source is None:
+            yield path
+            return
+        scenario = source
+
+
+def _source_path(scenario: Scenario) -> Path:
+    return Path(scenario.file).resolve().parent / scenario.start.source
 
 
 def _source_scenario(start: Setup, path: Path) -> Scenario | None:

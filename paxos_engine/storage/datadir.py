@@ -61,6 +61,16 @@ from paxos_engine.storage.wal import (
 from paxos_engine.storage.wal_format import read_log
 from paxos_engine.system_files import without_system_files
 
+_OWN_NAMES = ("lock", NAME, TEMP_NAME, REACHED, machine_record.NAME, machine_record.TEMP_NAME)
+
+
+def data_files(path: Path, nodes: Iterable[str]) -> list[Path]:
+    """Return the files of a cluster in the data directory `path`, also those that a start makes."""
+    files = [path / name for name in (*_OWN_NAMES, RETIRED_NAME)]
+    for directory in (path / node for node in nodes):
+        files += [directory / "lock", *log_files(directory), next_log_file(directory)]
+    return files
+
 
 def disk_record(records: Iterable[Record]) -> DisksRecord:
     """Return what a node's records say of its disk: its table, and whether it still waits."""
@@ -291,8 +301,7 @@ class DataDir:
         self._is_new = True
 
     def _refuse_foreign(self) -> None:
-        own = {"lock", NAME, TEMP_NAME, REACHED, *self._nodes}
-        own |= {machine_record.NAME, machine_record.TEMP_NAME}
+        own = {*_OWN_NAMES, *self._nodes}
         foreign = [
             path.name for path in without_system_files(self.path.iterdir()) if path.name not in own
         ]

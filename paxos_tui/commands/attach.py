@@ -11,7 +11,11 @@ from typing import Any
 import click
 
 from paxos_tui.commands.shared.cluster import command_line
-from paxos_tui.commands.shared.cluster_dir import directory_argument, one_line_errors
+from paxos_tui.commands.shared.cluster_dir import (
+    directory_argument,
+    one_line_errors,
+    refuse_cluster_file,
+)
 from paxos_tui.commands.shared.console import (
     open_console,
     prepare_console,
@@ -38,11 +42,14 @@ def attach(directory: Path, readonly: bool, record: Path | None, **console: Any)
     require_terminal(f"paxos-tui status {shlex.quote(str(directory))}")
     refuse_recording_to_screen(record)
     from paxos_engine.distributed.attach.attached import AttachedCluster
+    from paxos_engine.distributed.spec import load_spec
     from paxos_tui.console.handlers.processes import left_down_text
     from paxos_tui.timeline.attached import AttachedTimeline
 
-    setup = prepare_console(**console)
+    setup = prepare_console(**console, record=record)
     with one_line_errors():
+        if record is not None:
+            refuse_cluster_file(record, load_spec(directory).directory)
         cluster = AttachedCluster(
             directory, record=record, readonly=readonly, command=command_line()
         )

@@ -15,7 +15,12 @@ from typing import TYPE_CHECKING
 import click
 
 from paxos_tui.commands.shared.backup_file import NO_QUORUM_NOTE, load_backup, print_origin
-from paxos_tui.commands.shared.cluster_dir import json_option, one_line_errors, timeout_option
+from paxos_tui.commands.shared.cluster_dir import (
+    json_option,
+    one_line_errors,
+    refuse_cluster_file,
+    timeout_option,
+)
 from paxos_tui.commands.shared.files import UserPath
 
 if TYPE_CHECKING:
@@ -112,7 +117,7 @@ def _take(
                 stream = sys.stdout.buffer
             else:
                 _refuse_directory(file)
-                _refuse_cluster_file(Path(file), spec.directory)
+                refuse_cluster_file(Path(file), spec.directory)
                 stdout = None
                 stream = stack.enter_context(output_file(Path(file), overwrite=force))
             show = stack.enter_context(_progress_bar("a leader" if without_quorum else "a quorum"))
@@ -156,15 +161,6 @@ def _refuse_directory(file: str) -> None:
     """Refuse a name such as `backups/`, which `Path` would turn into that of a file."""
     if os.path.basename(file) in ("", ".", ".."):
         raise click.UsageError(f"{file!r} names a directory: add a file name")
-
-
-def _refuse_cluster_file(file: Path, directory: Path) -> None:
-    """Keep a backup from replacing, or lying among, the files that the cluster needs."""
-    from paxos_engine.distributed.ownership import CLUSTER_PARTS
-
-    target = Path(os.path.realpath(file))
-    if any(target.is_relative_to(os.path.realpath(directory / part)) for part in CLUSTER_PARTS):
-        raise click.UsageError(f"{str(file)!r} belongs to the cluster: choose another file")
 
 
 @contextlib.contextmanager

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import glob
+import os
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -14,13 +16,14 @@ from paxos_engine.roles.assembly.variant import Variant
 from paxos_engine.roles.quorum import Quorums
 from paxos_tui.commands.shared.cluster import command_line, make_config
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import refuse_overwriting
 from paxos_tui.commands.shared.options import (
     EXHAUSTIVE_OPTIONS,
     SHARED_OPTIONS,
     campaign_options,
     exhaustive_options,
 )
-from paxos_tui.commands.shared.user_code import load_rule
+from paxos_tui.commands.shared.user_code import code_files, load_rule
 from paxos_tui.output import prints_to_stderr
 
 
@@ -94,7 +97,13 @@ def _judge_variant(
     if options["shrunk"] and runs != 1:
         fail("--shrunk is about a single run: add --runs 1")
     with prints_to_stderr(options["as_json"]):
-        variant = load_rule(rule).classes
+        rules = load_rule(rule)
+    refuse_overwriting(options["record"], code_files(rules))
+    if options["record"] is None and not exhaustive:
+        for name in glob.glob("failure-*", root_dir=save):
+            if os.path.islink(save / name):  # a recording is written through a link
+                refuse_overwriting(save / name, code_files(rules))
+    variant = rules.classes
     assert isinstance(variant, Variant)
     if fixed is not None:
         variant = replace(variant, min_acceptors=len(fixed.acceptors))

@@ -18,7 +18,7 @@ import click
 
 from paxos_tui.commands.shared.console import open_console, prepare_console, require_terminal
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.files import UserPath
+from paxos_tui.commands.shared.files import UserPath, refuse_overwriting
 from paxos_tui.commands.shared.options import console_options, pop_console_options
 from paxos_tui.commands.shared.user_code import grader_failures, refuse_log
 
@@ -215,6 +215,10 @@ def _grade_class(
         submissions = find_submissions(paths, () if options.no_layout else LAYOUTS)
     except FolderError as error:
         fail(visible(str(error), full=True))
+    inputs = submissions.code_files()
+    refuse_overwriting(None if table == STDOUT else table, inputs)
+    if options.gradebook:
+        refuse_overwriting(_marked_copy(options.gradebook), [options.gradebook, *inputs])
     report = ClassReport(submissions, requested_exercise=exercise, effort=effort)
     try:
         with handle_signals(lambda number: sys.exit(128 + number), signal.SIGTERM, signal.SIGHUP):
@@ -263,6 +267,7 @@ def _check_options(options: _ClassOptions, as_json: bool) -> None:
 
 def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
     """Return the gradebook, if there is one. Exit at once if it could not be filled in."""
+    from paxos_engine.trace.recording.overwriting import overwritten_input
     from paxos_tui.marking.gradebook import GradebookError, read_gradebook
     from paxos_tui.marking.rosters import parse_number
     from paxos_tui.text import visible
@@ -278,7 +283,7 @@ def _read_gradebook(options: _ClassOptions) -> Gradebook | None:
         fail(visible(f"{path}: {error}", full=True))
     copy = _marked_copy(path)
     _check_table(copy)
-    if options.table and options.table.resolve() in (path.resolve(), copy.resolve()):
+    if options.table and overwritten_input(options.table, [path, copy]):
         fail("--csv would replace the gradebook or its copy: name another file")
     return gradebook
 

@@ -88,10 +88,12 @@ def play(
 
                 plain = bool(console["plain"])
                 sys.exit(show_scenario(scenario, wrong, record, mermaid=mermaid, plain=plain))
+        setup = prepare_console(**console, record=record)
+        with variant_failures(scenario.code):
             timeline = _timeline(scenario, wrong, record)
     except (ScenarioError, RecorderError) as error:
         fail(str(error))
-    sys.exit(open_console(prepare_console(**console), timeline=timeline))
+    sys.exit(open_console(setup, timeline=timeline))
 
 
 def _timeline(scenario: Scenario, wrong: bool, record: Path | None) -> ScenarioTimeline:

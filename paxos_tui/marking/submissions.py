@@ -89,6 +89,14 @@ class Submissions:
     ignored: dict[Path, str] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
 
+    def code_files(self) -> list[Path]:
+        """Return the files on disk that hold solutions, or code that these may import."""
+        solutions = [solution for row in self.graded for solution in row.solutions]
+        mains = [solution.main.path for solution in solutions]
+        nearby = [it.path for one in solutions for it in one.neighbours if it.kind is Kind.CODE]
+        paths = dict.fromkeys([*mains, *nearby, *self.helpers, *self.archives])
+        return list(filter(os.path.isfile, paths))
+
     def name_of(self, path: Path) -> str:
         """Return a path as the reports show it."""
         shown = path.relative_to(self.base) if self.base else path

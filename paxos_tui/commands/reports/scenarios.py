@@ -22,11 +22,13 @@ from paxos_engine.scenarios import (
     shipped_scenario,
     shipped_scenarios,
 )
+from paxos_engine.scenarios.runner import scenario_files
 from paxos_engine.scenarios.shipped import scenarios_by_topic
 from paxos_engine.trace.recording.recorder import write_entries
 from paxos_engine.trace.value_text import with_session_names
-from paxos_tui.commands.shared.files import expand_tilde, source
+from paxos_tui.commands.shared.files import expand_tilde, refuse_overwriting, source
 from paxos_tui.commands.shared.progress import progress_bar
+from paxos_tui.commands.shared.user_code import code_files
 from paxos_tui.prose import readable
 from paxos_tui.text import counted
 from paxos_tui.wrapping import fit, wrap
@@ -113,6 +115,8 @@ def run_and_record(
     if scenario.code and scenario.code.is_variant and not header.variant_file:
         raise ScenarioError(f"{scenario.file} chooses other rules in a step: leave out --rule")
     if record is not None:
+        # Only now, because the user's code may import more files as it plays.
+        refuse_overwriting(record, [*scenario_files(scenario), *code_files(scenario.code)])
         recording = performance.recording
         write_entries(record, reporting(recording, len(recording), writing))
     return performance

@@ -14,6 +14,7 @@ import click
 from paxos_engine import ClusterConfig, ConfigError, RecorderError, StorageError
 from paxos_engine.runner import THREADS, Runner
 from paxos_tui.commands.shared.errors import fail
+from paxos_tui.commands.shared.files import refuse_overwriting
 from paxos_tui.signals import handle_signals
 
 if TYPE_CHECKING:
@@ -54,6 +55,11 @@ def make_cluster(config: ClusterConfig) -> Cluster:
     from paxos_engine import Cluster, PortInUse
 
     try:
+        if config.record and config.data_dir:
+            from paxos_engine.storage.datadir import data_files
+
+            nodes = [*config.shape.leader_names, *config.shape.acceptor_names]
+            refuse_overwriting(config.record, data_files(config.data_dir, nodes))
         return Cluster(config, runner=_invocation().runner)
     except (PortInUse, RecorderError, StorageError) as error:
         fail(str(error))

@@ -58,3 +58,12 @@ def one_line_errors(*also: type[Exception]) -> Iterator[None]:
         from paxos_engine.distributed.log_format import printable
 
         raise click.ClickException(printable(str(error))) from error
+
+
+def refuse_cluster_file(file: Path, directory: Path) -> None:
+    """Keep an output from replacing, or lying among, the files that the cluster needs."""
+    from paxos_engine.distributed.ownership import CLUSTER_PARTS
+    from paxos_engine.trace.recording.overwriting import overwritten_input
+
+    if overwritten_input(file, (directory / part for part in CLUSTER_PARTS)):
+        raise click.UsageError(f"{str(file)!r} belongs to the cluster: choose another file")

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from paxos_tui.commands.shared.errors import fail
-from paxos_tui.commands.shared.files import STANDARD_OUTPUT, expand_tilde
+from paxos_tui.commands.shared.files import STANDARD_OUTPUT, expand_tilde, refuse_overwriting
 
 if TYPE_CHECKING:
     from paxos_tui.console.app import PaxosApp
@@ -44,16 +44,19 @@ def refuse_recording_to_screen(record: Path | None) -> None:
         fail("--record - would write over the console: redirect standard output, or name a file")
 
 
-def prepare_console(theme: str | None, no_mouse: bool | None, plain: bool | None) -> ConsoleSetup:
+def prepare_console(
+    theme: str | None, no_mouse: bool | None, plain: bool | None, record: Path | None = None
+) -> ConsoleSetup:
     """Import the console and load its theme and glyphs, or exit with a one-line error.
 
     Call it before creating a cluster, so that a bad theme leaves recordings and disks untouched.
-    The settings file decides for each argument that is None.
+    The settings file decides for each of the first three arguments that is None.
 
     Args:
         theme: the name of a built-in theme, or the path of a theme file.
         no_mouse: whether to leave the mouse to the terminal.
         plain: whether to draw only ASCII glyphs.
+        record: the file of `--record`, which must be neither the settings nor the theme.
     """
     from paxos_tui.console.app import PaxosApp
     from paxos_tui.console.settings import Settings, settings_path
@@ -63,6 +66,8 @@ def prepare_console(theme: str | None, no_mouse: bool | None, plain: bool | None
 
     settings = Settings(settings_path())
     themes = _theme_options(theme, settings)
+    own_themes = (_theme_path(name, settings) for name in settings.theme_files.values())
+    refuse_overwriting(record, [settings.path, *own_themes])
     plain = settings.ascii if plain is None else plain
     notice = visible(settings.notice, full=True) if settings.problems else ""
     if notice:  # this copy is still there when the console closes
@@ -89,6 +94,10 @@ def open_console(
     return app.run_on_terminal(mouse=setup.mouse)
 
 
+def _theme_path(name: str, settings: Settings) -> Path:
+    return settings.path.parent / os.path.expanduser(name)
+
+
 def _theme_options(flag: str | None, settings: Settings) -> dict[str, Any]:
     """Return the app's arguments for the theme. A bad flag is an error, a bad setting a notice."""
     from paxos_engine.tomlfile import suggestion
@@ -102,7 +111,7 @@ def _theme_options(flag: str | None, settings: Settings) -> dict[str, Any]:
         return {"theme": theme.lower()}
     try:
         if flag is None:
-            path = settings.path.parent / os.path.expanduser(theme)
+            path = _theme_path(theme, settings)
             if not os.path.isfile(path):
                 raise ThemeError(f"no theme or file {theme!r:.60}{suggestion(theme, shipped)}")
         else:

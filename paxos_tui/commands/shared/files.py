@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
 import click
 
 from paxos_engine.caller import user_path
+from paxos_tui.commands.shared.errors import fail
 from paxos_tui.output import checked_output
 
 INCOMPLETE: Final = 3
@@ -86,8 +87,20 @@ def record_option(description: str) -> Callable[[F], F]:
         type=UserPath(dir_okay=False, allow_dash=True),
         callback=lambda context, parameter, file: _target(context, file),
         help=f"{description} .gz and .zst compress it; - is standard output. An existing file"
-        " is replaced.",
+        " that is not an input is replaced.",
     )
+
+
+def refuse_overwriting(output: Path | None, inputs: Iterable[Path]) -> None:
+    """Exit with one line if `output` is one of the files that the command reads."""
+    if output is None:
+        return
+    from paxos_engine.trace.recording.overwriting import overwritten_input
+    from paxos_tui.text import visible
+
+    if found := overwritten_input(output, inputs):
+        alias = "" if os.path.abspath(found) == os.path.abspath(output) else f" as {found}"
+        fail(visible(f"cannot write {output}: this command reads it{alias}", full=True))
 
 
 def _target(context: click.Context, name: str | None) -> Path | None:

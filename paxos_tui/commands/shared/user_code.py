@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import json
+import os
 import shlex
 import sys
 from collections.abc import Iterator
@@ -116,3 +118,18 @@ def load_code(path: Path) -> RuleSet:
         if step := first_error(program):
             fail(visible(f"{path}: {step.error_text}", full=True))
     return rules_of(program)
+
+
+def code_files(rules: RuleSet | None) -> list[Path]:
+    """Return the file of the user's Paxos or variant, and all that it may have imported so far."""
+    if rules is None:
+        return []
+    if rules.is_user_code:
+        from paxos_engine.grader.lab import program_of
+
+        return [path for path, _ in program_of(rules).sources.files]
+    # A variant runs in this process. `getattr` would make lazy modules load.
+    files = [
+        inspect.getattr_static(module, "__file__", None) for module in sys.modules.copy().values()
+    ]
+    return [Path(file) for file in files if isinstance(file, str) and os.path.isfile(file)]
