@@ -97,7 +97,7 @@ class Disks:
         Raises:
             StorageError: the copy cannot be made.
         """
-        log = next((log for log in logs if log.restore_in_doubt), None)
+        log = next((log for log in logs if log.shrinkage), None)
         if self._data is None or log is None:
             return
         doubt = restore_doubt(log)

@@ -74,12 +74,13 @@ def machine_mistakes(machine: StateMachine) -> list[str]:
 
 def restore_doubt(log: ReplicatedLog) -> str:
     """Return a warning if `log` seems to have lost the state of its stored snapshot, or ""."""
-    if not log.restore_in_doubt:
+    if log.shrinkage is None:
         return ""
     return (
         f"{type(log.machine).__name__}.restore() had no effect on any existing attribute, and"
-        f" snapshot() did not give back what was stored at instance {log.restored_at}. Unless the"
-        " state was empty there, or is kept elsewhere, the machine has lost it"
+        f" the snapshot of instance {log.restored_at} has shrunk from {log.shrinkage.stored:,} to"
+        f" {log.shrinkage.restored:,} bytes. Unless the state was empty there, or is kept"
+        " elsewhere, the machine has lost it"
     )
 
 

@@ -29,14 +29,14 @@ class Jobs:
         return "ok"
 
     def snapshot(self):
-        return json.dumps(self.waiting).encode()
+        return f"{json.dumps(self.waiting)} ".encode()
 
     def restore(self, snapshot):
         self.waiting += json.loads(snapshot)
 """
 
 WITHOUT_SELF = JOBS.replace("self.waiting +=", "waiting =")
-NEW_FORMAT = JOBS.replace(".encode()", ".encode() + b' '")
+NEW_FORMAT = JOBS.replace(".encode()", ".encode().rstrip()")
 
 
 @pytest.fixture

@@ -165,6 +165,39 @@ class OnlyAFileName(Plain):
         return Path(self.name).write_bytes(b"".join(newest.values()))
 
 
+class SqliteByName(Plain):
+    """Connects for each call, so no attribute shows its file. A restore changes the header."""
+
+    def __init__(self):
+        self.last_error = None
+        Path("app.db").write_bytes(b"")
+        self.execute("create table items(key primary key, content)")
+
+    def connect(self):
+        database = sqlite3.connect("app.db", isolation_level=None)
+        database.execute("pragma synchronous = off")
+        return closing(database)
+
+    def execute(self, statement, *arguments):
+        with self.connect() as database:
+            return database.execute(statement, arguments).fetchone()
+
+    def read(self, key):
+        return self.execute("select content from items where key = ?", key)
+
+    def write(self, key, content):
+        self.execute("replace into items values(?, ?)", key, content)
+
+    def snapshot(self):
+        with self.connect() as database:
+            return database.serialize()
+
+    def restore(self, snapshot):
+        with closing(sqlite3.connect(":memory:")) as source, self.connect() as database:
+            source.deserialize(snapshot)
+            source.backup(database)
+
+
 @functools.cache
 def singleton():
     """Return the one machine of a program. `cache_clear` stands for the program's end."""
@@ -208,7 +241,14 @@ INDEPENDENT = [
     store_from_function,
 ]
 
-FOR_ONE_LEADER = [SqliteInDataDirectory, SqliteInFile, OnlyAFileName, singleton, wrapped_singleton]
+FOR_ONE_LEADER = [
+    SqliteInDataDirectory,
+    SqliteInFile,
+    SqliteByName,
+    OnlyAFileName,
+    singleton,
+    wrapped_singleton,
+]
 """All copies of these share their state."""
 
 MACHINES = FOR_ONE_LEADER + INDEPENDENT

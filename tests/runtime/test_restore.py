@@ -14,6 +14,8 @@ from paxos_engine import ClusterConfig, StateMachineError
 from paxos_engine.roles.history.restore_check import restore_machine
 from tests.runtime.driving import new_cluster
 from tests.runtime.mistakes import Total
+from tests.runtime.restore_table import CORRECT, EXTRAS, FAULTY, restore_case
+from tests.work_budget import seeds
 
 stamps = itertools.count()
 
@@ -143,7 +145,39 @@ def test_an_empty_state_in_an_old_format_still_opens(tmp_path, caplog):
 
     run(Notes, tmp_path, "list")
     assert run(MigratesInPlace, tmp_path, "a") == "a"
-    assert caplog.text.count("Unless the state was empty") == 1
+    assert "no effect" not in caplog.text
+
+
+def test_the_warning_gives_both_sizes(tmp_path, caplog):
+    run(Notes, tmp_path, "a" * 1_000, "list")
+    run(Ignores, tmp_path, "list")
+    assert "has shrunk from 1,004 to 2 bytes" in caplog.text
+
+
+@seeds(1, 20)
+@pytest.mark.parametrize("make", CORRECT + FAULTY)
+def test_only_faulty_machines_are_doubted_whatever_they_hold(make, seeds, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for seed, extra in itertools.product(seeds, EXTRAS):
+        machine, snapshot = restore_case(make, extra, random.Random(f"{seed} {extra}"))
+        is_doubted = restore_machine(machine, snapshot) is not None
+        assert is_doubted == (make in FAULTY), (seed, extra)
+
+
+def test_a_loss_is_noticed_only_if_it_shortens_the_snapshot():
+    class Forgets(Total):
+        def restore(self, snapshot):
+            pass
+
+    assert not restore_machine(Forgets(), b'{"total": "9"}')
+    assert restore_machine(Forgets(), b'{"total": "10"}')
+
+
+def test_a_snapshot_whose_length_varies_is_not_doubted():
+    class StampedInPlace(Stamped, InPlace):
+        pass
+
+    assert not restore_machine(StampedInPlace(), Stamped().snapshot() + b" " * 10)
 
 
 def test_a_restore_that_returns_a_number_is_doubted_but_not_refused():
@@ -151,7 +185,7 @@ def test_a_restore_that_returns_a_number_is_doubted_but_not_refused():
         def restore(self, snapshot):
             return len(snapshot)
 
-    assert not restore_machine(Counts(), b'["a"]')
+    assert restore_machine(Counts(), b'["a"]')
 
 
 @pytest.mark.parametrize("kind", [Notes, Stamped, Migrates, InPlace, Slotted])
@@ -162,7 +196,7 @@ def test_a_correct_restore_is_not_doubted(kind):
         for _ in range(rng.randrange(3)):
             source.apply(str(rng.random()))
         machine = kind()
-        assert restore_machine(machine, source.snapshot())
+        assert not restore_machine(machine, source.snapshot())
         assert machine.notes == source.notes
 
 
@@ -175,7 +209,7 @@ def test_the_check_takes_no_snapshot_of_a_correct_machine(kind):
             sizes.append(len(self.notes))
             return super().snapshot()
 
-    assert restore_machine(Watched(), b'["a"]')
+    assert not restore_machine(Watched(), b'["a"]')
     assert sizes == []
 
 
@@ -197,15 +231,16 @@ class Nested:
 
 
 @pytest.mark.parametrize(
-    ("kind", "older_format"), [(Nested, b'[ "a" ]'), (Slotted, b'[ "a" ]'), (Total, b'{"sum":"2"}')]
+    ("kind", "older_format"),
+    [(Nested, b'[ "a" ]'), (Slotted, b'[ "a" ]'), (Total, b'{"sum of all":"2"}')],
 )
 def test_the_check_sees_inner_objects_slots_and_class_attributes(kind, older_format):
     class Forgets(kind):
         def restore(self, snapshot):
             pass
 
-    assert restore_machine(kind(), older_format)
-    assert not restore_machine(Forgets(), older_format)
+    assert not restore_machine(kind(), older_format)
+    assert restore_machine(Forgets(), older_format)
 
 
 def test_the_check_does_not_wake_a_lazy_proxy():
@@ -218,4 +253,4 @@ def test_the_check_does_not_wake_a_lazy_proxy():
 
     machine = HasProxies()
     machine.index = Proxy()
-    assert restore_machine(machine, b'["a"]')
+    assert not restore_machine(machine, b'["a"]')

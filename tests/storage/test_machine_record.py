@@ -192,7 +192,7 @@ def test_a_successor_warns_only_of_what_may_be_wrong(data, has_record, options, 
 
 
 def test_a_successor_names_both_classes_and_a_restore_without_effect(data, monkeypatch):
-    answer(data, "2", Total, snapshot_every=1)
+    answer(data, "20", Total, snapshot_every=1)
     monkeypatch.setattr(Renamed, "restore", lambda self, snapshot: None)
     renamed = f"{__name__}:Renamed"
     done = call("init", str(data.parent / "new"), "--from", str(data), "--machine", renamed)

@@ -23,7 +23,7 @@ from paxos_engine.roles.history.machine import (
     dump_store,
     error_text,
 )
-from paxos_engine.roles.history.restore_check import restore_machine
+from paxos_engine.roles.history.restore_check import Shrinkage, restore_machine
 from paxos_engine.roles.history.snapshot import MAX_SNAPSHOT_BYTES, Snapshot, SnapshotBody
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import Command, ProposalNumber, Value, commands_of
@@ -76,7 +76,7 @@ class ReplicatedLog:
         self.snapshot: Snapshot | None = None
         self.restore_error: StateMachineError | None = None  # why `install` last failed
         self.restored_at = 0  # the instance of the last `install`
-        self.restore_in_doubt = False  # whether the last `install` seems to have lost the state
+        self.shrinkage: Shrinkage | None = None  # if the last `install` seems to have lost state
         self.size_error: StateMachineError | None = None  # set while the state is too large
         self._out_of_order: dict[int, Chosen] = {}
         self._highest = 0
@@ -202,14 +202,14 @@ class ReplicatedLog:
             return False
         machine = self._new_machine()
         try:
-            took_effect = restore_machine(machine, snapshot.machine)
+            shrinkage = restore_machine(machine, snapshot.machine)
             sessions = snapshot.sessions
         except Exception as error:
             self.restore_error = _machine_error("restore()", snapshot.applied, error)
             return False
         self.machine = machine
         self.restored_at = snapshot.applied
-        self.restore_in_doubt = not took_effect
+        self.shrinkage = shrinkage
         self._sessions = sessions
         self._digest = bytes.fromhex(snapshot.state)
         self.snapshot = snapshot

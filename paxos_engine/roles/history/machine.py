@@ -51,7 +51,7 @@ class StateMachine(Protocol):
     def restore(self, snapshot: bytes) -> None:
         """Replace the current state with one that `snapshot()` returned.
 
-        It must change `self`. One that returns the state instead counts as refusing the snapshot.
+        It must change `self`. Returning the state instead may count as refusing the snapshot.
 
         If it refuses a stored snapshot, `Cluster.start` raises `StateMachineError`, and a leader
         that you recover is broken. If it refuses a peer's, the leader stays behind and asks again.

@@ -1,9 +1,11 @@
 """Calls `restore` on a new state machine, and notices if it has had no effect.
 
+A restore is doubted only if no attribute has changed and the snapshot has become shorter. Other
+bytes alone prove nothing, because those of SQLite or gzip differ for equal contents.
+
 The machine gets no call before `restore`, because it may cache what it computes. Nor can a second
-machine stand in for the empty one, because the two may share a file or an object. So the check
-only looks at the attributes, and says nothing of a machine that may keep its state elsewhere.
-It tests `type(value)`, because `isinstance` would make a lazy proxy load its target.
+machine stand in for the empty one, because the two may share a file or an object.
+The check tests `type(value)`, because `isinstance` would make a lazy proxy load its target.
 """
 
 from __future__ import annotations
@@ -12,47 +14,57 @@ import gc
 import inspect
 from collections import deque
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from enum import Enum
 from itertools import zip_longest
-from types import FunctionType, MemberDescriptorType, NoneType
-from typing import Final
+from numbers import Number
+from types import FunctionType, MemberDescriptorType, ModuleType, NoneType, SimpleNamespace
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.history.machine import KeyValueStore, StateMachine
 
 _CONTAINERS: Final = (list, tuple, dict, set, frozenset, deque)
-_DATA: Final = (NoneType, int, float, str, bytes, *_CONTAINERS)
-
-_STATELESS: Final = {"_thread.lock", "_thread.RLock", "logging.Logger", "re.Pattern"}
-"""Classes that machines often hold beside their state. The roles do not import their modules."""
+_DATA: Final = (NoneType, Number, str, bytes, bytearray, SimpleNamespace, *_CONTAINERS)
+_CODE: Final = (type, FunctionType, ModuleType, Enum)
 
 _ABSENT: Final = object()
 
 
-def restore_machine(machine: StateMachine, snapshot: bytes) -> bool:
-    """Restore a new machine; return False if that seems to have had no effect.
+class Shrinkage(NamedTuple):
+    """The bytes of a stored snapshot, and of the one that the machine gives after `restore`."""
 
-    False is no proof of a mistake: `snapshot` may hold the empty state in other bytes.
+    stored: int
+    restored: int
+
+
+def restore_machine(machine: StateMachine, snapshot: bytes) -> Shrinkage | None:
+    """Restore a new machine; return both sizes if that seems to have had no effect, or else None.
+
+    They are no proof of a mistake: the machine may keep its state elsewhere, and have tidied it.
 
     Raises:
         TypeError: it had no effect, and `restore` returned the state or another machine.
         Exception: whatever `restore` raises.
     """
-    if type(machine) is KeyValueStore:
-        machine.restore(snapshot)
-        return True
     names = _attribute_names(machine)
-    before = _visible_state(machine, names)
+    before = None if type(machine) is KeyValueStore else _visible_state(machine, names)
+    if before is None:
+        machine.restore(snapshot)
+        return None
+    buffers = _buffers(before)
     returned: object = machine.restore(snapshot)  # type: ignore[func-returns-value]
-    if before is None or not _are_same(before, _contents(machine, names)):
-        return True
+    if not _are_same(before, _contents(machine, names)) or _buffers(before) != buffers:
+        return None
     state = _snapshot_of(machine)
-    if state == snapshot:
-        return True
+    if state is None or len(state) >= len(snapshot):
+        return None
+    shrinkage = Shrinkage(stored=len(snapshot), restored=len(state))
     mistake = _mistake(machine, returned)
-    if state is None or state != _snapshot_of(machine):  # then other bytes prove nothing
-        return not mistake
+    if state != _snapshot_of(machine):  # then its length may vary too, as that of a time does
+        return shrinkage if mistake else None
     if mistake:
         raise TypeError(f"it {mistake}, and leaves the machine empty: assign the state to self")
-    return False
+    return shrinkage
 
 
 def _mistake(machine: StateMachine, returned: object) -> str:
@@ -89,22 +101,30 @@ def _visible_state(machine: StateMachine, names: list[str]) -> list[object] | No
     """Return the contents of a new machine, or None if `restore` could fill it unseen."""
     if not _is_plain_object(machine):
         return None
-    contents = []
-    for value in _contents(machine, names):
-        if not (issubclass(type(value), _DATA) or _is_stateless(value) or _is_plain_object(value)):
-            return None  # such as a file, a path or a connection to a database
-        contents.append(value)
+    contents = list(_contents(machine, names))
+    if any(map(_is_file_or_connection, contents)):
+        return None
     # With nothing to fill, the attributes are only settings, and the state is somewhere else.
-    return contents if any(map(_is_empty, contents)) else None
+    has_empty_value = any(map(_is_empty, _contents(machine, names, only_plain=True)))
+    return contents if has_empty_value else None
 
 
-def _contents(machine: StateMachine, names: list[str]) -> Iterator[object]:
-    """Yield the named attributes and all that they refer to, without running the user's code."""
+def _contents(
+    machine: StateMachine, names: list[str], *, only_plain: bool = False
+) -> Iterator[object]:
+    """Yield the named attributes and all that they refer to, without running the user's code.
+
+    With `only_plain`, leave out the inner parts of objects such as a random generator.
+    """
     waiting = deque(_attribute(machine, name) for name in names)
     seen = set()
     while waiting:
         value = waiting.popleft()
+        if value is machine:  # reached through a method; only its named attributes count
+            continue
         yield value
+        if only_plain and not (issubclass(type(value), _DATA) or _is_plain_object(value)):
+            continue
         if id(value) not in seen and not _is_stateless(value):
             seen.add(id(value))
             waiting.extend(gc.get_referents(value))
@@ -120,9 +140,22 @@ def _are_same(before: Iterable[object], after: Iterable[object]) -> bool:
     return all(old is new for old, new in zip_longest(before, after, fillvalue=_ABSENT))
 
 
+def _buffers(contents: Iterable[object]) -> list[bytes]:
+    """Return the bytes of each array among `contents`, whose items are not objects."""
+    buffers = []
+    for value in contents:
+        with suppress(TypeError, ValueError, BufferError):
+            buffers.append(bytes(memoryview(value)))  # type: ignore[arg-type]
+    return buffers
+
+
 def _is_stateless(value: object) -> bool:
-    name = f"{type(value).__module__}.{type(value).__name__}"
-    return name in _STATELESS or issubclass(type(value), type | FunctionType)
+    """Return whether `value` is code or a logger, which lead to the rest of the program."""
+    return issubclass(type(value), _CODE) or type(value).__module__ == "logging"
+
+
+def _is_file_or_connection(value: object) -> bool:
+    return hasattr(type(value), "close") or hasattr(type(value), "__fspath__")
 
 
 def _is_plain_object(value: object) -> bool:
