@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from paxos_engine.distributed.advice import Advice, Nodes, Obstacle, Rescue, SavedMemory
 from paxos_engine.distributed.control import NodeStatus
 from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.runtime.machine_check import END_DOUBT
 from paxos_engine.storage.saved_memory import renaming_command, renaming_text
 
 _RECOVER: Final = ("recover {} with the key r in", "attach")
@@ -186,15 +187,8 @@ def restore_steps(spec: ClusterSpec, leader: NodeStatus, nodes: Nodes) -> list[S
         steps.append(Step(f"{stored}, {discard}, and run", replace))
     else:
         steps.append(Step(f"{stored}, and recover another leader first, or else a backup"))
-    if leader.has_new_snapshot:
-        go_on = "if nothing was lost, end this warning with"
-        remaining = [leader]
-    else:
-        go_on = (
-            "if nothing was lost, a restart after the next snapshot ends this warning: go on with"
-        )
-        remaining = running or [leader]
-    return [*steps, Step(go_on, f"{restart_command(spec, remaining)} --force")]
+    go_on = f"if nothing was lost, {_on_host(spec, leader)}{END_DOUBT}, and run"
+    return [*steps, Step(go_on, f"{restart_command(spec, [leader])} --force")]
 
 
 def _start(spec: ClusterSpec, advice: Advice, *, put_back: bool) -> Iterator[Step]:

@@ -14,7 +14,7 @@ from paxos_engine.roles.history.machine import KeyValueStore
 from paxos_engine.roles.new_disks.disks import FIRST_DISK
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.disk_call import DiskCall, read_log_file
-from paxos_engine.runtime.machine_check import MachineFactory, restore_doubt
+from paxos_engine.runtime.machine_check import END_DOUBT, MachineFactory, restore_doubt
 from paxos_engine.runtime.option_names import for_caller
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.disk import Disk, StorageError
@@ -105,7 +105,8 @@ class Disks:
             copy = self._data.keep_copy(f"before-restore-{log.restored_at}")
         except OSError as error:
             raise StorageError(f"{doubt}, and no copy can be kept: {error}") from error
-        _log.warning("%s. %s is a copy of the data directory, for a corrected class", doubt, copy)
+        kept = f"{copy} is a copy of the data directory, for a corrected class"
+        _log.warning("%s. %s. If nothing was lost, %s", doubt, kept, END_DOUBT)
 
     def record_machine(self) -> None:
         """Record the machine in the data directory. Raises StorageError if its disk hangs."""

@@ -16,6 +16,9 @@ from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 _ARGUMENTS: Final = {"apply": ("value",), "snapshot": (), "restore": ("snapshot",)}
 """The methods of a machine, and the arguments with which they are called."""
 
+END_DOUBT: Final = "set self.restored to False in __init__() and to True in restore()"
+"""What ends a false `restore_doubt`. A restart does not, if the snapshot shrinks every time."""
+
 
 def _warn_of_mistakes(machine: StateMachine) -> None:
     for mistake in machine_mistakes(machine):

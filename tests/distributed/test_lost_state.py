@@ -38,12 +38,41 @@ class Jobs:
 WITHOUT_SELF = JOBS.replace("self.waiting +=", "waiting =")
 NEW_FORMAT = JOBS.replace(".encode()", ".encode().rstrip()")
 
+TIDIES = """
+import os, pathlib
+
+class Jobs:
+    def __init__(self):
+        self.last_error = None
+        self.file().write_bytes(b"")
+
+    def file(self):
+        return pathlib.Path(__file__).with_name(f"{os.getpid()}-{id(self)}.txt")
+
+    def apply(self, value):
+        if value != "size":
+            self.file().write_bytes(self.snapshot() + value.encode() + b"   ")
+        return str(len(self.snapshot().split()))
+
+    def snapshot(self):
+        return self.file().read_bytes()
+
+    def restore(self, snapshot):
+        self.file().write_bytes(snapshot.replace(b"   ", b" "))
+"""
+"""A correct machine whose snapshot shrinks in every restore, while no attribute changes."""
+
 
 @pytest.fixture
-def cluster(tmp_path):
+def source():
+    return JOBS
+
+
+@pytest.fixture
+def cluster(tmp_path, source):
     options = Options(snapshot_every=20)
     cluster = LocalCluster(tmp_path / "c", machine="jobs:Jobs", clients=1, options=options)
-    edit(cluster, JOBS)
+    edit(cluster, source)
     with cluster:
         yield cluster
 
@@ -76,6 +105,16 @@ def follow(advice, words):
     result = run(*shlex.split(command))
     assert result.exit_code == 0, (result.exception, result.output)
     return result.output
+
+
+def end_false_doubt(cluster, source, advice):
+    """Edit the class as the advice says, and run its command."""
+    words = r"nothing was lost, set (\S+) to (\w+) in __init__\(\) and to (\w+) in restore"
+    name, first, then = re.search(words, " ".join(advice.split())).groups()
+    source = source.replace("__init__(self):", f"__init__(self):\n        {name} = {first}")
+    edit(cluster, f"{source}        {name} = {then}\n")
+    follow(advice, "nothing was lost")
+    wait_for(lambda: run("status", cluster.directory, "--strict").exit_code == 0)
 
 
 def size_at(cluster, leader):
@@ -115,9 +154,20 @@ def test_a_leader_that_has_stored_its_loss_gets_the_state_from_its_peer(cluster,
 def test_the_restart_goes_on_if_the_state_was_empty(cluster):
     submit(cluster, "size", 25)
     leader, advice = restart_with(cluster, NEW_FORMAT)
-    follow(advice, "nothing was lost")
+    end_false_doubt(cluster, NEW_FORMAT, advice)
     submit(cluster, "job", 25)
-    wait_for(lambda: all(cluster.status(name).has_new_snapshot for name in ("L1", "L2")))
-    for warning in run("status", cluster.directory).stderr.splitlines():
-        follow(warning, "nothing was lost")
     assert size_at(cluster, leader) == "25"
+
+
+@pytest.mark.parametrize("source", [pytest.param(TIDIES, id="tidies")])
+@pytest.mark.parametrize("later_jobs", [1, 25])
+def test_the_advice_ends_a_false_doubt_for_good(cluster, source, later_jobs):
+    submit(cluster, "job", 25)
+    leader, _ = restart_with(cluster, source)
+    submit(cluster, "job", later_jobs)
+    wait_for(lambda: cluster.status(leader).has_new_snapshot == (later_jobs == 25))
+    end_false_doubt(cluster, source, run("status", cluster.directory).stderr)
+    for _ in range(2):
+        size = submit(cluster, "job", 25)
+        assert run("restart", cluster.directory, "L1", "L2").exit_code == 0
+    assert size_at(cluster, leader) == size == str(75 + later_jobs)

@@ -315,6 +315,14 @@ def test_a_restart_does_not_hide_a_loss_that_a_snapshot_has_stored(cluster):
     assert "move its data/L1 away" in mistake("restart", cluster.directory, "L1")
 
 
+@pytest.mark.parametrize("has_new_snapshot", [False, True])
+def test_a_false_doubt_is_ended_in_the_class_and_at_its_leader(cluster, has_new_snapshot):
+    cluster.change(L1=DOUBT | {"has_new_snapshot": has_new_snapshot})
+    _, advice = mistake("restart", cluster.directory, "L2").split("if nothing was lost")
+    assert "set self.restored" in advice
+    assert "L1 --force" in advice
+
+
 def test_the_results_of_leaders_in_doubt_do_not_count_against_a_corrected_one(cluster):
     lost = DOUBT | {"state_hash": "wrong"}
     corrected = {"restore_doubt": "", "state_hash": "right"}

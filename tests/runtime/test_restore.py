@@ -154,6 +154,29 @@ def test_the_warning_gives_both_sizes(tmp_path, caplog):
     assert "has shrunk from 1,004 to 2 bytes" in caplog.text
 
 
+def test_the_advice_ends_the_doubt_of_a_correct_machine(tmp_path, caplog):
+    class Advised(InPlace):
+        def __init__(self):
+            super().__init__()
+            self.restored = False
+
+        def restore(self, snapshot):
+            super().restore(snapshot)
+            self.restored = True
+
+    class Padded(Notes):
+        def snapshot(self):
+            return super().snapshot() + b" "
+
+    run(Padded, tmp_path, "list")
+    run(InPlace, tmp_path, "list")
+    assert "set self.restored to False in __init__() and to True in restore()" in caplog.text
+    caplog.clear()
+    (copy,) = tmp_path.glob("before-restore-*")
+    run(Advised, copy, "list")
+    assert "no effect" not in caplog.text
+
+
 @seeds(1, 20)
 @pytest.mark.parametrize("make", CORRECT + FAULTY)
 def test_only_faulty_machines_are_doubted_whatever_they_hold(make, seeds, tmp_path, monkeypatch):
