@@ -22,7 +22,7 @@ from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.failures import OutcomeUnknown
 from paxos_engine.runtime.node import RunningNode
 from paxos_engine.runtime.option_names import errors_for_caller
-from paxos_engine.runtime.submissions import BLOCK_ENDS
+from paxos_engine.runtime.submissions import BLOCK_ENDS, is_normal_exit
 from paxos_engine.runtime.subscription import (
     ChosenCommand,
     FromInstance,
@@ -112,7 +112,7 @@ class Cluster:
         return self.start()
 
     def __exit__(self, *error: object) -> None:
-        if not any(error):
+        if is_normal_exit(error):
             self._parts.lifecycle.note_ending(BLOCK_ENDS)
         self.stop()
 

@@ -74,6 +74,11 @@ def is_cancelled(callback: OutcomeCallback) -> bool:
     return type(callback) is FutureCallback and callback.future.cancelled()
 
 
+def is_normal_exit(error: tuple[object, ...]) -> bool:
+    """Return whether the arguments of `__exit__` show no exception, or only that of `sys.exit`."""
+    return not any(error) or any(isinstance(part, SystemExit) for part in error)
+
+
 def log_unanswered(ending: str, queued: Iterable[OutcomeCallback], sent: int) -> None:
     """Log the commands that an `ending` such as `BLOCK_ENDS` leaves without a reply, if any."""
     unsent = sum(not is_cancelled(callback) for callback in queued)

@@ -32,6 +32,15 @@ def test_a_block_logs_the_commands_that_were_not_cancelled(silent, caplog):
     assert "call result()" in message
 
 
+@pytest.mark.parametrize("code", [0, 1])
+def test_a_block_that_sys_exit_ends_logs_them_too(silent, code, caplog):
+    silent.submit("a")
+    with pytest.raises(SystemExit, match=str(code)), silent:
+        sys.exit(code)
+    (message,) = caplog.messages
+    assert message.startswith("the with block ends with 1 unanswered command")
+
+
 def test_a_block_that_raises_logs_nothing(silent, caplog):
     with pytest.raises(TimeoutError), silent:
         silent.submit("a").result(0)

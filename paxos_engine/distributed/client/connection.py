@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from paxos_engine.caller import check_callback, user_path, warn_caller
 from paxos_engine.roles.messages import Reply
 from paxos_engine.runtime.failures import OutcomeUnknown
-from paxos_engine.runtime.submissions import BLOCK_ENDS, FutureCallback
+from paxos_engine.runtime.submissions import BLOCK_ENDS, FutureCallback, is_normal_exit
 from paxos_engine.runtime.subscription import (
     ENDED,
     ChosenCommand,
@@ -98,7 +98,7 @@ class Connection:
         return self
 
     def __exit__(self, *error: object) -> None:
-        if not any(error):
+        if is_normal_exit(error):
             self._submitter.ending = BLOCK_ENDS
         self.close()
 
