@@ -8,7 +8,7 @@ import os
 import sys
 import threading
 import weakref
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from paxos_engine.runner import HAS_THREADS
@@ -55,6 +55,7 @@ class Lifecycle:
         self._stopping = False
         self._stopped = threading.Event()
         self._owner: int | None = None  # the thread that is running `begin` or `end`
+        self._due_at_exit: list[Lifecycle] = []  # this one, while it runs
         _unstarted.add(self)
 
     def start(self) -> None:
@@ -71,7 +72,9 @@ class Lifecycle:
                 return
             self._started = True
             _unstarted.discard(self)
-            atexit.register(self.stop_at_exit)
+            self._due_at_exit.append(self)
+            # A handler of its own runs before those that clean up what the program made earlier.
+            atexit.register(_stop_all, self._due_at_exit)
             self._owner = threading.get_ident()
             try:
                 self._begin()
@@ -132,7 +135,7 @@ class Lifecycle:
                 self._end()
             finally:
                 self._owner = None
-            atexit.unregister(self.stop_at_exit)
+            self._due_at_exit.clear()  # `atexit.unregister` is undefined during the exit
             self._stopped.set()
 
     def _refuse_restart(self) -> None:
@@ -148,8 +151,9 @@ class Lifecycle:
             )
 
 
-@atexit.register
-def _stop_unstarted() -> None:
-    """Report the commands that still wait for a start."""
-    for lifecycle in list(_unstarted):
+def _stop_all(lifecycles: Iterable[Lifecycle]) -> None:
+    for lifecycle in list(lifecycles):
         lifecycle.stop_at_exit()
+
+
+atexit.register(_stop_all, _unstarted)  # reports the commands that still wait for a start

@@ -1,8 +1,12 @@
 """Commands that a with block or a program leaves unanswered are logged, and not awaited."""
 
+import atexit
 import random
 import subprocess
 import sys
+import weakref
+from functools import partial
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,6 +14,7 @@ from paxos_engine import Cluster, NotSent, connect
 from paxos_engine.distributed.client.connection import Connection
 from paxos_engine.distributed.init.create import plan_cluster
 from paxos_engine.distributed.keys import ClusterKey
+from paxos_engine.runtime.lifecycle import Lifecycle
 from tests.distributed.harness import LocalCluster
 from tests.runtime.driving import WAIT_TIMEOUT, new_cluster
 
@@ -53,6 +58,23 @@ def test_a_program_that_stops_on_purpose_is_not_told(silent, caplog):
         silent.submit("a")
         stop()
     assert caplog.messages == []
+
+
+def test_the_exit_frees_a_cluster_without_unregistering_its_handler(monkeypatch):
+    handlers = []
+    unregistered = []
+    monkeypatch.setattr(atexit, "register", lambda *call: handlers.append(partial(*call)))
+    monkeypatch.setattr(atexit, "unregister", unregistered.append)
+    calls = []
+    histories = SimpleNamespace(in_callback=False)
+    lifecycle = Lifecycle(lambda: None, lambda: calls.append("end"), [], histories)
+    lifecycle.start()
+    lifecycle = weakref.ref(lifecycle)
+    (handler,) = handlers
+    handler()
+    assert calls == ["end"]
+    assert lifecycle() is None
+    assert unregistered == []
 
 
 def compare_log_with_futures(open_client, caplog):
