@@ -49,10 +49,12 @@ def judged_run(run, files):
         ("has the fields of a decision", with_key(decided("c", "y"), "event", "type")),
         ("the object is not closed", [b'{"node": "c", "ev\n']),
         ("the object is not closed", [b'INFO {"node": "c", "event": "acc\n']),
-        ("'stored' has the fields of a vote", renamed(accepted("bc", 2, "y"), "stored")),
-        ("'done' has the fields of a decision", renamed(decided("c", "y"), "done")),
+        ("'acept' has the fields of a vote", renamed(accepted("bc", 2, "y"), "acept")),
+        ("'learnt' has the fields of a decision", renamed(decided("c", "y"), "learnt")),
+        ("'comited' has the fields", renamed(decided("c", "y"), "comited")),
+        ("'accepted_own_value' has", renamed(accepted("c", 2, "y"), "accepted_own_value")),
         ("'acepted' has the fields", renamed(accepted("c", 2, "y"), "acepted", **{"from": "a"})),
-        ("'ok' has the fields of a promise", renamed(promised("c", 2), "ok") + accepted("c", 1)),
+        ("has the fields of a promise", renamed(promised("c", 2), "promis") + accepted("c", 1)),
         ('without an "event" has the fields', renamed(accepted("c", 2, "y"), 7)),
         ("this is not JSON", [b"node=c event=accepted instance=0 ballot=2 value=y\n"]),
     ],
@@ -105,18 +107,59 @@ def test_ordinary_other_events_are_only_named():
 
 
 def test_a_skipped_line_that_may_excuse_a_vote_is_no_proof():
-    lines = chosen() + promised("c", 5) + renamed(decided("c"), "done") + accepted("c", 1)
-    assert "line 7: 'done' has the fields" in judged_plain(lines).why_unchecked
+    lines = chosen() + promised("c", 5) + renamed(decided("c"), "decide") + accepted("c", 1)
+    assert "line 7: 'decide' has the fields" in judged_plain(lines).why_unchecked
+
+
+OWN_EVENTS = ["client_request", "timeout", "executed", "rejected", "received", "stored", "done"]
+
+
+@seeds(4, 300)
+def test_own_events_beside_the_right_names_are_listed_and_change_no_verdict(seeds):
+    for seed in seeds:
+        run = Run(seed)
+        for steps in (run.steps, run.rng.choice(PROVEN_IN_ANY_ORDER)(run) or run.steps):
+            lines = [json.loads(line) for file in plain_files(run, steps) for line in file]
+            verdict = judged_run(run, [lines]).verdict
+            known = [line for line in lines if line["event"] != "proposed"]
+            for name in OWN_EVENTS:
+                own = run.rng.choice(known) | {"event": name}
+                if "value" in own:
+                    own["value"] = name
+                lines.insert(run.rng.randrange(len(lines)), own)
+            judgement = judged_run(run, [lines])
+            assert judgement.verdict == verdict, seed
+            assert judgement.plain.unknown_events.keys() >= set(OWN_EVENTS)
+
+
+def test_any_name_may_count_in_a_log_without_the_right_one():
+    lines = accepted("ab", 1) + renamed(decided("c", "y"), "done")
+    assert "'done' has the fields of a decision" in judged_plain(lines).why_unchecked
+
+
+def misspellings(name):
+    """Yield `name` with each letter dropped, doubled, replaced, and swapped with the next."""
+    for at, letter in enumerate(name):
+        before, after = name[:at], name[at + 1 :]
+        yield from (before + typed + after for typed in ("", letter * 2, "x"))
+        yield before + after[:1] + letter + after[1:]
+
+
+@pytest.mark.parametrize("name", ["decided", "chosen", "learned", "committed"])
+def test_no_misspelt_decision_hides_a_harm(name):
+    for misspelt in misspellings(name):
+        lines = chosen() + renamed(decided("c", "y"), misspelt)
+        assert judged_plain(lines).verdict != "safe", misspelt
 
 
 @seeds(6, 300)
-def test_no_other_name_for_some_lines_hides_a_harm(seeds):
+def test_no_misspelt_name_for_some_lines_hides_a_harm(seeds):
     for seed in seeds:
         run = Run(seed)
         steps = run.rng.choice(list(PROVEN_IN_ANY_ORDER))(run) or []
         lines = [json.loads(line) for file in plain_files(run, steps) for line in file]
         for line in run.rng.sample(lines, len(lines) // 3):
-            line["event"] = f"step {seed}"
+            line["event"] = run.rng.choice(list(misspellings(line["event"])))
         assert judged_run(run, [lines]).verdict != "safe", seed
 
 

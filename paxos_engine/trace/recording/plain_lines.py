@@ -9,6 +9,7 @@
 
 from __future__ import annotations
 
+import difflib
 import json
 import math
 import re
@@ -74,6 +75,8 @@ EXAMPLES: Final = {
 }
 
 _EVENT_NAMES: Final = tuple(EVENTS)
+_USUAL_NAMES: Final = (*EVENTS, "promise", "accept", "decision", "commit", "committed")
+_FAINT_SIMILARITY: Final = 0.75  # a wrong letter in "chosen" leaves 0.83
 _FULL_FORM_NAMES: Final = (*EVENTS_BY_NAME, *MESSAGES_BY_KIND)
 
 # These find a field even where it is no JSON, or is nested in the logger's own object.
@@ -234,7 +237,8 @@ def _other_line(raw: dict[str, Any], name: str) -> OtherLine:
         may_count = bool(meant) and name.lower() not in MESSAGES_BY_KIND
         return OtherLine(name, _lookalike(raw) if may_count else None)
     if "event" in raw:
-        may_count = bool(meant) or not intended_name(name, _FULL_FORM_NAMES)
+        full_name = intended_name(name, _FULL_FORM_NAMES)  # "acept" is closest to "accept"
+        may_count = not full_name or bool(meant or intended_event(full_name))
     else:
         named = (EVENTS.get(content.lower()) for content in raw.values() if type(content) is str)
         may_count = _event_by_fields(raw) in named
@@ -263,6 +267,15 @@ def intended_event(name: str) -> str:
     """Return the event that `name` resembles, or ""."""
     word = name.rpartition(".")[2][:MAX_NAME_LENGTH]  # enums print as Event.Accept
     return EVENTS.get(intended_name(word, _EVENT_NAMES) or synonym(word), "")
+
+
+@lru_cache(1_024)
+def is_own_event(name: str) -> bool:
+    """Return whether `name` is too far from every known event to be a misspelling of one."""
+    if not name or intended_event(name) or any(known in name.lower() for known in EVENTS):
+        return False
+    word = name.rpartition(".")[2][:MAX_NAME_LENGTH].lower()
+    return not difflib.get_close_matches(word, _USUAL_NAMES, 1, _FAINT_SIMILARITY)
 
 
 def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:

@@ -23,6 +23,7 @@ from paxos_engine.trace.recording.plain_lines import (
     OtherLine,
     Place,
     PlainLine,
+    is_own_event,
     read_plain_line,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
@@ -91,9 +92,15 @@ class PlainLog:
             for place, text in islice(self._numbered(name), length):
                 with suppress(TraceFormatError):
                     read = read_plain_line(text)
-                    line = read if isinstance(read, PlainLine) else read.lookalike
+                    line = read if isinstance(read, PlainLine) else self._lookalike(read)
                     if line and self._fits(line):
                         yield place, line, line is read
+
+    def _lookalike(self, line: OtherLine) -> PlainLine | None:
+        """Return what a skipped line may be; None for an own event beside the right name."""
+        if line.lookalike and self.counts[line.lookalike.event] and is_own_event(line.event):
+            return None
+        return line.lookalike
 
     def _numbered(self, name: str) -> Iterator[tuple[Place, bytes]]:
         shown = name if len(self._files) > 1 else ""
