@@ -22,3 +22,7 @@ def chosen(ballot=1, value="x"):
 
 def overruled(low=1, high=2, old="x", new="y"):
     return chosen(low, old) + promised("bc", high) + accepted("c", high, new)
+
+
+def promised_from(nodes, ballot, first):
+    return [line | {"from_instance": first} for line in promised(nodes, ballot, None)]

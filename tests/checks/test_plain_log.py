@@ -13,7 +13,7 @@ from paxos_engine.checks.voting import instances, plain_form
 from paxos_engine.checks.voting.plain_form import ClusterSizeError
 from paxos_engine.trace.recording.plain_lines import is_plain_log
 from tests.checks.foreign_logs import judged_plain, outcome
-from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised
+from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised, promised_from
 from tests.checks.voting_runs import Run, plain_files
 from tests.trace.other_program import HEADER, encoded
 from tests.work_budget import seeds
@@ -308,3 +308,49 @@ def test_a_garbled_log_gets_a_verdict_and_no_exception(seeds):
         judgement = judged_plain(garbled)
         assert judgement.entries + judgement.left_out >= len(lines) - 2
         assert bool(judgement.proof) or judgement.verdict != "violated"
+
+
+@pytest.mark.parametrize("first", [1, "1", 1.0, pytest.param(10**400, id="huge")])
+def test_a_promise_binds_only_from_its_first_instance_on(first):
+    lines = chosen() + promised_from("c", 2, first)
+    assert judged_plain(lines + accepted("c", 1)).verdict == "safe"
+    judgement = judged_plain(lines + accepted("c", 1, "y", int(first)))
+    assert kinds(judgement) == ["accepted lower"]
+    assert judgement.proof[0].text == f"c promised 2 from instance {int(first)} on"
+
+
+@pytest.mark.parametrize("first", ["next", 1.5, True, [1]])
+def test_a_malformed_first_instance_is_named(first):
+    why = judged_plain(chosen() + promised_from("c", 2, first)).why_unchecked
+    assert why.startswith("line 6: 'from_instance' is ")
+
+
+def test_a_first_instance_excuses_no_vote_for_a_single_value():
+    lines = promised_from("a", 2, 1) + accepted("a", 1, "x", None)
+    assert kinds(judged_plain(lines)) == ["accepted lower"]
+
+
+def test_the_table_leaves_out_a_promise_for_later_instances():
+    lines = overruled() + promised_from("a", 3, 0) + promised_from("a", 4, 1)
+    labels = [row[0] for row in judged_plain(lines).plain.table]
+    assert "promised 3" in labels
+    assert "promised 4" not in labels
+
+
+@seeds(150, 5_000)
+def test_a_promise_from_an_instance_on_is_judged_like_one_for_each_of_them(seeds):
+    for seed in seeds:
+        rng = random.Random(seed)
+        ranged = []
+        single = []
+        for _ in range(4):
+            ballot = rng.randint(1, 3)
+            first = rng.randrange(4)
+            if rng.random() < 0.4:
+                ranged += promised_from("a", ballot, first)
+                single += [promised("a", ballot, instance)[0] for instance in range(first, 4)]
+            else:
+                lines = rng.choice([promised, accepted])("a", ballot, instance=first)
+                ranged += lines
+                single += lines
+        assert kinds(judged_plain(ranged)) == kinds(judged_plain(single)), seed

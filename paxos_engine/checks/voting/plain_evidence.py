@@ -76,7 +76,8 @@ class PlainEvidence:
         for place, line in log:
             if place.position in wanted:
                 self._lines[place.position] = (place, line)
-            if line.instance in (None, self._finding.instance):
+            first, last = log.span(line)
+            if first <= self._finding.instance <= last:
                 self._add_to_table(line, is_evidence=place.position in wanted)
 
     def violation(self, finding: Finding) -> Violation:
@@ -92,7 +93,7 @@ class PlainEvidence:
             "other_number": _ballot_text(other),
             "other": values[other.value],
         }
-        text = _SENTENCES[finding.kind].format(where=self._where(line.instance), **fields)
+        text = _SENTENCES[finding.kind].format(where=self._where(line), **fields)
         return Violation(finding.rule, finding.evidence, text, finding.kind)
 
     def proof(self, finding: Finding) -> list[Proof]:
@@ -184,15 +185,17 @@ class PlainEvidence:
         values = dict.fromkeys(value for value in shown if len(value) > MAX_CELL_LENGTH)
         return {f"v{count}": value for count, value in enumerate(values, 1)}
 
-    def _where(self, instance: int | None) -> str:
+    def _where(self, line: PlainLine) -> str:
         if not self._has_instances:
             return ""
-        return " for all instances" if instance is None else f" for instance {instance}"
+        if line.from_instance is not None:
+            return f" from instance {line.from_instance} on"
+        return " for all instances" if line.instance is None else f" for instance {line.instance}"
 
     def _tell(self, line: PlainLine, values: dict[str, str]) -> str:
         subject = _ballot_text(line) if line.event == PROMISED else values[line.value]
         under = f" under {_ballot_text(line)}" if line.event == ACCEPTED else ""
-        return f"{_node_text(line.node)} {line.event} {subject}{self._where(line.instance)}{under}"
+        return f"{_node_text(line.node)} {line.event} {subject}{self._where(line)}{under}"
 
 
 def _node_text(node: str) -> str:

@@ -129,10 +129,8 @@ class Readings:
                 rules.decide(instance, Record(_NOBODY, record.position, value=record.value))
         elif line.event == DECIDED:
             rules.decide(instance, record)
-        elif line.event == PROMISED and line.instance is None:
-            rules.promise(record)
         elif line.event == PROMISED:
-            rules.promise(record, instance, instance)
+            rules.promise(record, *self._log.span(line))
         elif line.node in self._log.acceptors or len(self._log.acceptors) < self._acceptors:
             rules.vote(instance, record)
         else:  # a lookalike of a node that cannot be an acceptor

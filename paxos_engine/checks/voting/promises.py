@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple
 
@@ -59,14 +60,21 @@ class AcceptorPromises:
     Attributes:
         held: the promises that bind it.
         reached: all that it has ever written, even those that are lost or not yet durable.
-        highest: its highest durable promise for any instance, even if it is lost.
     """
 
     def __init__(self) -> None:
         self.held = RangePromises()
         self.reached = RangePromises()
-        self.highest: Record | None = None
+        self._durable = RangePromises()  # with negated instances, to look up by the last one
         self._restarts: list[Record] = []  # each with the highest promise kept; these ascend too
+
+    def note_durable(self, promise: Record, last: float) -> None:
+        """Note a durable promise for a range of any length that ends at `last`."""
+        self._durable.add(promise, -last, math.inf)
+
+    def highest_from(self, first: float) -> Record | None:
+        """Return its highest durable promise for any instance from `first` on, even a lost one."""
+        return self._durable.covering(-first)
 
     def restart(self, kept: Record) -> None:
         """Note a restart that has lost every promise above the ballot of `kept`."""

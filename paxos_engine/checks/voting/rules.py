@@ -70,11 +70,10 @@ class VotingRules:
     def promise(self, promise: Record, first: float = -math.inf, last: float = math.inf) -> None:
         """Take a durable promise for the instances from `first` to `last`."""
         acceptor = self._acceptors[promise.node]
-        if acceptor.highest is None or acceptor.highest.ballot < promise.ballot:
-            acceptor.highest = promise
-        if last - first >= MAX_SHORT_RANGE:
+        acceptor.note_durable(promise, last)
+        if last >= first + MAX_SHORT_RANGE:  # a huge integer cannot be subtracted from infinity
             self._compare_ranks(acceptor.held.highest, promise)
-            self._check_ascent("promised lower", 0, acceptor.highest, promise)
+            self._check_ascent("promised lower", 0, acceptor.highest_from(first), promise)
             acceptor.held.add(promise, first, last)
             acceptor.reached.add(promise, first, math.inf)
             return

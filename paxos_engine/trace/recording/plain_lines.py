@@ -64,6 +64,7 @@ FIELDS: Final = {
 _FORMS: Final = {
     "node": Form("a name or a number", '"n1"'),
     "instance": Form("an integer", "0"),
+    "from_instance": Form("an integer", "0"),
     "ballot": Form("a number, a list, or text that begins with its round", '[3, "n1"]'),
     "value": Form("any JSON", '"x"'),
 }
@@ -114,6 +115,7 @@ class PlainLine(NamedTuple):
         instance: None if the line has none.
         ballot: empty for a decision.
         value: as JSON text, which is the same for equal values; empty for a promise.
+        from_instance: where a promise without an instance begins; None if it covers all.
         raw: all fields as the line has them, with keys in lower case.
     """
 
@@ -123,6 +125,7 @@ class PlainLine(NamedTuple):
     instance: int | None
     ballot: BallotParts = ()
     value: str = ""
+    from_instance: int | None = None
 
     @property
     def written_ballot(self) -> Any:
@@ -281,7 +284,10 @@ def is_own_event(name: str) -> bool:
 def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
     fields: dict[str, Any] = {"instance": None}
     faults = []
-    for key in FIELDS[event]:
+    keys: tuple[str, ...] = FIELDS[event]
+    if event == PROMISED and "from_instance" in raw and raw.get("instance") is None:
+        keys += ("from_instance",)
+    for key in keys:
         try:
             fields[key] = _READERS[key](raw[key])
         except KeyError:
@@ -292,7 +298,7 @@ def _plain_line(event: str, raw: dict[str, Any]) -> PlainLine:
         except (ValueError, RecursionError):
             faults.append(f"{key!r} is {_brief(raw[key])}, but should be {_FORMS[key].of(key)}")
     if faults:
-        if "instance" not in raw:
+        if "instance" not in raw and "from_instance" not in keys:
             faults.append("it has no 'instance', which it needs if it is about one of several")
         raise TraceFormatError(f"{'; '.join(faults)}. A whole line is {EXAMPLES[event]}")
     return PlainLine(event, raw, **fields)
@@ -366,6 +372,7 @@ def _value(raw: Any) -> str:
 _READERS: Final[dict[str, Callable[[Any], Any]]] = {
     "node": _node,
     "instance": _instance,
+    "from_instance": _instance,
     "ballot": _ballot,
     "value": _value,
 }

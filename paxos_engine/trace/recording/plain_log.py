@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
@@ -95,6 +96,14 @@ class PlainLog:
                     line = read if isinstance(read, PlainLine) else self._lookalike(read)
                     if line and self._fits(line):
                         yield place, line, line is read
+
+    def span(self, line: PlainLine) -> tuple[float, float]:
+        """Return the first and the last instance that a line is about. Either may be infinite."""
+        if line.instance is not None:
+            return line.instance, line.instance
+        if line.from_instance is not None and self.has_instances:
+            return line.from_instance, math.inf
+        return -math.inf, math.inf
 
     def _lookalike(self, line: OtherLine) -> PlainLine | None:
         """Return what a skipped line may be; None for an own event beside the right name."""
