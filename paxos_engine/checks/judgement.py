@@ -56,6 +56,7 @@ class PlainSummary:
             first row names the nodes. It has no rows if nothing was found.
         legend: the values that are too long for the table, by their names there.
         possible_causes: what else than a bug may explain a node that contradicts its own line.
+            It may have several lines.
     """
 
     acceptors: int

@@ -48,8 +48,11 @@ _SENTENCES: Final = {
 
 _CAUSES_OF_LOWER_BALLOT: Final = (
     "An acceptor goes back to a lower ballot ({earlier}, then {later}). Besides a bug, the possible"
-    " causes are a lost disk, several runs in one file, and ballots that do not begin with the"
-    " round."
+    " causes are:"
+    "\n- a lost disk, or several runs in one file"
+    "\n- ballots that do not begin with the round"
+    "\n- logging outside the acceptor's lock"
+    "\n- logging votes that are copied from a peer or the disk"
 )
 _CAUSES_OF_OTHER_VALUE: Final = (
     "A node changes its own value ({earlier} and {later}). Besides a bug, the possible causes are a"

@@ -248,8 +248,9 @@ def _departs(judgement: Judgement) -> Iterator[str]:
 
 
 def _possible_causes(plain: PlainSummary | None) -> Iterator[str]:
-    if plain and plain.possible_causes:
-        yield from _labelled("", plain.possible_causes)
+    if plain:
+        for line in plain.possible_causes.splitlines():
+            yield from _labelled("", line)
 
 
 def _rule_and_case(violation: Violation) -> Iterator[str]:
