@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from paxos_engine.checks.safety import SafetyChecker
     from paxos_engine.distributed.client.connection import Connection, connect
     from paxos_engine.faults.plan import FaultPlan
-    from paxos_engine.faults.profiles import PROFILES
+    from paxos_engine.faults.profiles import PROFILES, LinkFaults
     from paxos_engine.journal.codec import JournalError
     from paxos_engine.journal.past import Past
     from paxos_engine.journal.recorded import read_past
@@ -88,7 +88,7 @@ else:
             "checks.safety": ["SafetyChecker"],
             "distributed.client.connection": ["Connection", "connect"],
             "faults.plan": ["FaultPlan"],
-            "faults.profiles": ["PROFILES"],
+            "faults.profiles": ["PROFILES", "LinkFaults"],
             "journal.codec": ["JournalError"],
             "journal.past": ["Past"],
             "journal.recorded": ["read_past"],
@@ -166,6 +166,7 @@ __all__ = [
     "LabError",
     "Ladder",
     "Letter",
+    "LinkFaults",
     "LogLine",
     "MessageLog",
     "NoOp",

@@ -13,7 +13,7 @@ from docs.tools import docstrings
 from docs.tools.docstrings import code, definition, docstring, markdown, parameters, signature, wrap
 
 GROUPS: Final = {
-    "Running a cluster": "Cluster ClusterConfig FaultPlan relax_collector",
+    "Running a cluster": "Cluster ClusterConfig FaultPlan LinkFaults relax_collector",
     "Connecting to processes": "connect Connection",
     "Replies and subscriptions": "Reply Subscription ChosenCommand StateReached",
     "State machines": "StateMachine Outcome",
@@ -49,12 +49,13 @@ MEMBERS: Final = {
     "ClusterConfig": "",
     "EntryReader": "with_skips",
     "FaultPlan": (
-        "set_profile partition cut heal set_bandwidth set_disk_delay clear describe to_dict"
-        " from_dict"
+        "set_profile set_everywhere partition cut heal set_bandwidth set_disk_delay clear describe"
+        " to_dict from_dict"
     ),
     "Lab": """single from_cluster from_past from_recording from_scenario do choices pending submit
         take_over primary status unanswered chosen focus acceptors violations linearizability undo
         redo rewind branches switch switch_rules fork save entries moves""",
+    "LinkFaults": "",
     "Past": "oldest entries view roles",
     "Reply": "",
     "Subscription": "get close",
