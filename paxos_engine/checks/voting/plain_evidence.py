@@ -13,7 +13,13 @@ from typing import Final
 from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
 from paxos_engine.roles.events import Violation
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PROMISED, Place, PlainLine
+from paxos_engine.trace.recording.plain_lines import (
+    ACCEPTED,
+    DECIDED,
+    PROMISED,
+    PlainLine,
+    PlainLocation,
+)
 from paxos_engine.trace.recording.plain_log import PlainLog
 
 SINGLE_DECREE: Final = 0
@@ -71,7 +77,7 @@ class PlainEvidence:
     def __init__(self, log: PlainLog, findings: Sequence[Finding]) -> None:
         self._has_instances = log.has_instances
         self._finding = findings[0]
-        self._lines: dict[int, tuple[Place, PlainLine]] = {}  # by position
+        self._lines: dict[int, tuple[PlainLocation, PlainLine]] = {}  # by position
         self._ballots: dict[Ballot, dict[tuple[str, str], PlainLine]] = {}  # by event and node
         self._decisions: dict[str, PlainLine] = {}
         self._has_more_ballots = False

@@ -24,8 +24,8 @@ from paxos_engine.trace.recording.plain_lines import (
     DECIDED,
     NO_OP,
     PROMISED,
-    Place,
     PlainLine,
+    PlainLocation,
 )
 from paxos_engine.trace.recording.plain_log import PlainLog
 
@@ -108,7 +108,7 @@ class Readings:
                 self._collect(reading)
         return reading
 
-    def _lines(self, *, is_lenient: bool) -> Iterator[tuple[Place, PlainLine, bool]]:
+    def _lines(self, *, is_lenient: bool) -> Iterator[tuple[PlainLocation, PlainLine, bool]]:
         """Yield the lines. A lenient reading begins with the decisions that may excuse votes."""
         if not is_lenient:
             yield from self._log.with_lookalikes()
@@ -174,7 +174,7 @@ class Readings:
             return ""
         finding = (other.violations or reading.violations)[0]
 
-        def relevance(item: tuple[Place, PlainLine]) -> tuple[bool, bool, bool]:
+        def relevance(item: tuple[PlainLocation, PlainLine]) -> tuple[bool, bool, bool]:
             place, line = item
             is_same_node = line.node == finding.record.node
             is_same_instance = line.instance in (None, finding.instance)

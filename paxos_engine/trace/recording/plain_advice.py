@@ -13,7 +13,7 @@ from paxos_engine.trace.recording.plain_lines import (
     EVENTS,
     EXAMPLES,
     FIELDS,
-    Place,
+    PlainLocation,
     intended_event,
     main_object,
 )
@@ -29,13 +29,13 @@ _TEXT_FIELD: Final = re.compile(r"""\b(\w+)["']?[:=] ?["']?(\w*)""")
 class _Attempt(NamedTuple):
     """A line with its fields. `event` is the one that any of them seems to name, or empty."""
 
-    place: Place
+    place: PlainLocation
     fields: dict[str, Any]
     event: str
     json_fault: str
 
 
-def advise(lines: Iterable[tuple[Place, bytes]]) -> str:
+def advise(lines: Iterable[tuple[PlainLocation, bytes]]) -> str:
     """Return the place and the faults of the line that is most like a vote, and a right line.
 
     Args:
@@ -53,7 +53,7 @@ def advise(lines: Iterable[tuple[Place, bytes]]) -> str:
     return f"{attempt.place}: {problem}. A log for `check` has lines such as {EXAMPLES[event]}"
 
 
-def _attempt(place: Place, line: bytes) -> _Attempt:
+def _attempt(place: PlainLocation, line: bytes) -> _Attempt:
     raw = main_object(embedded_objects(line))
     fields = raw or dict(_TEXT_FIELD.findall(line.decode(errors="replace").lower()))
     names = (intended_event(content) for content in fields.values() if type(content) is str)

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Final
 
 from paxos_engine.trace.recording.forms import quoted
-from paxos_engine.trace.recording.plain_lines import BallotParts, Place, PlainLine
+from paxos_engine.trace.recording.plain_lines import BallotParts, PlainLine, PlainLocation
 
 _DIGITS: Final = re.compile(r"[0-9]+")
 
@@ -22,16 +22,16 @@ class BallotOrder:
     """
 
     def __init__(self) -> None:
-        self._first: tuple[PlainLine, Place] | None = None
+        self._first: tuple[PlainLine, PlainLocation] | None = None
         self._shape: list[bool] = []
-        self._names: dict[str, Place] = {}
-        self._texts: dict[str, tuple[BallotParts, Place]] = {}
+        self._names: dict[str, PlainLocation] = {}
+        self._texts: dict[str, tuple[BallotParts, PlainLocation]] = {}
 
     def fits(self, ballot: BallotParts) -> bool:
         """Return whether a ballot can be compared with the first one."""
         return _shape(ballot) == self._shape
 
-    def add(self, line: PlainLine, place: Place) -> str:
+    def add(self, line: PlainLine, place: PlainLocation) -> str:
         """Take a promise or vote. Return why its ballot does not fit the others, or ""."""
         written = line.written_ballot
         if self._first is None:
@@ -49,7 +49,7 @@ class BallotOrder:
             self._texts.setdefault(written, (line.ballot, place))
         return ""
 
-    def doubts(self) -> Iterator[tuple[Place, str]]:
+    def doubts(self) -> Iterator[tuple[PlainLocation, str]]:
         """Yield the place of each ballot whose order is unclear, and the problem in words."""
         for low, high in self._unclear_names():
             problem = f"it is unclear whether {quoted(low)} is above {quoted(high)} in a ballot"

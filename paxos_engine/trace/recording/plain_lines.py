@@ -96,7 +96,7 @@ _TEXT_BALLOT: Final = re.compile(r"[\s(\[{<]*(-?[0-9]{1,100})((?:\W+\w+)*)\W*")
 _MAX_BALLOT_LENGTH: Final = 1_000
 
 
-class Place(NamedTuple):
+class PlainLocation(NamedTuple):
     """Where a line stands. `file` is empty if there is only one; `position` counts through all."""
 
     file: str

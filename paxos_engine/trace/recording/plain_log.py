@@ -22,8 +22,8 @@ from paxos_engine.trace.recording.plain_lines import (
     DECIDED,
     PROMISED,
     OtherLine,
-    Place,
     PlainLine,
+    PlainLocation,
     is_own_event,
     read_plain_line,
 )
@@ -72,8 +72,10 @@ class PlainLog:
         self._lines_read = 0
         self._lengths: dict[str, int] = {}  # in lines; a file may grow between the passes
         self._ballots = BallotOrder()
-        self._without_instance: Place | None = None  # the first such vote or decision
-        self._similar_names: dict[str, tuple[Place, str]] = {}  # the first, by the known event
+        self._without_instance: PlainLocation | None = None  # the first such vote or decision
+        self._similar_names: dict[
+            str, tuple[PlainLocation, str]
+        ] = {}  # the first, by the known event
         for name in files:
             self._survey(name)
         if not self.counts and not self.format_error:
@@ -83,11 +85,11 @@ class PlainLog:
         for place, problem in self._ballots.doubts():
             self._note(place, problem)
 
-    def __iter__(self) -> Iterator[tuple[Place, PlainLine]]:
+    def __iter__(self) -> Iterator[tuple[PlainLocation, PlainLine]]:
         """Yield the well-formed promises, votes and decisions, file after file."""
         return ((place, line) for place, line, is_known in self.with_lookalikes() if is_known)
 
-    def with_lookalikes(self) -> Iterator[tuple[Place, PlainLine, bool]]:
+    def with_lookalikes(self) -> Iterator[tuple[PlainLocation, PlainLine, bool]]:
         """Also yield the skipped lines that have such fields. The flag is False for those."""
         for name, length in self._lengths.items():
             for place, text in islice(self._numbered(name), length):
@@ -111,7 +113,7 @@ class PlainLog:
             return None
         return line.lookalike
 
-    def _numbered(self, name: str) -> Iterator[tuple[Place, bytes]]:
+    def _numbered(self, name: str) -> Iterator[tuple[PlainLocation, bytes]]:
         shown = name if len(self._files) > 1 else ""
         names = list(self._files)
         start = sum(self._lengths[earlier] for earlier in names[: names.index(name)])
@@ -119,7 +121,7 @@ class PlainLog:
             self._lines_read += 1
             if self._lines_read % PROGRESS_EVERY == 0:
                 self._progress(self._lines_read)
-            yield Place(shown, number, start + number), text
+            yield PlainLocation(shown, number, start + number), text
 
     def _fits(self, line: PlainLine) -> bool:
         """Return whether a line agrees with the others in its kind of ballot and instance."""
@@ -150,7 +152,7 @@ class PlainLog:
             self.damage = self.damage or Damage(length + 1, str(error), shown)
         self._lengths[name] = length
 
-    def _count(self, place: Place, line: PlainLine) -> None:
+    def _count(self, place: PlainLocation, line: PlainLine) -> None:
         self.counts[line.event] += 1
         writers = self.deciders if line.event == DECIDED else self.acceptors
         files = writers.setdefault(line.node, [place.file])
@@ -163,7 +165,7 @@ class PlainLog:
         elif line.event != PROMISED:
             self._without_instance = self._without_instance or place
 
-    def _count_other(self, place: Place, line: OtherLine, text: bytes) -> None:
+    def _count_other(self, place: PlainLocation, line: OtherLine, text: bytes) -> None:
         event = line.event
         self.has_lookalikes |= line.lookalike is not None
         if line.resembles:
@@ -181,7 +183,7 @@ class PlainLog:
 
     def _first_advice(self) -> str:
         """Return what a log without any known event lacks; empty if it has no line."""
-        lines: list[tuple[Place, bytes]] = []
+        lines: list[tuple[PlainLocation, bytes]] = []
         for name, length in self._lengths.items():
             lines += islice(self._numbered(name), min(length, MAX_LINES_SEARCHED))
         return advise(lines) if lines else ""
@@ -198,7 +200,7 @@ class PlainLog:
             problem = "'instance' is missing, although other lines have one"
             self._note(self._without_instance, f"{problem}: only a promise may leave it out")
 
-    def _note(self, place: Place, problem: str) -> None:
+    def _note(self, place: PlainLocation, problem: str) -> None:
         self.format_error = self.format_error or f"{place}: {problem}"
 
 

@@ -30,7 +30,7 @@ from paxos_engine.trace.recording.line_decoder import (
     unlisted_name,
 )
 from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
-from paxos_engine.trace.recording.plain_lines import Place, has_header_or_seq, is_plain_log
+from paxos_engine.trace.recording.plain_lines import PlainLocation, has_header_or_seq, is_plain_log
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"
@@ -388,7 +388,9 @@ def _read_header(lines: Iterator[bytes], name: str) -> tuple[int, bytes, Header]
         is_damaged = isinstance(error.__cause__, DamagedFile)
         if is_damaged or not is_text or any(map(has_header_or_seq, seen)):
             raise
-        numbered = ((Place("", number, number), line) for number, line in enumerate(seen, 1))
+        numbered = (
+            (PlainLocation("", number, number), line) for number, line in enumerate(seen, 1)
+        )
         raise TraceFormatError(f"{name}, {advise(numbered)}") from None
 
 
