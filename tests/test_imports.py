@@ -287,6 +287,7 @@ def test_lazy_exports_are_the_objects_that_type_checkers_see(name: str) -> None:
         assert getattr(package, export) is declared[export]
 
 
+@pytest.mark.slow
 def test_submodules_are_reachable_through_the_package() -> None:
     program = "import paxos_engine as e; assert e.roles.machine.Outcome is e.Outcome"
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)

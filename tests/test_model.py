@@ -206,6 +206,7 @@ def test_an_unexpected_verdict_fails_the_run(
     assert "0 of 1 verdicts are as expected." in capsys.readouterr().out
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("memory", ["0", "-1", "much"])
 def test_a_wrong_amount_of_memory_is_refused_in_plain_words(memory: str) -> None:
     done = run(f"--memory={memory}")

@@ -55,6 +55,7 @@ def checkout(tmp_path):
         yield folder
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("pythons", "expected"),
     [
@@ -226,6 +227,7 @@ def test_what_an_earlier_release_created_is_told_from_what_it_used(tool, stamp, 
     assert is_ours(VENV) == expected
 
 
+@pytest.mark.slow
 def test_make_clean_deletes_only_our_environment():
     for name in ("scripts", "paxos_engine"):
         Path(name).symlink_to(ROOT / name)

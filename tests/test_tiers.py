@@ -54,7 +54,7 @@ def test_each_case_is_in_one_tier_unless_it_is_for_soak(tmp_path, target, expect
     assert re.findall(r"::test_(.*)", output) == expected
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "expected", "hint"),
     [

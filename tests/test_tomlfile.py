@@ -84,6 +84,7 @@ def test_keys_are_counted_with_their_parts(monkeypatch: pytest.MonkeyPatch) -> N
         parse_toml(text + "g = 1", "f")
 
 
+@pytest.mark.slow
 def test_limits_see_what_tomllib_sees() -> None:
     """Dots and brackets in strings and comments do not count, and no string hides a deep key."""
     rng = random.Random(1)

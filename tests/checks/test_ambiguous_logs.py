@@ -82,6 +82,7 @@ def test_a_similar_name_is_a_misspelling_unless_the_log_also_has_the_right_one(e
     assert judged_plain(misspelt + overruled()).verdict == "violated"
 
 
+@pytest.mark.slow
 @seeds(10, 300)
 def test_printed_messages_change_no_verdict(seeds):
     for seed in seeds:
@@ -229,6 +230,7 @@ def test_text_around_the_object_changes_nothing(form, judged_bytes):
     assert [proof.line for proof in judgement.proof] == [3, 4, 8]
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("form", FORMS[:5])
 def test_a_last_line_that_is_cut_anywhere_is_not_safe(form, judged_bytes):
     whole = text_of(chosen(), form)

@@ -44,6 +44,7 @@ def judged(lines):
     return judge_recording(lambda: Recording(written))
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("name", "level"), CASES)
 def test_a_format_error_in_a_correct_run_is_reported_with_its_line_and_the_right_form(
@@ -56,6 +57,7 @@ def test_a_format_error_in_a_correct_run_is_reported_with_its_line_and_the_right
     assert advice in judgement.why_unchecked
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", AT_ANY_LEVEL)
 def test_no_format_error_makes_two_chosen_values_safe(name, seed):
@@ -64,6 +66,7 @@ def test_no_format_error_makes_two_chosen_values_safe(name, seed):
     assert judged(FORMAT_ERRORS[name][0](lines)).verdict != "safe"
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("name", HARMLESS)
 def test_a_harmless_liberty_changes_no_verdict(name):
     change = HARMLESS[name]
@@ -144,6 +147,7 @@ def assert_no_format_error_in_any_prefix(entries):
     assert checker.explanation == plain.explanation
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("scenario", one_in(4, BUNDLED_SCENARIOS.values()), ids=BUNDLED_SCENARIOS)
 def test_no_scenario_has_a_format_error_under_the_right_or_the_wrong_rule(scenario):
     assert_no_format_error_in_any_prefix(played(scenario.id).entries)

@@ -58,6 +58,7 @@ def test_where_only_counters_are_told_no_rule_is_watched_and_nothing_is_called_s
     assert (checker.checked, checker.unchecked) == (False, "counters only")
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("seed", one_in(4, range(40)))
 def test_no_run_of_the_right_roles_breaks_a_rule_for_lack_of_messages(seed: int) -> None:
     checker = check_without_messages(seed)

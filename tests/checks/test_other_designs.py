@@ -17,6 +17,7 @@ def some_designs(seed):
     return {design for design in DESIGNS if rng.random() < 0.5}
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_correct_program_is_safe(seed):
     run = Run(seed, some_designs(seed))
@@ -34,6 +35,7 @@ def test_each_design_is_safe_alone(design):
     assert judged(Run(0, {design}).lines).verdict == "safe"
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_run_that_decides_two_values_is_violated(seed):
     rng = random.Random(seed)

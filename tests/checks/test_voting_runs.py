@@ -82,6 +82,7 @@ def test_a_correct_run_is_safe(layout, seeds):
     assert chosen > len(seeds)
 
 
+@pytest.mark.slow
 @seeds(12, 600)
 def test_a_correct_run_is_not_violated_if_files_are_cut_or_missing(seeds):
     for seed in seeds:
@@ -125,6 +126,7 @@ def test_an_acceptor_that_goes_backwards_is_never_safe(bug, seeds):
     assert noticed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("habit", [appended_to_an_earlier_run, with_the_leader_first])
 @seeds(12, 600)
 def test_a_false_alarm_names_the_habit_that_has_caused_it(habit, seeds):

@@ -113,7 +113,7 @@ def take_way_out(cluster: StagedCluster, new: Path, text: str) -> str:
     return "successor"
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.quick_one_in(20)
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "compacted", "steps"),
     [
@@ -170,7 +170,7 @@ FLEXIBLE = product(
 )
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(25)
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "compacted", "quorums"),
     [
@@ -273,6 +273,7 @@ def test_a_process_that_is_needed_is_waited_for_before_it_is_killed(
     )
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("leaders", "acceptors", "name", "steps"),
     [

@@ -107,6 +107,7 @@ def test_a_target_that_cannot_work_is_refused(cluster: LocalCluster, tmp_path: P
         assert "redirect the output" in mistake(*backup, "-")
 
 
+@pytest.mark.slow
 def test_a_backup_survives_the_loss_of_its_leader_within_the_state(
     cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -225,6 +226,7 @@ def test_a_file_that_also_gets_the_messages_restores_or_the_backup_fails(
     assert problem or "k0" in store_in(file.read_bytes())[1]
 
 
+@pytest.mark.slow
 def test_sigterm_leaves_no_file(cluster: LocalCluster, tmp_path: Path) -> None:
     def terminate(*arguments: object) -> None:
         assert [*tmp_path.iterdir()]

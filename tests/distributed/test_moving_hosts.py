@@ -131,6 +131,7 @@ def host(monkeypatch):
         yield host
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(("down_seconds", "found_within"), [(0, 0.5), (3, 0.5), (130, 1.25)])
 def test_a_new_address_is_found_at_once(host, down_seconds, found_within):
     old = host.listen(OLD)

@@ -114,6 +114,7 @@ LOSSES = {
 }
 
 
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize("loss", LOSSES)
 def test_each_loss_gets_a_waiting_disk_and_nothing_is_deleted(spec: ClusterSpec, loss: str) -> None:
     LOSSES[loss](spec)

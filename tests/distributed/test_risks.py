@@ -233,6 +233,7 @@ def test_a_leader_that_is_behind_is_told_how_far(show) -> None:
     assert "L2 has applied only 24 of 2,003 instances" in result.stderr
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("seed", range(40))
 def test_strict_passes_if_a_takeover_would_soon_have_what_was_answered(show, seed) -> None:
     """The primary may still start at first. Under load, L2 never reaches its latest instance."""

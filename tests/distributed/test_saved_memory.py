@@ -91,6 +91,7 @@ def test_a_node_that_up_still_has_is_restarted(spec) -> None:
     assert "; then run paxos-tui restart" in advice(spec, NodeStatus("A1", "broken"))
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "change", ["voted", "started", "replaced", "superseded", "no mark", "cut", "foreign"]
 )

@@ -107,6 +107,7 @@ def test_a_comment_that_is_stored_is_reported(directory: Path, line, content, wa
     assert ("comment" in run("submit", directory, line).stderr) is warns
 
 
+@pytest.mark.slow
 def test_a_comment_in_the_arguments_is_reported_unless_it_is_quoted(directory: Path) -> None:
     assert "comment" in run("submit", directory, "set", "c", "1", "#", "first").stderr
     assert not run("submit", directory, "set", "c", "1 # meant").stderr

@@ -272,6 +272,7 @@ def test_settings_are_inherited_unless_given(tmp_path: Path) -> None:
     assert third.protocol.quorums.phase2 == 3
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("given", "sizes"),
     [({"phase1": 2}, (2, 3)), ({"phase1": 1}, (1, 3)), ({"phase2": 2}, (2, 2))],

@@ -58,6 +58,7 @@ def files_in(directory):
     return {path: path.is_file() and path.read_bytes() for path in directory.rglob("*")}
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
@@ -112,6 +113,7 @@ def test_a_proxy_with_nothing_behind_it_is_not_waited_for(tmp_path, monkeypatch,
     assert not caplog.messages
 
 
+@pytest.mark.slow
 def test_a_listener_with_another_key_gets_a_warning(tmp_path, monkeypatch, caplog):
     monkeypatch.setattr(status, "DISTANT_SECONDS", 0.1)
     spec = plan_cluster(tmp_path, **SMALL)

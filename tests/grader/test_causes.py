@@ -122,6 +122,7 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
     )
 
 
+@pytest.mark.slow
 def test_a_bug_in_finding_the_cause_warns_and_keeps_the_verdict(tmp_path: Path, monkeypatch):
     monkeypatch.setattr("paxos_engine.grader.blame.cause.unsafe_cause", lambda *_: 1 + "")
     with loaded(tmp_path, {"value or self.node.value": "self.node.value"}) as program:

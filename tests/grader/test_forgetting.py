@@ -66,6 +66,7 @@ WRONG_SAVES = {
 CASES = WRONG_RESTARTS | WRONG_SAVES
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(("edits", "script"), CASES.values(), ids=CASES)
 def test_both_the_restart_and_the_save_are_named(tmp_path, edits, script):
     with loaded(tmp_path, edits) as program:

@@ -204,6 +204,7 @@ def test_clocks_chance_and_files_are_named(program: Program, statement: str) -> 
     assert code == statement
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("statement", HARMLESS)
 def test_constants_pure_caches_and_logs_are_harmless(program: Program, statement: str) -> None:
     assert _run(program, statement)[0].error == ""

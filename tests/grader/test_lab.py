@@ -76,6 +76,7 @@ def test_two_values_under_one_number_are_both_chosen(tmp_path: Path) -> None:
         assert lab.violations[0].text.endswith("X was chosen under (1,1), and Y under (1,1)")
 
 
+@pytest.mark.slow
 def test_an_exception_breaks_only_its_node_until_the_undo(tmp_path: Path) -> None:
     edits = {
         TIMEOUT_BODY: "self.round += 1 // (self.node.rank - 1)",

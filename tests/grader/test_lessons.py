@@ -89,6 +89,7 @@ OLD_ACCEPT_COMES_LATE = (
 TAKEOVER = f"{L1_ASKS}, {L1_WINS}, {L2_ASKS}, {L2_WINS}"
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.usefixtures("forked_children")
 @pytest.mark.parametrize(
     ("edits", "script", "name"),

@@ -55,6 +55,7 @@ LEVELS = {
 """Edits with the verdict, the level, and whether the level has a cause of its own."""
 
 
+@pytest.mark.slow
 def test_forking_and_closing_descriptors_are_no_failure_of_the_grader(tmp_path: Path) -> None:
     edits = {
         "NOTHING = ": "import os\nos.fork()\nos.closerange(0, 999)\nNOTHING = ",

@@ -135,7 +135,7 @@ def test_a_fault_in_one_slot_gets_its_line(report_on, bug, stage, method, code):
     )
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "method", "words"),
     [
@@ -174,6 +174,7 @@ def test_a_doubt_shows_the_calls_of_the_log_and_outlasts_its_stage(report_on):
 WAITS = {"not self.is_leading:": "not self.is_leading or self.applied + 1 < self.free_slot:"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", [BARRIER, BARRIER | WAITS], ids=["at once", "it waits"])
 def test_a_broken_rule_is_staged_in_every_slot_if_the_first_is_always_a_no_op(report_on, style):
     source = log_variant(style | UNSAFE["a promise is not saved"])
@@ -212,6 +213,7 @@ def test_a_leader_that_needs_a_timeout_for_each_command_is_not_stuck(report_on):
     assert confirm(program, Counterexample(Fault.STUCK, 3, 2, asked, ("L1", "A1", "A2"))) is None
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
@@ -230,6 +232,7 @@ def test_a_misuse_of_node_is_explained_at_its_line(report_on, old, new, words):
     assert "node." in report.place.code
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("source", "outcome"),
     [

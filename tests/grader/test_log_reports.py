@@ -101,6 +101,7 @@ def test_a_breach_before_a_failure_is_named_with_its_slot_and_lines(cluster_with
     assert "the slot #2 lines run 10, 13, 16-18 See lesson" in text
 
 
+@pytest.mark.slow
 def test_whole_slots_and_takeovers_go_from_a_counterexample(cluster_with):
     cluster = cluster_with(UNSAFE["only the last command is checked for a repeat"])
     cluster.give("L2", TIMEOUT, "A2", "A3")

@@ -59,6 +59,7 @@ def _in_timeout(statement: str) -> Edits:
     return {FIRST_LINE: PRELUDE, TIMEOUT_BODY: f"{statement}  # here\n        {TIMEOUT_BODY}"}
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("statement", STATEMENTS)
 @pytest.mark.usefixtures("forked_children")
 def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
@@ -168,6 +169,7 @@ def test_a_declared_encoding_is_used(tmp_path: Path) -> None:
     assert read_source(path) == text
 
 
+@pytest.mark.slow
 def test_any_bytes_give_text_or_a_refusal(tmp_path: Path) -> None:
     rng = random.Random(1)
     path = tmp_path / "mine.py"

@@ -28,6 +28,7 @@ class Named:
 """
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("code", "first", "second"),
     [

@@ -128,6 +128,7 @@ def test_an_object_survives_between_calls(program: Program, case: int) -> None:
         assert step.error == ""
 
 
+@pytest.mark.slow
 def test_a_bug_in_a_package_has_its_file_and_line(tmp_path: Path) -> None:
     (package := tmp_path / "paxos").mkdir()
     (package / "__init__.py").write_text("from .roles import Acceptor, Proposer\n")
@@ -145,6 +146,7 @@ def test_a_bug_in_a_package_has_its_file_and_line(tmp_path: Path) -> None:
     assert "sends prepare (1, 1) paxos/roles.py:49" in report
 
 
+@pytest.mark.slow
 def test_an_imported_file_that_cannot_be_loaded_is_named(tmp_path: Path) -> None:
     (tmp_path / "helper.py").write_text("x = 1\ndef (\n")
     with pytest.raises(CodeError, match=r"^helper.py:2: SyntaxError"):

@@ -65,6 +65,7 @@ def test_a_broken_rule_is_staged_and_its_step_is_marked(tmp_path: Path, rule: Ru
         assert narrate(program, result.counterexample).breach.rule is rule
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "rule", "steps"),
     [
@@ -147,7 +148,7 @@ IS_NOT = {"number != self.number": "number is not self.number"}
 ROUND_IS_NOT = {"number != self.number": "not self.number or number[0] is not self.round"}
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("edits", [INTEGERS | IS_NOT, ROUND_IS_NOT], ids=["integers", "pairs"])
 def test_is_between_integers_is_stuck_once_they_are_large(tmp_path: Path, edits) -> None:
     with loaded(tmp_path, edits) as program:
@@ -164,6 +165,7 @@ def test_is_stops_working_at_the_same_number_on_every_python(tmp_path: Path, num
         assert (play(program, ALONE) is None) == proposes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("test", "is_used"), [("number is not None", False), ("0 < max(0, number) is number", True)]
 )

@@ -47,6 +47,7 @@ def test_the_search_visits_as_many_states_as_before(
     assert {search.stage.bounds: search.size for search in result.searched} == sizes
 
 
+@pytest.mark.slow
 def test_a_budget_cuts_a_search_and_the_next_one_still_runs(tmp_path: Path) -> None:
     bounds = (Bounds(3, 2), NodeBounds("L2", 2, rivals=2))
     stages = [*(Stage(2, bound, budget=20_000) for bound in bounds), Stage(2, Bounds(2, 2))]

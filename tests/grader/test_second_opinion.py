@@ -48,6 +48,7 @@ def test_the_second_opinion_finds_a_bug(tmp_path: Path) -> None:
         assert cluster_fault(program).fault == "two values are chosen"
 
 
+@pytest.mark.slow
 def test_a_change_is_one_line() -> None:
     source = "if a > b:\n    self.x = max(a)"
     assert [(line, " ".join(text.split())) for line, text in changes(source)] == [

@@ -487,13 +487,14 @@ def _focus(path: Path, style: str, edits: Edits, script: str) -> Focus:
         return narrate(program, counterexample).focus
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(35)
 @pytest.mark.parametrize(("style", "edits", "script", "kind"), CASES.values(), ids=CASES)
 def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) -> None:
     focus = _focus(path := tmp_path / "mine.py", style, edits, script)
     assert (focus.kind, focus.line) == (kind, line_with(path, "# here")), focus.detail
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("edits", "script", "ending"),
     [

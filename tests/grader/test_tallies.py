@@ -103,7 +103,7 @@ CASES = {
 }
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(15)
 @pytest.mark.parametrize(("edits", "script", "detail"), CASES.values(), ids=CASES)
 def test_the_cause_is_true_and_has_its_line(tmp_path: Path, edits, script, detail) -> None:
     source = style("missing")

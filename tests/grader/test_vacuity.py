@@ -57,7 +57,7 @@ def test_a_file_that_is_safe_by_doing_too_little_is_told_why(tmp_path, name):
     assert REASONS[name] in reason_for(tmp_path, SHORTCUTS[name][0])
 
 
-@pytest.mark.quick_one_in(36)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HONEST)
 def test_the_safety_of_an_honest_file_counts(tmp_path, name):
     assert reason_for(tmp_path, HONEST[name]) == ""

@@ -89,7 +89,7 @@ def test_the_search_of_a_leader_alone_notices_a_command_that_it_never_got(tmp_pa
     assert (result.verdict, list(result.doubts)) == ("unsafe", [Rule.REQUESTED_VALUE])
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(25)
 @pytest.mark.parametrize("name", cases(SHORTCUTS))
 def test_no_shortcut_passes(tmp_path, name):
     source, verdict = SHORTCUTS[name]

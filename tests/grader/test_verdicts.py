@@ -159,6 +159,7 @@ def test_a_late_save_is_lost_and_the_counterexample_shows_the_crash(tmp_path: Pa
     assert node.disk != node.durable
 
 
+@pytest.mark.slow
 def test_symmetry_does_not_depend_on_how_acceptors_are_remembered(tmp_path: Path) -> None:
     counts = []
     for name in ("the example", "keeps voters in a bit mask"):

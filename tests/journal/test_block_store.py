@@ -51,6 +51,7 @@ def test_on_a_full_disk_the_oldest_blocks_make_room(monkeypatch: pytest.MonkeyPa
     store.close()
 
 
+@pytest.mark.slow
 def test_in_memory_recent_checkpoints_are_dense_and_old_ones_sparse() -> None:
     spacing = 10
     now = 100_000

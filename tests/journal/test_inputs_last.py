@@ -123,6 +123,7 @@ def tail_start(lines: list[bytes]) -> int:
     return max(at for at, line in enumerate(lines) if b'"wrong_rules"' in line)
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_lab_decodes_neither_later_events_nor_later_lines_of_inputs(kind, form, runs):
@@ -134,6 +135,7 @@ def test_the_lab_decodes_neither_later_events_nor_later_lines_of_inputs(kind, fo
         assert len(inputs) < EARLY
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("kind", KINDS)
 def test_play_and_what_if_do_not_decode_the_later_events(kind, runs, monkeypatch):
     monkeypatch.setattr("paxos_engine.lab.later_actions.MAX_SECONDS", 0.05)
@@ -148,6 +150,7 @@ def test_play_and_what_if_do_not_decode_the_later_events(kind, runs, monkeypatch
     assert past.newest <= 3 * EARLY
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", SEEKABLE)
 @pytest.mark.parametrize("kind", KINDS)
 def test_ten_times_as_many_events_cost_only_a_few_more_probes(kind, form, runs, bytes_read):
@@ -174,6 +177,7 @@ def test_explain_finds_the_rules_of_a_simulated_run_without_reading_it(form, run
         assert sum(bytes_read) < path.stat().st_size / 3
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("seed", range(40))
 def test_the_search_never_passes_the_first_inputs(seed, runs):
     rng = random.Random(seed)
@@ -187,6 +191,7 @@ def test_the_search_never_passes_the_first_inputs(seed, runs):
     assert found[-len(tail + ending) :] == tail + ending
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_lab_is_the_same_as_without_reading_ahead(kind, runs, monkeypatch):
     rng = random.Random(kind)
@@ -203,6 +208,7 @@ def test_a_lab_is_the_same_as_without_reading_ahead(kind, runs, monkeypatch):
         assert inputs_in(saved[0]) == inputs_in(saved[1])
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("seed", range(30))
 def test_each_input_is_read_once_and_in_order_wherever_its_line_stands(seed, runs):
     rng = random.Random(seed)
@@ -269,6 +275,7 @@ def test_damaged_events_are_named_when_the_reading_arrives_there(kind, damage, m
         Lab.from_recording(path, 600)
 
 
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize("seed", range(6))
 def test_the_last_events_before_damage_have_their_inputs(seed, runs, monkeypatch):
     monkeypatch.setattr("paxos_engine.journal.block_reader.CHUNK", 300)
@@ -279,6 +286,7 @@ def test_the_last_events_before_damage_have_their_inputs(seed, runs, monkeypatch
     assert Lab.from_recording(write(lines), at - 30).begins >= at - 30
 
 
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize("message", ["damaged at line", "are missing", "a damaged block"])
 @pytest.mark.parametrize("kind", SAVED)
 def test_damaged_inputs_are_named_when_they_are_needed(kind, message, runs):

@@ -72,6 +72,7 @@ def test_the_view_of_a_moment_is_what_a_reader_would_have_had_then(
     )
 
 
+@pytest.mark.slow
 def test_a_role_of_the_past_is_what_it_was() -> None:
     for seed in range(3):
         plan = generate_plan(seed)

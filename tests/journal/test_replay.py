@@ -14,6 +14,7 @@ REAL = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(6)])
 def test_a_simulated_run_with_every_fault_comes_out_the_same(seeds: range) -> None:
     for seed in seeds:

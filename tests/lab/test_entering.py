@@ -36,6 +36,7 @@ def record(tmp_path, name, wrong=False):
     return tmp_path / "run.jsonl", played
 
 
+@pytest.mark.slow
 def test_a_live_cut_gives_a_found_value_and_a_no_op_and_both_replay(tmp_path, monkeypatch):
     with live() as cluster:
         cluster.submit("first").result(30)

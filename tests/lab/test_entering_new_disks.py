@@ -87,6 +87,7 @@ def test_a_run_and_its_recording_continue_from_every_stage(
         assert_lab_continues(past, synced, node, 2, is_joining=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["A1", "L2"])
 def test_a_node_that_broke_on_its_log_gets_a_new_disk_in_the_lab(tmp_path: Path, node: str) -> None:
     with small(data_dir=tmp_path) as cluster:

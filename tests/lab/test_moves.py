@@ -127,6 +127,7 @@ def test_only_another_move_after_an_undo_starts_a_branch():
     assert lab.moves == moves
 
 
+@pytest.mark.slow
 def test_undo_through_snapshots_restores_the_same_events(monkeypatch):
     monkeypatch.setattr("paxos_engine.lab.playthrough.SNAPSHOT_SPACING", 10)
     lab = press(Lab(), ". L p T > > > > space")

@@ -56,6 +56,7 @@ def assert_safe(lab):
     assert not [e for e in lab.entries if isinstance(e.event, Crashed) and "Error" in e.event.kind]
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("seed", seeds(3, 105))
 def test_from_a_scenario(seed, tmp_path):
     rng = random.Random(seed)

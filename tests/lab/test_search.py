@@ -89,6 +89,7 @@ def test_a_wrong_rule_about_new_disks_leads_to_two_values(rule):
     play(lab, end.two_values)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("moves", [["wipe A3"], ["wipe A3", "new-disk A3"]])
 def test_a_search_replaces_the_disk_that_is_lost_already(moves):
     lab = Lab()

@@ -115,6 +115,7 @@ def test_replies_count_what_arrived_in_every_scenario_under_both_rules():
         assert_counts_what_arrived(*case)
 
 
+@pytest.mark.slow
 @seeds(4, 100)
 def test_replies_count_what_arrived_in_simulated_runs(seeds):
     for seed in seeds:
@@ -154,6 +155,7 @@ def test_a_row_has_both_signs_when_one_reply_is_lost_and_another_is_in_flight():
     assert "◀✗◁" in narrow(trace_of(Lab.single(), *moves))[-1]
 
 
+@pytest.mark.slow
 def test_a_row_has_both_signs_when_one_reply_is_late_and_another_is_in_flight():
     assert any("◁○" in line for line in narrow(storm(36)[:3_000]))
 

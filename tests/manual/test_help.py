@@ -76,6 +76,7 @@ def test_the_list_is_paged_if_its_beginning_would_scroll_away(
     assert [text.split()[:2] for text in paged] == [["Guide", "tour"]] * is_paged
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_terminal_gets_a_page_laid_out_in_a_pager() -> None:
     command = [sys.executable, "-m", "paxos_tui", "help", "command-line"]

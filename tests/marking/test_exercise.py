@@ -66,6 +66,7 @@ def test_the_report_says_which_exercise_it_has_chosen():
     assert replace(report, requested_exercise="value").as_data()["warnings"] == []
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_skeleton_knows_its_exercise_but_is_not_work_on_it(tmp_path):
     write_skeleton(tmp_path / "log.py", is_log=True)

@@ -109,7 +109,7 @@ def _paths(root, files):
             yield from (root / name / member for member in members)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(9)
 @pytest.mark.parametrize("layout", SYSTEMS)
 @pytest.mark.parametrize("seeds", [12, pytest.param(500, marks=pytest.mark.soak)])
 def test_each_student_has_one_row_and_each_file_one_fate(tmp_path, layout, seeds):

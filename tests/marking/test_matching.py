@@ -153,6 +153,7 @@ def _random_export(rng, system, people):
     return [person for person in people if _compared_name(system, person) not in absent]
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("system", "has_groups", "rows_of", "min_share"),
     [

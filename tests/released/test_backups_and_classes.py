@@ -68,7 +68,7 @@ def class_folder(release: Path, tmp_path: Path) -> Path:
     return tmp_path / "class"
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(9)
 @each_class
 @pytest.mark.real_time
 async def test_visitors_return_by_the_old_link_with_their_cookie_or_code(
@@ -95,7 +95,7 @@ async def test_visitors_return_by_the_old_link_with_their_cookie_or_code(
             }
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(9)
 @each_class
 def test_a_class_keeps_its_report(release: Path, class_folder: Path) -> None:
     result = call("serve", "--report", "--json", "--data-dir", str(class_folder))

@@ -79,7 +79,7 @@ def test_rows_and_their_messages_answer_to_their_released_names() -> None:
     assert not made.is_round
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.quick_one_in(16)
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
     extract(release / "data.tar.xz", tmp_path)
@@ -131,7 +131,7 @@ def test_reordered_classes_accept_the_positional_calls_of_each_release(release: 
             assert type(expected)(*args, **kwargs) == expected
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.quick_one_in(20)
 @each_release_with_turns
 @pytest.mark.parametrize("name", ["trace", "simulated", WRONG_RULE])
 def test_recorded_turns_replay_to_the_recorded_events(release: Path, name: str) -> None:
@@ -160,7 +160,7 @@ def test_saved_branches_play_as_they_expect(release: Path, start: str) -> None:
     assert performance.good
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(12)
 @each_release_with_lab
 def test_lessons_pass_their_check(release: Path) -> None:
     result = call("learn", str(release / "lessons"), "--check")
@@ -177,13 +177,14 @@ def statuses_with(progress: Path, state: Path) -> dict[str, str]:
     return {lesson["id"]: lesson["status"] for lesson in lessons}
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(12)
 @each_release_with_lab
 def test_course_progress_is_kept(release: Path, tmp_path: Path) -> None:
     statuses = statuses_with(release / "progress.json", tmp_path)
     assert list(statuses.values())[:3] == ["solved", "watched", "new"]
 
 
+@pytest.mark.quick_one_in(5)
 @each_release_with("finished.json")
 def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Path) -> None:
     finished = json.loads((release / "finished.json").read_bytes())["built-in"]
@@ -219,6 +220,7 @@ def read_from_processes(directory: Path) -> list[int]:
         return [int(answer.result(60).result) for answer in answers]
 
 
+@pytest.mark.quick_one_in(5)
 @each_release_with("memory.tar.xz")
 @pytest.mark.parametrize(
     "kind", ["data", pytest.param("nodes", marks=[pytest.mark.slow, pytest.mark.real_time])]
@@ -236,6 +238,7 @@ def test_nodes_start_from_their_saved_memory(release: Path, tmp_path: Path, kind
     assert values == LAST_VALUES
 
 
+@pytest.mark.quick_one_in(7)
 @each_release_with_new_disks
 def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_path: Path) -> None:
     extract(release / "renewed.tar.xz", tmp_path)
@@ -247,7 +250,7 @@ def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_pa
         assert cluster.submit("get k0").result(60).result == str(KEYS * (ROUNDS - 1))
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(20)
 @each_release_with_new_disks
 @pytest.mark.parametrize("name", ["new-disks", "simulated-new-disks"])
 def test_recordings_with_new_disks_replay_whole_and_are_safe(release: Path, name: str) -> None:
@@ -266,6 +269,7 @@ def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
     assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
 
 
+@pytest.mark.quick_one_in(6)
 @each_release_with("resent.jsonl.gz")
 def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release: Path) -> None:
     path = release / "resent.jsonl.gz"
@@ -327,6 +331,7 @@ def test_a_variant_keeps_its_verdict(release, tmp_path, monkeypatch, name, flags
     assert result.returncode == code, result.stderr
 
 
+@pytest.mark.quick_one_in(5)
 @each_release_with("process-logs.tar.xz")
 @pytest.mark.parametrize("verdict", ["safe", "violated"])
 def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, verdict: str) -> None:
@@ -335,6 +340,7 @@ def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, ver
     assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
 
 
+@pytest.mark.quick_one_in(6)
 @each_release_with("logger-logs.tar.xz")
 @pytest.mark.parametrize("verdict", ["safe", "violated"])
 def test_logs_with_the_fields_of_a_logger_keep_their_verdict(release, tmp_path, verdict) -> None:
@@ -367,6 +373,7 @@ def test_a_recording_of_an_own_machine_says_so_and_stays_safe(release):
     assert judge_trace(path).verdict == "safe"
 
 
+@pytest.mark.quick_one_in(4)
 @each_release_with("bookmarks.json")
 def test_the_course_resumes_at_the_bookmark(release: Path, tmp_path: Path) -> None:
     (tmp_path / "paxos-tui").mkdir()

@@ -371,6 +371,7 @@ def test_cluster_can_be_stopped_without_being_started() -> None:
     new_cluster().stop()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 @pytest.mark.real_time
 def test_a_signal_ends_a_program_that_uses_the_engine(number: signal.Signals) -> None:

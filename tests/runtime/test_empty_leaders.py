@@ -19,7 +19,7 @@ def fill_and_lose_leaders(config, commands):
         shutil.rmtree(config.data_dir / leader)
 
 
-@pytest.mark.quick_one_in(8)
+@pytest.mark.quick_one_in(24)
 @pytest.mark.parametrize("seed", range(24))
 def test_values_from_an_earlier_run_are_no_violation(tmp_path, caplog, seed):
     rng = random.Random(seed)

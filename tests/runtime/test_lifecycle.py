@@ -128,6 +128,7 @@ def test_failed_constructor_releases_the_data_directory(
     Cluster(small()).stop()
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:unclosed:ResourceWarning")  # as Python says of any socket
 def test_garbage_collected_cluster_releases_its_data_directory(small: ConfigFactory) -> None:
     Cluster(small())

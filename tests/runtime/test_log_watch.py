@@ -163,6 +163,7 @@ def test_nodes_wait_while_the_check_fails_and_then_go_on(data: Path, call: str) 
         until(lambda: statuses(cluster) == {"up"})
 
 
+@pytest.mark.slow
 def test_a_cluster_without_free_descriptors_goes_on_and_compacts_later(data: Path) -> None:
     with start(data, snapshot_every=5, retain=20) as cluster:
         logs = tampering.logs_in(data)

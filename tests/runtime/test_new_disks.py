@@ -418,6 +418,7 @@ def test_the_promise_of_a_disk_that_was_wiped_since_may_still_complete_phase_one
     assert failures.fatal is None
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("node", ["A1", "L1"])
 @pytest.mark.parametrize("loss", ["wiped", "deleted"])
 def test_a_new_disk_right_before_a_stop_joins_after_the_restart(tmp_path, node, loss) -> None:

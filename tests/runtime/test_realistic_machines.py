@@ -17,6 +17,7 @@ from tests.runtime.realistic_machines import (
 )
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("seed", [0, *(pytest.param(n, marks=pytest.mark.slow) for n in (1, 2))])
 @pytest.mark.parametrize("machine", MACHINES)

@@ -26,6 +26,7 @@ def damage(directory, offset):
         file.write(b"rot")
 
 
+@pytest.mark.quick_one_in(6)
 @OFFSETS
 @pytest.mark.parametrize("is_running", [False, True])
 def test_a_cluster_that_runs_advises_a_new_disk(config, offset, is_running):
@@ -42,6 +43,7 @@ def test_a_cluster_that_runs_advises_a_new_disk(config, offset, is_running):
         cluster.new_disk("A1").result()
 
 
+@pytest.mark.quick_one_in(3)
 @OFFSETS
 def test_a_cluster_that_cannot_start_advises_a_successor(config, offset, tmp_path):
     for node in ("A1", "A2"):

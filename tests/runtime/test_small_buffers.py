@@ -43,7 +43,7 @@ def dropped(cluster: Cluster) -> int:
     return sum(int(row[DROPS_COLUMN]) for row in rows if row[ADDRESS_COLUMN] in sockets)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="the kernel's count of drops")
 @pytest.mark.parametrize(
     ("options", "sizes"),
@@ -62,6 +62,7 @@ def test_commands_in_flight_fit_the_buffers_at_any_size(
         assert cluster.violation is None
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="the kernel's count of drops")
 @pytest.mark.parametrize("snapshot_every", [21, 1000], ids=["snapshot", "log"])
 def test_what_a_leader_fetches_fits_its_buffer(snapshot_every: int) -> None:
@@ -76,6 +77,7 @@ def test_what_a_leader_fetches_fits_its_buffer(snapshot_every: int) -> None:
         assert dropped(cluster) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("threads", ["one", "each"])
 def test_datagrams_dropped_after_a_stall_are_retransmitted(
     threads: str, virtual_time: VirtualTime

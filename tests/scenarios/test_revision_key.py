@@ -92,6 +92,7 @@ def test_a_branch_keeps_its_revision_when_the_file_that_it_continues_moves_on(tm
     assert revision_of(branch) == 4
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("revision", [3, CURRENT_REVISION])
 @pytest.mark.parametrize("source", ["S16c", LESSON])
 def test_a_saved_or_exported_branch_plays_as_the_lab_did(tmp_path, source, revision):

@@ -177,6 +177,7 @@ def test_a_small_run_has_the_same_trace_each_time_and_says_what_it_delivers(name
     assert 0 < small.between_servers < small.deliveries
 
 
+@pytest.mark.slow
 def test_a_run_that_breaks_nothing_is_not_shrunk() -> None:
     outcome = run_plan(generate_plan(0))
     assert shrink(generate_plan(0), outcome.steps) is None

@@ -77,6 +77,7 @@ def test_a_wrong_rule_is_found_with_a_path_that_real_nodes_can_take(name: str) -
     assert len(tell_path(path)) == len(path.turns) + len(path.learning)
 
 
+@pytest.mark.slow
 def test_a_shortest_path_reads_step_by_step() -> None:
     path = searched("own-value")[1].path
     assert path is not None
@@ -170,6 +171,7 @@ def test_a_search_that_gives_up_does_not_say_safe() -> None:
     assert "100 states" in found.unfinished
 
 
+@pytest.mark.slow
 def test_an_interrupted_search_says_what_it_has() -> None:
     def interrupt(states: int, depth: int) -> None:
         if states > 100:

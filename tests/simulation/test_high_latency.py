@@ -23,6 +23,7 @@ RECIPIENTS = 6
 """Five acceptors, and the other leader."""
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("way", [0.1, 0.25, 0.4], ids="{:.1f} s".format)
 def test_where_every_message_takes_long_each_accept_is_sent_once(way: float) -> None:
     accepts: Counter[int] = Counter()

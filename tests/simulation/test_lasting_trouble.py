@@ -30,6 +30,7 @@ def lasting_retries(config, round_trip, interval, value="incr n", sync=0):
     return trial.retries
 
 
+@pytest.mark.quick_one_in(6)
 @both_revisions
 @pytest.mark.parametrize(
     ("interval", "value"),

@@ -119,6 +119,7 @@ def test_a_long_outage_fails_a_backoff_without_a_bound(monkeypatch) -> None:
     assert "after all faults have healed" in run_plan(plan).stuck
 
 
+@pytest.mark.slow
 def test_a_failed_takeover_is_shrunk() -> None:
     plan = generate_plan(5, liveness=True)
     lenient = replace(plan, shape=replace(plan.shape, strict_elections=False))
@@ -149,6 +150,7 @@ def test_a_core_fails_a_leader_that_claims_after_a_late_veto() -> None:
     assert "elections go on" in run_plan(overruled).stuck
 
 
+@pytest.mark.slow
 def test_a_primary_that_fills_gaps_over_bad_links_is_not_taken_for_an_election() -> None:
     events = []
     result = run_plan(generate_plan(SLOW_PRIMARY_SEED, liveness=True), [events.append])
@@ -156,6 +158,7 @@ def test_a_primary_that_fills_gaps_over_bad_links_is_not_taken_for_an_election()
     assert result.stuck == "the primary L4 still repeats phase 1, with the core L1, A2, A3"
 
 
+@pytest.mark.slow
 def test_a_core_fails_a_leader_that_never_polls_its_peers() -> None:
     plan = generate_plan(CUT_LINK_SEED, liveness=True)
     assert run_plan(plan).good
@@ -190,6 +193,7 @@ def test_a_leader_catches_up_from_any_peer_that_it_reaches(cut_from, options) ->
     assert [world.node(name).role.log.applied_up_to for name in config.leader_names] == [9] * 3
 
 
+@pytest.mark.slow
 def test_the_command_in_a_recording_repeats_the_run(tmp_path) -> None:
     path = tmp_path / "run.jsonl"
     words = ("explore", "--runs", "1", "--seed", "1", "--liveness")

@@ -29,6 +29,7 @@ def plan(*acts: PlannedFault, rules: Rules = RIGHT) -> SimulationPlan:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leader", ["L1", "L2"])
 def test_a_leader_that_is_wiped_for_good_leaves_the_logs_short_and_no_command_waiting(
     leader: str,

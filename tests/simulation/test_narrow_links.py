@@ -52,7 +52,7 @@ class CountingWorld(NarrowWorld):
         assert self.run(self.now + 60, lambda: logs[0].state == logs[1].state)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mbit", "size", "count"),
     [(2, 20, 300), (2, 1_000, 30), (2, 40_000, 1), (2, 40_000, 10), (100, 40_000, 40)],

@@ -257,6 +257,7 @@ def test_leaders_that_could_choose_nothing_do_not_claim(strict) -> None:
 # --- an upgrade ------------------------------------------------------------------------------
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("old", [("L1", "A1", "C1"), ("L2", "L3", "A2", "A3"), ("A1", "A2", "A3")])
 @pytest.mark.parametrize("revision", range(4, CURRENT_REVISION))
 def test_earlier_nodes_work_with_the_others_through_loss_and_two_failovers(revision, old) -> None:

@@ -16,6 +16,7 @@ from tests.simulation.situations import DISTANT, Situation, Trial
 pytestmark = pytest.mark.parametrize("revision", [CURRENT_REVISION, 5])
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "situation",
     [

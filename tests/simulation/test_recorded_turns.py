@@ -39,6 +39,7 @@ def test_the_recording_of_a_shrunk_run_carries_its_turns(tmp_path: Path) -> None
     assert first_difference(tmp_path / "small.jsonl", RULES) == ""
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("name", one_in(6, BUNDLED_SCENARIOS))
 def test_the_recording_of_a_scenario_carries_its_turns(tmp_path: Path, name: str) -> None:
     path = tmp_path / "s.jsonl"

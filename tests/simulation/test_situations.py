@@ -86,7 +86,7 @@ def mean_cost(situation, revision, load):
     return {name: mean(getattr(cost, name) for cost in costs) for name in Cost._fields}
 
 
-@pytest.mark.quick_one_in(100)
+@pytest.mark.slow
 @pytest.mark.parametrize("load", ["idle", "loaded"])
 @pytest.mark.parametrize("situation", TABLE, ids=lambda situation: situation.name)
 def test_a_situation_is_no_worse_than_under_the_two_revisions_before(situation, load) -> None:

@@ -54,6 +54,7 @@ def suspicions(entries: Iterable[Entry]) -> int:
     return sum(isinstance(e.event, Suspected) and e.t > WARM_UP_SECONDS for e in entries)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("leaders", "under_way"), one_in(3, product((2, 3, 5), (0, 16))))
 @seeds(3, many=50)
 def test_the_next_command_after_a_failure_is_answered_within_three_heartbeats(
@@ -64,6 +65,7 @@ def test_the_next_command_after_a_failure_is_answered_within_three_heartbeats(
     assert max(took) <= 3.0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("profile", "at_most"), [("calm", 0), ("jittery", 0), ("lossy", 6)])
 @seeds(1, many=3)
 def test_a_primary_that_leads_is_seldom_suspected_whatever_the_network_does(
@@ -83,6 +85,7 @@ def test_a_clock_that_jumps_makes_nobody_suspect_a_primary_that_leads(seconds: f
     assert suspicions(played(SimulationPlan(1, CONFIG, acts=jumps), WARM_UP_SECONDS + 30.0)) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [0.3, 0.7, 1.5, 2.0])
 def test_a_clock_that_runs_slow_or_fast_makes_nobody_suspect_one(rate: float) -> None:
     turned = (PlannedFault(WARM_UP_SECONDS, "clock", ("L1",), rate),)

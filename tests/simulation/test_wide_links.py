@@ -63,6 +63,7 @@ class PageCountingWorld(NarrowWorld):
             self.fetched += len(entry.event.body.entries)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("config", "is_frugal"), [(THREE_HOSTS, True), (REVISION_4, False)])
 def test_followers_fetch_only_what_they_have_lost(config, is_frugal) -> None:
     world = PageCountingWorld(2, config)
@@ -89,7 +90,7 @@ def test_large_values_follow_the_end_of_an_outage_within_a_second(outage, seed) 
     assert outage(world, write_of(40_000), 10) < 1
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [20, 3_000])
 def test_a_minute_without_answers_does_not_delay_the_first_one(size) -> None:
     world = WideWorld(0.002)

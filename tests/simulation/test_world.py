@@ -52,6 +52,7 @@ def test_clocks_that_jump_in_either_direction_cost_neither_safety_nor_answers() 
         assert run_plan(generate_plan(seed)).good, f"seed {seed}"
 
 
+@pytest.mark.slow
 def test_a_leader_that_stays_deaf_keeps_nobody_from_being_answered() -> None:
     deaf = [seed for seed in range(250) if faults_of(seed, "deafen")]
     assert len(deaf) > 5

@@ -111,6 +111,7 @@ def test_a_course_brings_what_its_lessons_start_from_and_nothing_else(tmp_path):
     assert [lesson.scenario.id for lesson in read_course(tmp_path / path).lessons] == ["count", "b"]
 
 
+@pytest.mark.slow
 def test_a_site_keeps_its_id_only_in_the_same_folder_with_the_same_course(tmp_path):
     (tmp_path / "1.toml").write_text(EXAMPLE)
     index = tmp_path / "out/index.html"

@@ -242,6 +242,7 @@ def test_a_search_can_be_cancelled_and_quitting_tells_the_page(page):
     page.take("closed")
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("opening", "reason"),
     [

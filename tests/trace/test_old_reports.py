@@ -78,6 +78,7 @@ def checked(entries):
     return list(checker.recent)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("kept_of", [viewed, laddered, checked])
 def test_reports_stay_until_their_instances_are_compacted(kept_of, monkeypatch) -> None:
     monkeypatch.setattr(old_reports, "SWEEP_INSTANCES", SNAPSHOT_EVERY // 2)

@@ -44,6 +44,7 @@ def with_wrong_clocks(lines, rng):
     return written(dict(rng.sample(list(files.items()), len(files))))
 
 
+@pytest.mark.slow
 @seeds(6, 60)
 def test_clocks_change_no_verdict(seeds):
     for seed in seeds:
@@ -127,6 +128,7 @@ def test_a_missing_file_is_noticed_even_if_none_of_its_messages_has_arrived():
     assert "messages go to A1, A2 and A3, of which no file" in judged(files).why_unchecked
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [9, pytest.param(1, marks=pytest.mark.soak)])
 def test_a_cut_file_is_never_a_violation_and_safe_only_if_nobody_heard_of_the_rest(step):
     whole = by_process(run(commands=2))
@@ -168,6 +170,7 @@ def without_kind(kind):
     return change
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "change",
     [

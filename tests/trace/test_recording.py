@@ -44,6 +44,7 @@ def events(recording: Recording) -> list[Event]:
     return [entry.event for entry in recording][1:]
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("name", ["run.jsonl", "run.jsonl.gz", "run.jsonl.zst"])
 def test_what_was_published_is_read_back_in_order_after_the_header(
     tmp_path: Path, name: str

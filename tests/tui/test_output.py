@@ -64,6 +64,7 @@ def test_a_scenario_may_come_through_a_pipe(tmp_path: Path) -> None:
     assert (done.returncode, done.stderr) == (0, b"")
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_a_trace_can_be_written_to_standard_output_and_the_report_stands_beside_it() -> None:
     done = run("play", "S01", "--headless", "--record", "-")

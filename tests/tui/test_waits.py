@@ -141,6 +141,7 @@ EARLY_JOBS = {
 }
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("job", EARLY_JOBS)
 def test_what_follows_a_moment_is_not_read(job, lines, reads):
     outcomes = []
@@ -174,6 +175,7 @@ def test_explain_does_not_search_a_whole_file_for_its_rules(lines, reads):
     assert max(reads) < path.stat().st_size / 4
 
 
+@pytest.mark.slow
 def test_a_jump_in_one_gzip_block_does_not_look_for_its_end_again(lines, reads):
     path = write(lines, gzip.compress)
     timeline = open_timeline([path])
@@ -186,6 +188,7 @@ def test_a_jump_in_one_gzip_block_does_not_look_for_its_end_again(lines, reads):
     assert max(reads) < path.stat().st_size * 0.7
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_a_lab_is_the_same_as_after_reading_everything(seed, lines):
     rng = random.Random(seed)
@@ -209,6 +212,7 @@ def test_inputs_are_found_however_late_they_were_recorded(lines, monkeypatch):
     assert Lab.from_recording("late", 700).chosen() == Lab.from_recording("run", 700).chosen()
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("seed", range(3))
 def test_the_past_of_a_saved_branch_is_read_only_as_far_as_needed(seed, lines, reads):
     rng = random.Random(seed)
@@ -272,6 +276,7 @@ def test_a_cancelled_reading_can_go_on(lines):
     assert Lab.from_recording(path, 900).chosen() == Lab.from_past(read_past(path), 900).chosen()
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "command",
     [
@@ -290,6 +295,7 @@ def test_a_command_has_one_bar(command, lines, shares):
     assert_rises(shares)
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     "form", [bytes, gzip.compress, lambda data: data.decode().encode("utf-16")]
 )
@@ -314,6 +320,7 @@ def test_the_bar_spans_both_passes_over_plain_logs(shares):
     assert_rises(shares)
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     "job",
     [
@@ -331,6 +338,7 @@ def test_the_lab_has_one_bar(job, lines):
     assert_rises(found[:-1])  # the turn at the cut may reach into one more chunk
 
 
+@pytest.mark.slow
 def test_a_far_seek_of_unknown_length_does_not_read_what_follows(lines, reads):
     header = next(read_trace(write(lines)))
     events = [Failed() if seq == 6_000 else TimerRanOut(()) for seq in range(1, 12_000)]
@@ -339,6 +347,7 @@ def test_a_far_seek_of_unknown_length_does_not_read_what_follows(lines, reads):
     assert max(reads) < Path("run").stat().st_size * 0.7
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", [bytes, gzip.compress])
 def test_a_seek_shows_its_own_share(lines, form):
     timeline = open_timeline([write(lines[:1_500], form)])

@@ -50,6 +50,7 @@ def _recording(tmp_path, monkeypatch):
     call("play", "S20", "--headless", "--wrong", "--record", "bug.jsonl")
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.usefixtures("_recording")
 @pytest.mark.parametrize(
     "command",
@@ -82,6 +83,7 @@ def _counts_by_row(report):
     return counts
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("columns", [40, 60, 72, 79])
 def test_the_tables_of_explore_keep_each_count_in_its_row(columns):
     command = ("explore", "--runs", "1", "--seed", "2")
@@ -90,6 +92,7 @@ def test_the_tables_of_explore_keep_each_count_in_its_row(columns):
     assert _counts_by_row(shown) == _counts_by_row(call(*command).stdout) != {}
 
 
+@pytest.mark.slow
 def test_a_wide_terminal_is_used_but_a_pipe_ignores_it(monkeypatch):
     monkeypatch.setenv("COLUMNS", "160")
     assert max(map(len, call("scenarios", columns=160).stdout.splitlines())) > 100

@@ -60,7 +60,7 @@ def test_contended_chains_choose_two_values(sample, tmp_path):
     assert not branch.violations
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sample",
     [SendsOnlyTheFirstPage, RestoresOnlyTheLastRange, ComparesNumbersAsText, CheckpointsNoPromises],

@@ -27,6 +27,7 @@ TRUSTS_HEARTBEATS = """
 """
 
 
+@pytest.mark.slow
 def test_the_heartbeat_that_causes_the_harm_is_a_step(tmp_path):
     variant = load_variant(write_variant(tmp_path, "leader", TRUSTS_HEARTBEATS)).classes
     script = next(script for script in built_in_scripts(RIGHT) if script.name == "scenario S27")

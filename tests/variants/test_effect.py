@@ -85,6 +85,7 @@ def test_a_change_has_an_effect_exactly_in_the_runs_that_reach_it(instance, tmp_
         assert effect is None or f"for instance {instance} with a nack" in effect.variant
 
 
+@pytest.mark.slow
 def test_the_stages_take_turns_until_the_first_effect(tmp_path):
     variant = load_variant(write_sample(tmp_path, SkipsRounds)).classes
     first, *others = some_runs(0)
@@ -122,6 +123,7 @@ def test_a_change_that_no_run_reaches_is_not_checked(runs, tmp_path):
     assert f"paxos-tui play FILE.toml --headless --rule {file}" in advice
 
 
+@pytest.mark.slow
 def test_a_change_to_a_label_alone_is_no_effect(tmp_path):
     file = write_sample(tmp_path, RepeatsItsVoteBeforeTheSync)
     code, text = explore(file, tmp_path, "--runs=1", "--seed=2", "--json")
@@ -130,6 +132,7 @@ def test_a_change_to_a_label_alone_is_no_effect(tmp_path):
     assert (code, report["verdict"], report["effect"]) == (3, "not checked", None)
 
 
+@pytest.mark.slow
 def test_a_pass_says_where_the_change_took_effect(tmp_path):
     code, text = explore(write_sample(tmp_path, SkipsRounds), tmp_path, "--runs=1", "--json")
     report = json.loads(text)
@@ -139,6 +142,7 @@ def test_a_pass_says_where_the_change_took_effect(tmp_path):
     assert "begins phase 1 under 1.L" in report["effect"]["built_in"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_recorded", [False, True])
 def test_learning_a_value_before_it_is_chosen_is_no_pass(is_recorded, tmp_path):
     file = write_variant(tmp_path, "leader_protocol", LEARNS_FROM_THE_ACCEPT)
@@ -170,7 +174,7 @@ ONLY_AFTER_A_SNAPSHOT = """
 """
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("field", "body", "reason"),
     [
@@ -188,6 +192,7 @@ def test_the_exhaustive_search_cannot_judge_code_that_it_never_runs(field, body,
     assert f"the exhaustive search cannot judge mine.py: {reason}." in " ".join(out.split())
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("field", "body", "code", "said"),
     [

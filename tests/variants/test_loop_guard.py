@@ -24,6 +24,7 @@ LOOPS_IN_A_WORKER = """
 """
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("body", "option", "said"),
     [

@@ -21,6 +21,7 @@ def explore(folder, source):
     return call("explore", "--rule", str(folder / "mine.py"), *tiny)
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("rest", "said"),
     [
@@ -39,6 +40,7 @@ def test_a_certain_mistake_is_refused(rest, said, tmp_path):
     assert said in err
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("source", "said"),
     [

@@ -25,7 +25,7 @@ def play(name, file):
     return play_script(scripts()[name], load_variant(file).classes)
 
 
-@pytest.mark.quick_one_in(7)
+@pytest.mark.quick_one_in(28)
 @pytest.mark.parametrize("rule", SAFETY_RULES)
 def test_a_script_exposes_each_unsafe_rule_as_a_variant(rule, tmp_path):
     variant = load_variant(write_wrong_rule(tmp_path, rule)).classes

@@ -100,6 +100,7 @@ async def test_dialogs_can_be_closed_and_only_a_prompt_asks_for_the_keyboard():
         assert console.bars[-1].field is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [["up"], ["tab", "up"]], ids=["log", "table"])
 async def test_a_selected_line_has_buttons_to_open_it_and_to_follow_again(keys):
     async with open_console() as console:
@@ -121,7 +122,7 @@ def test_the_page_can_press_every_key_that_has_a_name():
     assert {key for key in chart_keys if len(key) > 1} <= set(pressed.values())
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "named"),
     [
@@ -154,6 +155,7 @@ def test_the_buttons_of_a_task_have_its_keys_and_keep_their_places(name, named):
     assert [key for key, button in buttons().items() if button.turns_page] == places[-1:]
 
 
+@pytest.mark.slow
 def test_no_tap_during_a_replay_can_skip_the_page_that_it_ends_on():
     session = at_task("highest")
     for _, move in session.lesson.puzzle.solution:
@@ -166,6 +168,7 @@ def test_no_tap_during_a_replay_can_skip_the_page_that_it_ends_on():
     assert not lesson_buttons(session, has_more_text=False)[-1].is_disabled
 
 
+@pytest.mark.slow
 async def test_a_phone_gets_the_text_of_a_lesson_in_place_of_the_console_until_it_is_turned():
     question = COURSE.find("majority").scenario.question
     async with visit("course", "majority") as console:

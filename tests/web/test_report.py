@@ -81,6 +81,7 @@ def test_names_stay_text_in_a_spreadsheet_and_the_terminal(roster):
     assert "␛]0;edited by hand␇" in report(roster).stdout
 
 
+@pytest.mark.slow
 def test_the_first_twenty_lessons_leave_nothing_to_do(roster):
     room = Classroom(COURSE, BUILT_IN, roster, 5, 60)
     first, second = roster.visitors
@@ -111,6 +112,7 @@ def test_a_damaged_file_is_named_and_never_replaced(roster):
     assert os.stat(roster.folder / "visitor-3.json").st_mode & 0o077 == 0
 
 
+@pytest.mark.slow
 def test_results_follow_a_moved_course_but_not_another_lesson_of_that_id(roster, tmp_path):
     week3, moved, week4 = (tmp_path / name for name in ("week3", "moved", "week4"))
     week3.mkdir()
@@ -128,6 +130,7 @@ def test_results_follow_a_moved_course_but_not_another_lesson_of_that_id(roster,
     assert "Not shown: 1 result of other lessons" in report(roster).stdout
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [

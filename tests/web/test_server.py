@@ -44,6 +44,7 @@ async def test_nothing_is_served_without_the_secret(tmp_path):
         assert str((await ann.request()).url) == served.link
 
 
+@pytest.mark.quick_one_in(6)
 @pytest.mark.parametrize(
     "headers",
     [
@@ -241,6 +242,7 @@ async def test_a_console_gets_a_bounded_size_and_none_of_the_environment(tmp_pat
         await console.expect('"width": 90, "height": 150')
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("message", "ending"),
     [

@@ -182,7 +182,7 @@ def cases(play: Callable, subjects: Iterable, name: Callable = str, marks=()) ->
     ]
 
 
-@pytest.mark.quick_one_in(9)
+@pytest.mark.quick_one_in(54)
 @pytest.mark.parametrize(
     "play",
     [

@@ -178,6 +178,7 @@ def is_admission_step(entry: Entry) -> bool:
     return is_phase_one or isinstance(event, kinds)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [3317, 3449, 30_157])
 def test_what_is_said_of_takeovers_and_long_waits_is_true(seed: int) -> None:
     """Promises for one instance; a third promise that tells more; a command applied in vain."""
@@ -203,7 +204,7 @@ def test_what_is_said_is_true_where_a_rule_is_broken(seeds: range, rule: WrongRu
         assert false_sentences(entries, when, foresee=False, ask=everything_else) == [], seed
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(25)
 @pytest.mark.parametrize(("scenario", "wrong"), one_in(3, PLAYS))
 def test_what_is_said_of_a_scenario_is_true_and_names_what_was_wrong(
     scenario: Scenario, wrong: bool

@@ -367,6 +367,7 @@ def test_a_partition_says_which_side_can_go_on() -> None:
     assert "The side with L2, A2 and A3 has 2 acceptors, enough to choose values." in text
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("scenario", ["S02", "S09", "S14", "S24", "S31"])
 def test_every_event_can_be_explained_from_what_came_before_it(scenario: str) -> None:
     entries = played(scenario)

@@ -27,6 +27,7 @@ def test_it_says_who_missed_what_why_and_why_that_is_safe() -> None:
     assert "at least 2 of 3 votes" in safe.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("node", "until", "expected"),
     [

@@ -168,7 +168,7 @@ def name(case: Case) -> str:
     return " ".join((case.kind, *case.remedy))
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.quick_one_in(25)
 @pytest.mark.parametrize("case", CASES, ids=name)
 def test_a_command_waits_until_what_is_named_is_done(case: Case) -> None:
     cluster = case.begin()

@@ -79,6 +79,7 @@ def test_every_explanation_on_a_detour_fits_its_lesson(lesson: Lesson) -> None:
     assert faults(lesson_moments(lesson, detours=12)) == set()
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "scenario", one_in(8, [s for s in shipped_scenarios() if s.wrong_rule]), ids=lambda s: s.id
 )

@@ -323,6 +323,7 @@ def test_the_json_series_agrees_with_the_lines_of_the_file() -> None:
         )
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     "kind", ["empty", "foreign", "header only", "cut", "hole", "late", "unknown event", "absent"]
 )

@@ -239,6 +239,7 @@ class StoreWithoutChanges(KeyValueStore):
     """A machine of the user's that answers like the store."""
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("machine", "is_own"),
     [(Shouting, True), (StoreWithoutChanges, True), (KeyValueStore, False), (filled_store, False)],

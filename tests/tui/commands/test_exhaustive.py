@@ -93,6 +93,7 @@ def test_invalid_options_are_refused_in_one_line(arguments: str, said: str) -> N
     assert err.count("\n") == 1
 
 
+@pytest.mark.slow
 def test_a_trace_that_cannot_be_written_is_one_line(tmp_path: Path) -> None:
     file = tmp_path / "missing" / "path.jsonl"
     asked = ("--exhaustive", "--rounds", "1", "--rule", "small-quorum", "--record", str(file))

@@ -179,6 +179,7 @@ def test_a_signal_leaves_no_process_and_no_folder(tmp_path: Path, number: int) -
     _assert_ended(pids)
 
 
+@pytest.mark.slow
 @pytest.mark.real_time
 def test_the_time_limit_gives_no_verdict(tmp_path: Path) -> None:
     (tmp_path / "a.py").write_text(variant({}))

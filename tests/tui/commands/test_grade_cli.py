@@ -103,6 +103,7 @@ def test_a_report_with_long_texts_fits_80_columns(
     assert "sends accepted (1000000001, 1)" in "".join(lines)
 
 
+@pytest.mark.slow
 def test_a_pass_lists_the_rules_with_their_bounds_and_shows_a_doubt(tmp_path: Path) -> None:
     with loaded(tmp_path, SHARES_NUMBERS) as program:
         result = grade(program, stages=[Stage(2, NodeBounds("A1", 2))])
@@ -206,6 +207,7 @@ def test_without_a_fault_it_says_what_was_searched(
     assert max(map(len, done.stdout.splitlines())) <= 80
 
 
+@pytest.mark.slow
 def test_lab_opens_at_the_marked_step_or_at_the_start(
     tmp_path: Path, opened: list[LabTimeline]
 ) -> None:

@@ -42,6 +42,7 @@ def play(name, body, *options, field="leader_protocol"):
     return code, " ".join((out + err).split())
 
 
+@pytest.mark.slow
 def test_a_suspected_run_shows_the_harm_and_where_it_began():
     assert call("play", "run.toml", "--headless").returncode == 0
     code, text = play("run.toml", OWN_VALUE, "--headless", "--record=run.jsonl")
@@ -78,6 +79,7 @@ def test_the_ladder_shows_the_run_of_the_variant():
     assert "variant mine.py" in text
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("source", ["lab", "scenario", "recording"])
 def test_a_branch_that_was_saved_under_the_right_rules_is_played_under_the_variant(source):
     lab = Lab()

@@ -112,6 +112,7 @@ def test_explain_takes_the_names_of_another_program(tmp_path):
     assert "'set k 2'" in call("explain", log, "--command", "app#2").stdout
 
 
+@pytest.mark.slow
 def test_the_console_gives_the_verdict_of_check(tmp_path):
     assert final_label(saved(tmp_path, by_process(run()))) == "SAFE"
     assert final_label(saved(tmp_path, by_process(run()))[1:]).startswith("NOT CHECKED")

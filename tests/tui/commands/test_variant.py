@@ -46,6 +46,7 @@ def learned_values(file: str) -> set:
     return {entry.event.value for entry in read_trace(file) if isinstance(entry.event, ev.Learned)}
 
 
+@pytest.mark.slow
 def test_the_safe_example_departs_from_a_rule_and_no_tool_sees_harm() -> None:
     one_run = ("--runs", "1", "--seed", "2", "--acceptors", "4", "--record", "warning.jsonl")
     code, report = judge(SAFE, *one_run)
@@ -184,7 +185,7 @@ def test_votes_are_counted_by_the_quorums_of_the_variant(body: str, tmp_path: Pa
         ("acceptor", "def start(self, now): typo", "mine.py:4: NameError: "),
     ],
 )
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(15)
 @pytest.mark.parametrize("how", [("--exhaustive", "--rounds", "1"), ("--runs", "1")])
 def test_what_cannot_be_judged_gets_one_line(field, body, said, how, tmp_path: Path) -> None:
     file = write_variant(tmp_path, field, body)
@@ -275,6 +276,7 @@ def judge_search(file: str, options: tuple[str, ...]) -> tuple[str, int]:
     return result["verdict"], result["states"]
 
 
+@pytest.mark.slow
 def test_a_search_that_is_left_out_or_cut_short_is_not_complete(tmp_path: Path) -> None:
     code, report = judge(write_variant(tmp_path, "acceptor", COUNTS), *TINY, "--runs", "1")
     assert (code, report["verdict"], report["complete"]) == (3, "not checked", False)

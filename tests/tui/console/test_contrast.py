@@ -33,7 +33,7 @@ def contrast_of(console: ConsoleDriver, text: str, line_start: str = "") -> floa
     return contrast(next(segment.style for segment in segments if text in segment.text))
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("theme", [theme.name for theme in load_shipped()])
 async def test_dim_text_is_readable_when_selected(theme: str) -> None:
     async with open_trace("adversarial", theme=theme) as console:

@@ -36,6 +36,7 @@ async def test_the_same_failover_gives_identical_screens(virtual_time) -> None:
     assert ["L1★" in screen for screen in first] == [False, False, True, True]
 
 
+@pytest.mark.slow
 async def test_a_test_sees_only_what_the_console_decides_to_repaint(monkeypatch) -> None:
     async with open_console() as console:
         with monkeypatch.context() as patch:

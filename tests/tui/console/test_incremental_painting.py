@@ -58,6 +58,7 @@ async def test_a_widget_that_has_no_size_yet_leaves_its_place_to_the_one_behind(
         assert "paxos-tui" in console.app.export_screenshot()
 
 
+@pytest.mark.slow
 async def test_the_screen_behind_a_dialog_is_tinted_as_textual_would(monkeypatch) -> None:
     terminal = FakeTerminal()
     monkeypatch.setattr(PaxosApp, "_display", terminal.display)
@@ -71,6 +72,7 @@ async def test_the_screen_behind_a_dialog_is_tinted_as_textual_would(monkeypatch
         assert terminal.lines == ours
 
 
+@pytest.mark.slow
 async def test_a_paused_table_builds_its_rows_again_only_when_the_cursor_moves() -> None:
     async with open_trace("gap", (80, 24)) as console:
         await console.press("up")

@@ -153,7 +153,7 @@ async def test_keys_wait_for_a_job_but_quitting_does_not():
         assert len(console.timeline.moves) == 2
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("ignores_keys", "moves"), [(False, 1), (True, 0)])
 async def test_a_job_that_can_be_cancelled_keeps_other_keys_but_takes_q(ignores_keys, moves):
     async with open_lab() as console:

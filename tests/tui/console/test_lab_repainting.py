@@ -95,6 +95,7 @@ async def random_step(console: LabDriver, rng: random.Random) -> None:
         await console.keys(" ".join(rng.choices(MOVES, k=3)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("filter_text", ["", "no-op"])
 async def test_the_log_drops_the_wrong_value_after_a_switch_to_the_right_rules(filter_text) -> None:
     async with open_lab(contested("last-reply"), (100, 30)) as console:
@@ -106,6 +107,7 @@ async def test_the_log_drops_the_wrong_value_after_a_switch_to_the_right_rules(f
         assert not any("no-op" in line for line in accepts)
 
 
+@pytest.mark.slow
 async def test_a_filter_finds_a_row_whose_messages_are_lost_after_it_was_typed() -> None:
     async with open_lab() as console:
         await set_up(console, Settings("lost"))

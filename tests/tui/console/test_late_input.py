@@ -12,6 +12,7 @@ from tests.tui.driving import open_trace
 from tests.tui.lab_driving import open_lab
 
 
+@pytest.mark.slow
 async def test_a_click_on_a_sentence_that_was_just_removed_is_ignored() -> None:
     async with open_trace("gap") as console:
         app = console.app
@@ -42,6 +43,7 @@ def test_a_count_of_thousands_of_digits_is_refused() -> None:
     assert "is not a number from 1 to" in validate_count("9" * 5000)
 
 
+@pytest.mark.slow
 async def test_paging_in_a_list_without_room_does_nothing() -> None:
     async with open_lab() as console:
         await console.press("R")

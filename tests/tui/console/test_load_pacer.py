@@ -233,6 +233,7 @@ async def test_slow_disks_hold_a_high_load_back_and_the_status_line_keeps_saying
             assert "held back" in console.app.submit.notes()[0]
 
 
+@pytest.mark.slow
 async def test_the_console_submits_little_while_it_jumps(monkeypatch):
     async with open_console(size=(80, 24)) as console:
         monkeypatch.setattr(type(console.app.timeline), "is_seeking", True)

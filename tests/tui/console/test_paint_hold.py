@@ -91,6 +91,7 @@ def test_a_dialog_opens_and_closes_with_one_paint_each(terminal):
     run_console(use)
 
 
+@pytest.mark.slow
 def test_opening_a_dialog_does_not_lay_out_the_panes_behind_it(terminal):
     async def use(app):
         terminal.counts.clear()
@@ -101,6 +102,7 @@ def test_opening_a_dialog_does_not_lay_out_the_panes_behind_it(terminal):
     run_console(use)
 
 
+@pytest.mark.slow
 def test_a_loop_that_is_never_idle_paints_too(terminal, monkeypatch):
     async def use(app):
         monkeypatch.setattr("paxos_tui.console.paint_hold.MAX_HOLD_SECONDS", 0.05)

@@ -32,6 +32,7 @@ async def test_two_waiting_sizes_end_in_the_latest(monkeypatch) -> None:
         assert {*layouts} - {None} == {console.app.size}
 
 
+@pytest.mark.slow
 async def test_a_stall_while_a_resize_starts_its_timer_loses_no_size(monkeypatch) -> None:
     async with open_trace("fresh") as console:
         clock = textual._time.get_time

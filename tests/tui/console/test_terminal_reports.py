@@ -120,6 +120,7 @@ def test_keys_pass_and_reports_do_not_wherever_the_bytes_are_split(seeds):
         assert line.keys == [key for unit in units for key in KEYS.get(unit, [])], (seed, data)
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("name", REPORTS)
 def test_a_report_that_stalls_at_any_byte_gives_at_most_an_escape(name):
     report = REPORTS[name]
@@ -128,6 +129,7 @@ def test_a_report_that_stalls_at_any_byte_gives_at_most_an_escape(name):
         assert line.keys == (["escape", "p"] if report[:cut] == b"\x1b" else ["p"]), cut
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize("name", REPORTS)
 def test_a_report_that_is_cut_off_does_not_take_later_keys(name):
     report = REPORTS[name].decode(errors="surrogateescape")

@@ -50,6 +50,7 @@ def test_every_action_is_knowingly_allowed():
     assert named == ALLOWED_ACTIONS, "decide in paxos_tui/web/allowed.py"
 
 
+@pytest.mark.slow
 async def test_a_refused_move_is_read_out_as_json():
     async with visit("lab") as console:
         await console.press("O")
@@ -133,6 +134,7 @@ async def test_progress_goes_to_the_server_and_the_screen_moves_without_keys(tmp
     assert not (tmp_path / "state").exists()
 
 
+@pytest.mark.slow
 async def test_a_linked_lesson_opens_and_its_words_are_reported_as_text():
     async with visit(statuses={"majority": "solved"}, lesson="majority") as console:
         await asyncio.sleep(1)
@@ -166,6 +168,7 @@ async def test_a_pane_is_filled_even_if_its_layout_comes_after_the_frames():
         await console.wait_for_text("used at startup")
 
 
+@pytest.mark.slow
 async def test_a_search_ends_at_its_limit(monkeypatch):
     monkeypatch.setattr(VisitorBranches, "max_search_seconds", 0)
     async with visit("single") as console:
@@ -173,6 +176,7 @@ async def test_a_search_ends_at_its_limit(monkeypatch):
         await console.wait_for_text("The search ended at its limit of 0 s.")
 
 
+@pytest.mark.slow
 async def test_the_lab_leads_to_the_served_course_and_an_error_shows_no_path(tmp_path):
     (tmp_path / "1.toml").write_text(EXAMPLE.replace('"single"', '"gone.toml"'))
     async with visit("lab", course=read_course(tmp_path)) as console:

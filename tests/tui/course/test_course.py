@@ -148,6 +148,7 @@ async def test_a_lecturers_long_text_is_shown_whole_and_as_written(tmp_path: Pat
         assert "The end." in painted(console)
 
 
+@pytest.mark.slow
 async def test_a_branch_is_exported_and_saved_with_its_narration(tmp_path: Path) -> None:
     async with open_lab() as console:
         await console.keys("l p y")

@@ -75,6 +75,7 @@ def test_progress_without_fingerprints_follows_a_folder_that_is_gone(
     assert statuses(old.rename(tmp_path / "renamed")) == ["watched", "new"]
 
 
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     "damaged",
     [

@@ -85,7 +85,7 @@ async def test_nothing_is_shown_before_it_is_introduced(
             vocabulary.check(screen)
 
 
-@pytest.mark.quick_one_in(5)
+@pytest.mark.slow
 @pytest.mark.parametrize("current", COURSE.lessons, ids=lambda lesson: lesson.scenario.id)
 def test_the_full_labels_of_a_wide_terminal_show_nothing_too_early(current: Lesson) -> None:
     session = lesson(current.scenario.id).session

@@ -30,7 +30,7 @@ def is_out_of_reach(lesson, lab):
     return bool(describe_dead_end(lesson.puzzle.goal, lab))
 
 
-@pytest.mark.quick_one_in(39)
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [["."], [">"], RANDOM_KEYS], ids=["dot", "row", "random"])
 @pytest.mark.parametrize("name", NAMES)
 def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, keys):
@@ -57,7 +57,7 @@ def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, 
     assert RESTART not in said(session)
 
 
-@pytest.mark.quick_one_in(13)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_the_solution_meets_no_warning_and_no_offer(name):
     session = at_task(name)
@@ -93,6 +93,7 @@ def test_the_warning_comes_with_the_losing_move_and_lasts_until_that_is_undone(n
     assert WARNING not in said(session)
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("name", "keys", "move", "harm"),
     [
@@ -117,7 +118,7 @@ def test_the_warning_says_what_the_move_did(name, keys, move, harm):
     assert f"{move}. {harm}. Press Backspace {undo}." in said(session)
 
 
-@pytest.mark.quick_one_in(13)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 @seeds(1, many=12)
 def test_backspace_as_often_as_advised_undoes_the_move_that_is_named(name, seeds):

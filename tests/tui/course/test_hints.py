@@ -183,7 +183,7 @@ def wander(session, rng):
     session.timeline.sync()
 
 
-@pytest.mark.quick_one_in(13)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in READINGS if any(READINGS[name])])
 @seeds(1, many=20)
 def test_from_any_position_the_hints_lead_to_the_goal_and_never_into_a_dead_end(name, seeds):
@@ -273,7 +273,7 @@ def go_back_as_advised(session):
     return True
 
 
-@pytest.mark.quick_one_in(12)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", READINGS)
 @seeds(3, many=20)
 def test_going_back_as_advised_ends_the_warning_and_the_hints_then_solve_the_task(name, seeds):
@@ -297,6 +297,7 @@ def test_going_back_as_advised_ends_the_warning_and_the_hints_then_solve_the_tas
         assert session.is_solved, play
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("name", "keys", "advice"),
     [
@@ -323,6 +324,7 @@ def test_each_hint_that_gives_orders_names_its_moves():
         assert list(map(bool, lesson.puzzle.hint_moves)) == gives_orders, lesson.label
 
 
+@pytest.mark.slow
 def test_a_hint_that_is_done_is_skipped_and_one_that_is_begun_names_the_next_move():
     session = at_task("gap")
     obey(session, f"p; T; {phase_one('L2')}")

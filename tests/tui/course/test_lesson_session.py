@@ -61,6 +61,7 @@ def test_a_lecturers_lesson_without_the_optional_keys_shows_rule_and_harm() -> N
     assert f"RIGHT {code.right}" in said(session)
 
 
+@pytest.mark.slow
 def test_moves_after_the_goal_keep_the_success_and_are_not_replayed() -> None:
     session = at_task("adopt")
     play(session)
@@ -110,6 +111,7 @@ def test_a_forbidden_event_after_the_goal_keeps_the_success() -> None:
     assert session.is_solved
 
 
+@pytest.mark.slow
 def test_a_hidden_rule_is_named_only_after_the_solution() -> None:
     session = at_task("mystery")
 
@@ -123,6 +125,7 @@ def test_a_hidden_rule_is_named_only_after_the_solution() -> None:
     assert all(names_it())
 
 
+@pytest.mark.slow
 def test_the_course_ends_by_offering_the_grader() -> None:
     assert "harder puzzles" in COURSE.find("retry").puzzle.outlook
     session = at_task(COURSE.required[-1].scenario.id)
@@ -211,6 +214,7 @@ def test_the_node_state_follows_both_instances_of_a_task() -> None:
     assert session.timeline.shown_instance == 3
 
 
+@pytest.mark.slow
 def test_applying_before_the_repeated_request_arrives_is_only_a_setback() -> None:
     session = at_task("retry")
     play(session, "claim L2", "deliver prepare L2->*", "deliver promise *->L2")

@@ -33,6 +33,7 @@ def write_course(folder: Path, *chapters: str):
     return read_course(folder)
 
 
+@pytest.mark.slow
 async def test_the_first_twenty_lessons_finish_the_course() -> None:
     save_as_solved(done.scenario.id for done in FIRST_TWENTY)
     async with open_lab(lesson("20")) as console:

@@ -46,6 +46,7 @@ async def test_the_keys_of_a_task_solve_it_from_the_page_before(name):
         assert session.is_solved, console.screen()
 
 
+@pytest.mark.slow
 async def test_only_a_key_of_the_task_starts_it_and_only_on_the_last_page():
     session = before_task("majority")
     async with open_lab(session.timeline) as console:
@@ -74,6 +75,7 @@ async def test_y_and_n_answer_yes_and_no():
         assert "Right. The answer: No" in page_text(session)
 
 
+@pytest.mark.slow
 def test_no_other_word_counts_as_no():
     assert at_question("same-number", "No leader").answers_beginning("No") == []
     assert at_question("majority", "Nothing").answers_beginning("No") == []
@@ -85,6 +87,7 @@ def test_every_question_with_a_yes_has_a_no():
         assert ("Yes" in first_words) == ("No" in first_words), page.prediction.ask
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("place", "letters"),
     [

@@ -61,6 +61,7 @@ def own_lesson(folder: Path, old: str, new: str):
     return at_task("count", read_course(folder))
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("old", "new", "needed"),
     [
@@ -85,6 +86,7 @@ async def test_a_lecturers_lesson_is_solved_with_a_pause(tmp_path: Path) -> None
         assert session.is_solved
 
 
+@pytest.mark.slow
 async def test_a_needless_move_is_named_until_it_is_taken_back() -> None:
     async with open_lab(at_task("majority").timeline) as console:
         await console.keys("2")

@@ -104,6 +104,7 @@ def test_late_answers_and_repeats_are_folded_before_the_steps_of_a_takeover():
     assert [label.split()[0] for label in outline] == ["L2", "L1", "prepare", "promise", "L1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [1, 2])
 def test_a_gentle_load_is_folded_too(rate):
     assert "L1 leads" in labels(last_lines(loaded_run(12, rate, {2: fail_primary}), 11))
@@ -125,6 +126,7 @@ def test_a_fault_among_the_newest_rows_is_drawn_once():
     assert labels(last_lines(entries[: failure + 1], 16)).count("A1 fails") == 1
 
 
+@pytest.mark.slow
 def test_classic_mode_folds_the_phase_one_of_each_command():
     shown = labels(last_lines(loaded_run(3, mode="classic"), 30)[:-7])
     assert [label for label in shown if label.startswith("prepare")] == [

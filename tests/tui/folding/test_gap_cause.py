@@ -20,6 +20,7 @@ def small_page(entries):
     return "\n".join(drawn(page(timeline, SMALL_HEIGHT - 1), timeline.seq))
 
 
+@pytest.mark.quick_one_in(7)
 @pytest.mark.parametrize("found", [False, True])
 @pytest.mark.parametrize(
     "shape",

@@ -71,6 +71,7 @@ def test_an_earlier_typed_command_keeps_its_row_where_there_is_room():
     assert "contains" not in text(lines)
 
 
+@pytest.mark.slow
 def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
     actions = {
         1: methodcaller("fail", "A1"),
@@ -82,6 +83,7 @@ def test_a_lost_quorum_is_told_with_the_fault_that_completed_it():
     assert "A1 was down for 3.0 s\nA2 was down for 1.0 s, with A1 down: no quorum" in shown
 
 
+@pytest.mark.slow
 def test_the_loss_of_every_leader_is_told_with_the_fault_that_completed_it():
     actions = {
         1: methodcaller("fail", "L1"),
@@ -181,6 +183,7 @@ def test_a_fold_ends_at_a_long_silence():
     assert re.search(r"#1 to #\d+ chosen\n", text(page(timeline, 3))), "one fold gives no duration"
 
 
+@pytest.mark.slow
 def test_the_log_says_when_the_whole_process_stood_still():
     def suspend(cluster):
         current_runner().now += 21

@@ -121,6 +121,7 @@ def test_a_power_cut_takes_back_what_was_not_synced() -> None:
     check_run(loaded_run(4, 10, actions))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("node", "fault"), [("A1", "pause"), ("L1", "fail")])
 def test_a_node_makes_up_for_instances_whose_cells_are_evicted(node: str, fault: str) -> None:
     actions = {0: methodcaller(fault, node), 2: methodcaller("recover", node)}

@@ -14,6 +14,7 @@ def toggle(name, cluster):
     (cluster.fail if cluster.status(name) == "up" else cluster.recover)(name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("toggled", "remark"),
     [

@@ -65,6 +65,7 @@ class Events:
             assert int(found[2]) == len({it.node for it in votes if it.seq < row.last_seq}), text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -96,6 +97,7 @@ def test_the_rows_of_a_command_have_true_figures_and_few_labels_are_cut(options)
         assert len(cut) <= len(texts) / 10, "\n".join(cut)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [80, 120])
 def test_every_kind_of_row_says_that_it_was_doubled(width):
     entries = typed_run(count=12, mode="classic")[0]
@@ -113,6 +115,7 @@ def test_every_kind_of_row_says_that_it_was_doubled(width):
     assert kinds >= {"request", "prepare", "accept", "accepted"}
 
 
+@pytest.mark.slow
 def test_spare_lines_go_to_the_prepare_and_promises_of_the_newest_command():
     for command, timeline in watch(*typed_run(count=5, mode="classic")):
         screen = "\n".join(drawn(page(timeline, 18), timeline.seq, 120))
@@ -149,6 +152,7 @@ def test_the_four_statements_hold_at_every_height(seed):
             assert not list(Screen(NAMES, texts, run).faults()), "\n".join(texts)
 
 
+@pytest.mark.slow
 def test_a_low_page_counts_votes_to_have_room_for_the_newest_command():
     entries, commands = typed_run(3)
     pages = [
@@ -220,6 +224,7 @@ def test_an_election_never_seems_to_be_won_by_too_few_promises(seed, then):
         assert all(is_on_page(row, lines) for row in promises), screen
 
 
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("event", "kind"),
     [

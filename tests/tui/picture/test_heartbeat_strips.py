@@ -130,6 +130,7 @@ def test_a_strip_names_all_leaders_that_it_hears_at_any_width(width, labels) -> 
         assert sum(len(part.text) for part in parts) == width
 
 
+@pytest.mark.slow
 async def test_the_strips_name_their_leaders_for_as_long_as_the_network_is_split() -> None:
     async with open_console(size=(80, 24)) as console:
 

@@ -9,6 +9,7 @@ import pytest
 from tests.tui.command import call
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("scenario", "changes"),
     [

@@ -256,6 +256,7 @@ def test_each_pane_has_the_real_state_of_its_node_in_more_runs(seed):
     compare(seed, share=0.03)
 
 
+@pytest.mark.slow
 def test_the_counts_hold_for_evicted_instances_and_for_more_runs_than_are_told_apart(monkeypatch):
     monkeypatch.setattr(holdings, "MAX_RUNS", 4)
     view = ClusterView(kept=30)

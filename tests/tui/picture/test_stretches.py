@@ -81,6 +81,7 @@ def test_a_silence_gets_a_row_only_if_it_leaves_holes() -> None:
     assert stretch_texts(view, rows=4) == ["#1… ■ ■ □ □ □ 87 chosen under 1.L2"]
 
 
+@pytest.mark.slow
 def test_a_bad_network_has_a_row_and_mixed_causes_only_a_count() -> None:
     actions = {
         0: lambda cluster: cluster.fail("A1"),
@@ -148,6 +149,7 @@ def test_a_vote_for_another_value_is_not_missed() -> None:
     assert stretch_texts(view, 2) == ["#1… ■ ■ △ □ □ 2 chosen under 2.L1 A1 voted for other values"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("thrifty", [False, True])
 def test_nothing_is_missed_at_any_moment_of_a_calm_run(thrifty: bool) -> None:
     view = ClusterView()

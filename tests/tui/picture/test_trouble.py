@@ -82,10 +82,12 @@ def test_an_outage_is_loud_while_it_lasts():
     assert table == ["no quorum"]
 
 
+@pytest.mark.slow
 def test_nothing_is_loud_after_an_outage():
     assert after_outage(5) == (set(), [])
 
 
+@pytest.mark.slow
 async def test_a_fault_is_loud_again_when_the_cursor_goes_back_to_it():
     async with open_console((80, 24)) as console:
         pane = console.app.main.ladder

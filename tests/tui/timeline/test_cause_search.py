@@ -62,7 +62,7 @@ def verdict(timeline):
 
 @pytest.mark.parametrize("bug", BUGS)
 @pytest.mark.parametrize("name", CHANGES)
-@pytest.mark.quick_one_in(10)
+@pytest.mark.quick_one_in(50)
 def test_the_verdict_is_that_of_a_direct_search_and_of_check(tmp_path, name, bug):
     lines = CHANGES[name](run(commands=2, bug=bug))
     path = written(tmp_path, lines)
@@ -72,6 +72,7 @@ def test_the_verdict_is_that_of_a_direct_search_and_of_check(tmp_path, name, bug
     assert timeline.violation == next(iter(judgement.violations), None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS)
 @pytest.mark.parametrize("event", ["", "submitted", "proposed", "synced"])
 def test_merged_files_get_the_verdict_of_a_direct_search(tmp_path, event, bug):

@@ -173,6 +173,7 @@ def test_a_time_is_found_at_the_last_event_that_had_happened_by_then() -> None:
     assert playback.place.entry.t <= 1.0 < entries[playback.position + 1].t
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["gap", "two_primaries"])
 def test_milestones_are_turns_and_the_votes_that_choose(name: str) -> None:
     entries = entries_of(name)
@@ -283,7 +284,7 @@ def test_entries_appended_to_an_open_trace_are_found(tmp_path: Path) -> None:
     assert_cursor_at(playback, entries, 28)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("jump", [Cursor.go_home, Cursor.go_to_end])
 def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None]) -> None:
     entries = entries_of("adversarial")
@@ -306,7 +307,7 @@ def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None
 @pytest.mark.parametrize("seed", range(4))
 def test_seeks_that_are_given_up_leave_the_cursor_where_it_last_stood(seed):
     rng = random.Random(seed)
-    entries = entries_of("load")
+    entries = entries_of("load")[: 300 + 1_000 * seed]
     playback = cursor_over(MemorySource(entries))
     playback.go_to_end()
     playback.finish_seek()

@@ -70,6 +70,7 @@ def test_beyond_the_limit_the_timeline_says_how_far_back_it_reaches(monkeypatch)
     assert timeline.view.skipped == timeline.index.source.complete_from - 1
 
 
+@pytest.mark.slow
 def test_a_lab_reads_the_events_before_it_from_the_archive(monkeypatch) -> None:
     monkeypatch.setattr(lab, "TRACKED_EVENTS", SPACING)
     timeline, entries = run_with_faults(2, QUOTA.journal_bytes)

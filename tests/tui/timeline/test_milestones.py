@@ -32,11 +32,13 @@ def test_the_commands_of_the_steady_load_are_skipped(mode, rate):
     assert stops(entries) == [*START, "fails", *START]
 
 
+@pytest.mark.slow
 def test_the_load_of_another_program_is_skipped_from_its_first_command():
     entries = loaded_run(3, rate=10, value="set key{} 1".format)
     assert stops(entries) == START
 
 
+@pytest.mark.slow
 def test_the_vote_that_chooses_a_typed_command_is_a_stop():
     entries = loaded_run(2, actions={1: lambda cluster: cluster.submit("set x 1")})
     timeline = indexed(entries)

@@ -89,6 +89,7 @@ async def test_the_first_event_is_on_the_screen_while_a_violation_is_looked_for(
         assert "There is no primary." in console.status()
 
 
+@pytest.mark.slow
 async def test_keys_act_while_the_survey_goes_on_and_q_leaves() -> None:
     async with opening(LongTrace()) as console:
         console.press_at_once("..")  # at once: a pilot would wait until nothing goes on
@@ -124,6 +125,7 @@ async def test_escape_cancels_the_way_to_a_violation_but_not_the_check() -> None
         assert (console.position, console.app.screen) == (0, console.app.main)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("moved", [False, True], ids=["not moved", "moved"])
 async def test_a_violation_that_is_found_is_gone_to_unless_the_person_has_moved(
     moved: bool,

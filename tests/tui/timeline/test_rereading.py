@@ -97,6 +97,7 @@ def test_votes_that_came_after_the_eviction_are_unseen_and_not_absent() -> None:
     assert not view.is_incomplete(4)
 
 
+@pytest.mark.slow
 def test_an_instance_beyond_the_limit_is_called_unavailable_and_tried_once(monkeypatch) -> None:
     monkeypatch.setattr(Quota, "archive_bytes", 10_000)
     timeline, _ = run_with_faults(2)
@@ -125,6 +126,7 @@ def test_an_answer_that_names_no_instance_is_not_about_instance_0(virtual_time) 
     assert timeline.read_evicted(0) is None  # which an empty table asks for
 
 
+@pytest.mark.slow
 def test_an_instance_that_no_checkpoint_has_is_called_unavailable() -> None:
     timeline, _ = run_with_faults(2)
     checkpoints = timeline.index.checkpoints

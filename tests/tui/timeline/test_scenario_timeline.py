@@ -117,6 +117,7 @@ async def test_capital_r_replays_the_scenario_under_its_wrong_rule() -> None:
         assert "WRONG" not in console.top()
 
 
+@pytest.mark.slow
 async def test_what_only_the_clients_history_shows_is_told_at_its_last_evidence() -> None:
     run = narrated("S29", wrong=True)
     async with open_run(run) as console:
@@ -139,6 +140,7 @@ def test_a_play_takes_some_seconds_however_long_its_virtual_time_is(
     assert narrated(name, wrong=wrong).speed == speed
 
 
+@pytest.mark.slow
 async def test_playing_waits_at_each_line_until_it_is_read_or_space_goes_on(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -183,6 +185,7 @@ async def test_an_expectation_that_is_not_met_is_told_as_that() -> None:
         assert f"✗ UNMET {unmet}" in await read_about(console)
 
 
+@pytest.mark.slow
 async def test_a_scenario_without_a_wrong_rule_says_so_and_has_room_on_the_smallest_terminal() -> (
     None
 ):
@@ -231,6 +234,7 @@ async def test_a_speed_key_claims_no_playback_while_paused_or_in_the_present() -
         )
 
 
+@pytest.mark.slow
 async def test_a_line_about_the_last_event_is_shown_with_the_answer_on_24_lines() -> None:
     run = narrated("S25")
     async with open_run(run, (80, 24)) as console:

@@ -68,6 +68,7 @@ async def test_up_and_down_go_row_by_row_to_the_moment_when_a_row_is_whole() -> 
         assert console.app.timeline.view.chosen_count == 0, "the screen shows the moment of the row"
 
 
+@pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize("entries_replayed", [0, 5, 50])
 def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed, monkeypatch):
     monkeypatch.setattr("paxos_tui.timeline.cursor.NEAR_SPACING", EVERYTHING)  # so seeks are long
@@ -86,6 +87,7 @@ def test_up_during_a_seek_goes_on_from_the_row_that_is_sought(entries_replayed, 
     assert timeline.log.selected_seq == rows[-5].seq
 
 
+@pytest.mark.slow
 def test_stepping_through_a_folded_log_keeps_its_lines() -> None:
     timeline = RecordedTimeline(sources.MemorySource(storm(9)), "storm")
     timeline.go_to_now()
@@ -141,6 +143,7 @@ async def test_home_and_end_go_to_both_ends_from_every_list_but_move_in_a_text()
         assert console.position == 0
 
 
+@pytest.mark.slow
 async def test_a_far_moment_is_reached_though_textual_loses_timers_on_a_busy_machine(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -290,6 +293,7 @@ def test_a_slow_run_keeps_few_recent_views(
     assert len(timeline.index.recent_views) == 2
 
 
+@pytest.mark.slow
 async def test_indexing_a_recording_stops_for_a_key(monkeypatch: pytest.MonkeyPatch) -> None:
     async with open_run("fresh") as console:
         chunks = iter([True] * 10)

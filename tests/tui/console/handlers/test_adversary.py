@@ -25,6 +25,7 @@ async def test_the_keys_give_the_figures_of_each_profile_on_a_small_screen():
             assert answer in " ".join(painted(console).split())
 
 
+@pytest.mark.slow
 async def test_the_hint_leads_to_delays_without_loss_after_a_profile_is_added(monkeypatch):
     monkeypatch.setitem(PROFILES, "dead", LinkFaults(delay=0.1, loss=1))
     async with open_console((80, 24)) as console:
@@ -52,6 +53,7 @@ async def test_the_legend_names_the_signs_of_a_command_and_enter_opens_the_last_
         assert "≈" not in console.cursor_row()
 
 
+@pytest.mark.slow
 async def test_a_wait_is_explained_by_delays_and_duplicates_as_well_as_losses():
     async with open_console((80, 24), ClusterConfig(seed=1)) as console:
         console.cluster.faults.set_profile("hostile")
@@ -81,6 +83,7 @@ async def test_the_sentence_about_an_answer_leads_to_the_reply(seed):
         assert "request" in console.cursor_row(), painted(console)
 
 
+@pytest.mark.slow
 async def test_the_losses_of_a_wait_leave_out_the_messages_to_a_node_that_is_down():
     async with open_console((80, 24), ClusterConfig(seed=1)) as console:
         await console.press("1")

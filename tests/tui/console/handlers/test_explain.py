@@ -63,6 +63,7 @@ async def test_the_row_of_an_answer_is_explained_as_it_is_once_the_client_has_it
         assert "C1 has had its session since #1." in await console.why("enter")
 
 
+@pytest.mark.slow
 async def test_two_chosen_values_name_the_step_that_was_wrong() -> None:
     async with open_trace(narrated("S10b", wrong=True), size=(80, 24)) as console:
         await console.press("end")

@@ -84,6 +84,7 @@ def slow_seeks(monkeypatch):
     monkeypatch.setattr(seek.SeekHandler, "tick", lambda *_: None)
 
 
+@pytest.mark.slow
 async def test_an_export_during_a_seek_has_all_rows_up_to_its_target(tmp_path, request) -> None:
     async with open_trace("gap") as console:
         await console.press("end", "y")
@@ -98,7 +99,7 @@ async def test_an_export_during_a_seek_has_all_rows_up_to_its_target(tmp_path, r
     assert first == second
 
 
-@pytest.mark.quick_one_in(4)
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["y", "Y", "ctrl+y", "enter"])
 async def test_a_key_that_reads_the_cursor_waits_for_the_end_of_a_long_seek(
     key, request, monkeypatch

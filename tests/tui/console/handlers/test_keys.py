@@ -154,6 +154,7 @@ async def test_a_wiped_node_stays_down_until_it_gets_a_new_disk() -> None:
         await console.until(lambda: all(n.takes_part for n in console.view.nodes.values()))
 
 
+@pytest.mark.slow
 async def test_a_node_whose_log_is_missing_is_offered_a_new_disk(tmp_path: Path) -> None:
     config = ClusterConfig(**FAST_FAILOVER, data_dir=tmp_path)
     with new_cluster(config):
@@ -342,6 +343,7 @@ async def test_the_gap_key_stops_at_the_open_gap_and_says_how_to_step_on() -> No
         await console.wait_for_status("A gap needs a quorum of acceptors: 2 up, 3 needed.")
 
 
+@pytest.mark.slow
 async def test_quitting_while_a_gap_is_made_leaves_no_fault_behind() -> None:
     async with open_console() as console:
         await console.press("G")

@@ -102,6 +102,7 @@ async def test_an_answer_of_the_live_cluster_is_not_shown_in_the_lab() -> None:
         assert "-> ok" not in console.status()
 
 
+@pytest.mark.slow
 async def test_a_saved_textbook_branch_plays_without_clients_and_elections(tmp_path: Path) -> None:
     lab = Lab.single()
     lab.do("claim L1", "run-on")
@@ -135,6 +136,7 @@ async def test_a_value_that_is_begun_during_a_long_rebuild_arrives_whole(virtual
         assert "set quorum 1" in move
 
 
+@pytest.mark.slow
 async def test_escape_cancels_a_rebuild_from_when_it_is_offered(virtual_time) -> None:
     async with open_console((80, 24)) as console:
         virtual_time.call_seconds = 1.8

@@ -67,7 +67,7 @@ async def assert_stays_visible(console: ConsoleDriver) -> None:
     assert selected_text(console).split()[:2] == before.split()[:2]
 
 
-@pytest.mark.quick_one_in(len(SIZES) * 4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("view", "size"), one_in(4, [(view, size) for view in VIEWS for size in SIZES]), ids=str
 )

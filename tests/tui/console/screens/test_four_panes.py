@@ -52,6 +52,7 @@ async def test_the_four_panes_keep_their_places_from_start_to_end(trace: str) ->
             assert len(console.ladder()) >= 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "rows"), [("S16", 10), ("S08", 8)], ids=["time", "votes"])
 async def test_a_scenario_leaves_the_message_log_its_rows_and_still_shows_messages(
     name: str, rows: int

@@ -110,6 +110,7 @@ async def test_rival_values_with_the_same_text_are_told_apart():
         assert rows == ["C2's open session", "C1's open session"]
 
 
+@pytest.mark.slow
 async def test_a_vote_that_a_wrong_rule_forgets_without_an_event_is_gone():
     async with open_narrated("S10a", wrong=True) as console:
         await click_to(console, "it is chosen")
@@ -119,6 +120,7 @@ async def test_a_vote_that_a_wrong_rule_forgets_without_an_event_is_gone():
         assert acceptors_row(console, "value #3") == ["X", "-", "-"]
 
 
+@pytest.mark.slow
 async def test_a_scenario_about_time_keeps_its_heartbeats_and_chart_and_names_cut_links():
     async with open_narrated("S16") as console:
         assert "cut links" not in picture(console)
@@ -193,6 +195,7 @@ async def test_the_screen_agrees_with_the_line(name, words, shown, not_shown):
         assert not_shown not in picture(console)
 
 
+@pytest.mark.slow
 async def test_a_line_about_the_last_event_comes_before_the_answer_in_both_directions():
     async with open_narrated("S17") as console:
         await console.press("end")
@@ -204,6 +207,7 @@ async def test_a_line_about_the_last_event_comes_before_the_answer_in_both_direc
         assert "2 of 3" in narration(console)
 
 
+@pytest.mark.slow
 async def test_a_clicker_turns_the_pages_of_a_lesson():
     """The second page asks a question, which a click does not skip."""
     clicks = [("pagedown", 2), ("pagedown", 2), ("1", 3), ("pagedown", 4), ("pageup", 3)]

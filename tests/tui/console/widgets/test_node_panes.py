@@ -157,7 +157,7 @@ async def test_a_leader_says_what_it_has_done_about_its_gaps():
         await console.until(lambda: "gap #1…2: fetched from L2" in pane(console, "L1"))
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(60, 16), (80, 24)])
 async def test_with_more_nodes_the_panes_lose_lines_before_any_is_left_out(size):
     config = ClusterConfig(leaders=5, acceptors=15, **FAST_FAILOVER)
@@ -180,6 +180,7 @@ async def test_the_panes_work_in_a_scenario_and_in_its_lab():
         assert "[branches]" in painted(console)
 
 
+@pytest.mark.slow
 async def test_an_acceptor_that_forgets_its_votes_by_a_wrong_rule_shows_none():
     narrated = NarratedScenario(played("S10a", True))
     async with open_run(narrated, (160, 45)) as console:
@@ -191,7 +192,7 @@ async def test_an_acceptor_that_forgets_its_votes_by_a_wrong_rule_shows_none():
         assert "no votes" in pane(console, restart.node)
 
 
-@pytest.mark.quick_one_in(2)
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["at", "z"])
 async def test_a_gap_is_shown_with_its_panes_whatever_filled_the_screen(key):
     async with open_console((80, 24)) as console:
@@ -201,7 +202,7 @@ async def test_a_gap_is_shown_with_its_panes_whatever_filled_the_screen(key):
         assert "instance table" in painted(console)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", ["@", "@z", "\tz"])
 async def test_the_filter_brings_back_the_log_that_it_applies_to(keys):
     async with open_trace("two_primaries", (80, 24)) as console:

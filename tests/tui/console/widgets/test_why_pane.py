@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from paxos_engine import Explanation
 from paxos_engine.why.reason import because
 from paxos_tui.picture.parts import ASCII
@@ -17,6 +19,7 @@ def explanation(count, words="word " * 20):
     return Explanation(title, tuple(reasons))
 
 
+@pytest.mark.slow
 async def test_the_selection_scrolls_into_view_and_a_click_finds_a_scrolled_sentence():
     async with open_trace("gap", (80, 24)) as console:
         main = console.app.main
