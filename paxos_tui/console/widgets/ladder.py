@@ -79,7 +79,8 @@ class LadderPane(Drawn, can_focus=True):
         """Paint the rows around the cursor."""
         log = timeline.log
         if self._painted is None or self._painted[0] is not timeline:
-            log.resize(self._height)
+            # The pane may still have the height that it had in the lab.
+            log.resize(self._height, keeps_lines=log.selection is not None)
         elif log.is_folded and timeline.is_seeking and not log.selection:
             return  # the page stays until a jump has arrived
         self._painted = timeline, columns

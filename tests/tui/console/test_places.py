@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 import pytest
 from textual import events
 
+from paxos_engine import ClusterConfig
 from paxos_tui.console.handlers import seek
 from paxos_tui.timeline import timeline
 from tests.tui.driving import open_console, painted, warnings_of
@@ -187,3 +188,24 @@ async def test_a_cluster_that_cannot_choose_says_so_until_it_can(place, keys, wa
         assert warning in warnings(console), "beside a longer message"
         await do(console, "r")
         assert warning not in console.status() + warnings(console)
+
+
+@pytest.mark.slow
+async def test_a_folded_log_has_the_same_lines_after_a_visit_to_the_lab():
+    async with console_at("the past", after="ww") as console:
+        lines = console.ladder()
+        await console.press("O")
+        await console.until(lambda: console.app.timeline.takes_moves)
+        await do(console, [".", "escape"])
+        assert console.ladder() == lines
+
+
+@pytest.mark.slow
+async def test_a_fault_in_the_last_row_is_not_repeated_below_the_cursor():
+    async with open_console((80, 24), ClusterConfig(seed=2)) as console:
+        for key in (*"123aa", "up"):
+            await console.press(key)
+            await asyncio.sleep(3)
+        lines = console.app.timeline.log.lines()
+        assert "network is calm" in console.cursor_row()
+        assert len({line.seq for line in lines}) == len(lines)
