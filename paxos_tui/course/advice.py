@@ -219,7 +219,8 @@ def _undo_keys(kept: tuple[str, ...], moves: tuple[str, ...]) -> str:
     """Return the keys that take back all `moves` but those to be `kept`; "" if none is needed."""
     if kept == moves:
         return ""
-    return _backspaces(len(moves) - len(kept)) if kept else "Home"
+    presses = len(moves) - len(kept)
+    return _backspaces(presses) if kept or presses == 1 else "Home"
 
 
 def _backspaces(presses: int) -> str:

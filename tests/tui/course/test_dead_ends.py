@@ -50,7 +50,7 @@ def test_a_student_who_does_not_think_ends_solved_or_is_told_how_to_go_on(name, 
     if is_lost:
         presses = int(NAMED_MOVE.search(said(session))["presses"] or 1)
         keys_back = "Backspace" if presses == 1 else f"Backspace {presses} times"
-        is_whole_task = presses == len(session.timeline.lab.moves)
+        is_whole_task = 1 < presses == len(session.timeline.lab.moves)
         assert re.search(f"after {'Home' if is_whole_task else keys_back}[:,]", said(session))
     assert (WARNING in said(session)) == is_lost
     session.restart()

@@ -349,7 +349,7 @@ def test_a_hint_that_is_read_ahead_says_what_comes_first():
     assert "Hint 3 of 3, after hint 2: " in said(session)
     obey(session, "deliver accept L2->*")
     session.give_hint()
-    assert "Hint 2 of 3, after Home: " in said(session)
+    assert "Hint 2 of 3, after Backspace: " in said(session)
 
 
 def test_the_hints_in_the_manual_fit_its_example(tmp_path):
