@@ -46,6 +46,8 @@ NOTATION: Final = {
     "3 of 5": "how many of the acceptors' promises or votes in this row have reached the leader",
     "by 3 of 5": "how many have voted so far, in earlier rows too; votes in flight may be missing",
     "L1 heard": "whose replies have reached L1; a leader acts only on what it has heard",
+    "doubled": "the network has made a duplicate of the message",
+    "+35 ms": "how long the slowest message of this row was under way",
     "[CHOSEN]": "a quorum has accepted it under one number: no other value can be chosen any more",
     "X?": "X is not chosen yet: no quorum has accepted it under one number. Another value may win",
     "#43…": "a stretch: all instances from #43 up to the next row of the instance table",
