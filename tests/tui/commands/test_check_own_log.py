@@ -65,6 +65,7 @@ def test_the_causes_of_a_step_back_stand_directly_below_the_verdict(verdict, cod
     assert done.returncode == code
     for said in ("line 1, then line 5", "lost disk", "several runs", "begin with the round"):
         assert said in " ".join(row.split())
+    assert "from_instance" in row
     for habit in ("outside the acceptor's lock", "votes that are copied"):
         assert re.search(f"(?m)^ +- logging {habit}", row)
 
