@@ -15,11 +15,16 @@ PACKED_GAP = PACKED_SPACING_RATIO * SPACING
 INSTANCES_KEPT = 10
 
 
-def shrink_caches(monkeypatch) -> None:
-    """Keep little in memory, and take checkpoints by the count of events alone."""
+def checkpoint_by_count(monkeypatch) -> None:
+    """Take and keep the same checkpoints, however fast the machine is."""
     monkeypatch.setattr("paxos_engine.journal.throttle.Throttle.may", True)
     monkeypatch.setattr("paxos_engine.journal.checkpoints.HAS_THREADS", False)
     monkeypatch.setattr("paxos_engine.journal.checkpoints.ACTIVE_INTERVAL", 0)
+
+
+def shrink_caches(monkeypatch) -> None:
+    """Keep little in memory, and take checkpoints by the count of events alone."""
+    checkpoint_by_count(monkeypatch)
     monkeypatch.setattr("paxos_engine.journal.past.CACHED_BESIDE_ARCHIVE", SPACING)
     monkeypatch.setattr(archive, "BLOCK_ENTRIES", SPACING)
     monkeypatch.setattr(sources, "RECENT", 2 * SPACING)

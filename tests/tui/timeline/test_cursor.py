@@ -31,6 +31,7 @@ from paxos_tui.timeline.index import RecordedIndex
 from paxos_tui.timeline.sources import MemorySource, Source
 from tests.recorded_traces import TRACES
 from tests.trace.contents import contents
+from tests.tui.long_runs import checkpoint_by_count
 
 MIN_ROWS = 5
 """The minimum number of rows kept before the cursor, if the trace has that many."""
@@ -305,14 +306,15 @@ def test_a_far_jump_frees_the_state_that_it_leaves(jump: Callable[[Cursor], None
 
 @pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize("seed", range(4))
-def test_seeks_that_are_given_up_leave_the_cursor_where_it_last_stood(seed):
+def test_seeks_that_are_given_up_leave_the_cursor_where_it_last_stood(seed, monkeypatch):
+    checkpoint_by_count(monkeypatch)  # they decide how far an unfinished seek gets
     rng = random.Random(seed)
     entries = entries_of("load")[: 300 + 1_000 * seed]
     playback = cursor_over(MemorySource(entries))
     playback.go_to_end()
     playback.finish_seek()
     returns = 0
-    for _ in range(10):
+    for _ in range(20):
         playback.go_to_event(rng.choice(entries).seq)
         playback.finish_seek()
         stood_at = playback.position
