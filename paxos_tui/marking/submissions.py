@@ -93,8 +93,9 @@ class Submissions:
         """Return the files on disk that hold solutions, or code that these may import."""
         solutions = [solution for row in self.graded for solution in row.solutions]
         mains = [solution.main.path for solution in solutions]
-        nearby = [it.path for one in solutions for it in one.neighbours if it.kind is Kind.CODE]
-        paths = dict.fromkeys([*mains, *nearby, *self.helpers, *self.archives])
+        neighbours = [file for solution in solutions for file in solution.neighbours]
+        modules = [file.path for file in neighbours if file.kind is Kind.CODE]
+        paths = dict.fromkeys([*mains, *modules, *self.helpers, *self.archives])
         return list(filter(os.path.isfile, paths))
 
     def name_of(self, path: Path) -> str:

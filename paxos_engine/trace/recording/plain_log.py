@@ -73,9 +73,8 @@ class PlainLog:
         self._lengths: dict[str, int] = {}  # in lines; a file may grow between the passes
         self._ballots = BallotOrder()
         self._without_instance: PlainLocation | None = None  # the first such vote or decision
-        self._similar_names: dict[
-            str, tuple[PlainLocation, str]
-        ] = {}  # the first, by the known event
+        # For each known event, the first name that resembles it.
+        self._similar_names: dict[str, tuple[PlainLocation, str]] = {}
         for name in files:
             self._survey(name)
         if not self.counts and not self.format_error:

@@ -129,7 +129,6 @@ def code_files(rules: RuleSet | None) -> list[Path]:
 
         return [path for path, _ in program_of(rules).sources.files]
     # A variant runs in this process. `getattr` would make lazy modules load.
-    files = [
-        inspect.getattr_static(module, "__file__", None) for module in sys.modules.copy().values()
-    ]
+    modules = sys.modules.copy().values()
+    files = [inspect.getattr_static(module, "__file__", None) for module in modules]
     return [Path(file) for file in files if isinstance(file, str) and os.path.isfile(file)]
