@@ -9,6 +9,7 @@ from typing import Final
 
 from paxos_engine.ladder.rows import NOW, Row
 from paxos_engine.roles.events import BecamePrimary
+from paxos_engine.roles.values import ProposalNumber
 from paxos_tui.folding.fold import Contents
 from paxos_tui.folding.importance import INDEXED_IMPORTANCES, Importance, is_election_message
 from paxos_tui.folding.lines import Line, row_at
@@ -108,6 +109,15 @@ class Outline:
     def positions(self, importance: Importance, span: range) -> list[int]:
         """Return the positions within `span` of the lines with one of the `INDEXED_IMPORTANCES`."""
         return within(self.key_positions[importance], span)
+
+    def phase_one(self, number: ProposalNumber | None, span: range) -> list[int]:
+        """Return the positions of the first prepare and promises under `number` within `span`."""
+        first_of_kind: dict[str, int] = {}
+        for at in within(self.election_positions, span):
+            row = self.lines[at].row
+            if row.number == number:
+                first_of_kind.setdefault(row.kind, at)
+        return list(first_of_kind.values())
 
     def has_notable(self, span: range) -> bool:
         """Return whether `span` has a line with one of the `NOTABLE_IMPORTANCES`."""
