@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import re
 
 import pytest
@@ -72,3 +73,24 @@ async def test_g_shows_how_the_gap_came_about_and_down_reaches_the_no_op(size, b
         await console.press("#")
         await console.type(gap)
         await step_down_to_no_op(console)
+
+
+def lose_later_values(monkeypatch, faults, count):
+    """Skip the first heals, as if a retransmission had come due whenever Y was proposed."""
+    calls = itertools.count(1)
+    heal = faults.heal
+    monkeypatch.setattr(faults, "heal", lambda: next(calls) > count and heal())
+
+
+@pytest.mark.quick_one_in(6)
+@pytest.mark.parametrize("stalls", [1, 2])
+@pytest.mark.parametrize("batch", [4, 1, 8])
+async def test_g_draws_the_lost_accept_of_x_although_y_was_lost_too(monkeypatch, batch, stalls):
+    async with open_console((80, 24), ClusterConfig(seed=2, batch=batch)) as console:
+        await console.submit("set x 1")
+        lose_later_values(monkeypatch, console.cluster.faults, stalls)
+        await console.press("G")
+        await console.wait_for_status("is open: the primary")
+        story = re.search(STORY, "\n".join(console.ladder()))
+        assert story, console.screen()
+        assert f"Gap #{story[1]} is open" in console.status()
