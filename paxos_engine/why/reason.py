@@ -110,7 +110,7 @@ class UserText(str):
     __slots__ = ()
 
 
-def value_label(value: Value) -> str:
+def value_label(value: Value, max_chars: int = MAX_VALUE_CHARS) -> str:
     """Return a short one-line label for `value`, with user-supplied text in quotes."""
     match value:
         case NoOp():
@@ -119,14 +119,14 @@ def value_label(value: Value) -> str:
             return f"a batch of {len(commands)} ({_batch_preview(commands)})"
         case Command() if value.opens_session:
             return f"the session of {value.client}"
-    return quoted(words(value))
+    return quoted(words(value), max_chars)
 
 
-def quoted(raw: str | bytes) -> str:
+def quoted(raw: str | bytes, max_chars: int = MAX_VALUE_CHARS) -> str:
     """Return user-supplied text on one line, truncated and in quotes."""
     text = text_of(raw)
     text = " ".join(text.split()) or text
-    text = text if len(text) <= MAX_VALUE_CHARS else f"{text[: MAX_VALUE_CHARS - 1]}…"
+    text = text if len(text) <= max_chars else f"{text[: max_chars - 1]}…"
     mark = '"' if "'" in text else "'"
     return f"{mark}{text}{mark}"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from unittest.mock import Mock
 
 import pytest
@@ -12,7 +13,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import ZERO, ProposalNumber
 from paxos_engine.why.opening.events import open_with_merged_row
-from paxos_engine.why.opening.messages import open_with_arrival, open_with_sending
+from paxos_engine.why.opening.messages import later_in_row, open_with_arrival, open_with_sending
 from tests.why.handwritten import evidence_of, trace
 
 LOW = ProposalNumber(1, 1)
@@ -163,3 +164,26 @@ def test_changes_of_the_network_at_one_moment_are_told_together():
     entries[-1] = replace(entries[-1], t=entries[-2].t)
     reason = open_with_merged_row(evidence_of(entries), Mock(), entries[-1])
     assert reason.text == "The network changed in 2 steps at once: heal; calm."
+
+
+def reply(sequence, result):
+    return msg.Reply("C1", sequence, outcome="chosen", instance=sequence, result=result)
+
+
+@pytest.mark.parametrize(
+    ("body", "lengths"),
+    [
+        (reply(1, "z" * 400), [400]),
+        (reply(1, "z" * 401), [399]),
+        (msg.Replies((reply(1, "z" * 99), reply(2, "z" * 99))), [39, 39]),
+        (msg.Requests((Command("C1", 1, "z" * 400),)), [400]),
+        (msg.Requests((Command("C1", 1, "z" * 99), Command("C1", 2, "z" * 99))), [39, 39]),
+    ],
+)
+def test_only_a_single_command_or_result_is_quoted_at_length(body, lengths):
+    evidence = evidence_of(trace(sent("C1", "L1", body)))
+    journeys = [evidence.journeys.find("m")]
+    title, *_ = open_with_sending(evidence, journeys)
+    assert [len(quote) for quote in re.findall("z+", title.text)] == lengths
+    (later,) = later_in_row(evidence, journeys, are_arrivals=False)
+    assert "z" * 40 not in later.text

@@ -24,14 +24,17 @@ from paxos_engine.why.opening.phrases import (
     some_of,
     values_text,
 )
-from paxos_engine.why.reason import quoted
+from paxos_engine.why.reason import MAX_VALUE_CHARS, quoted, value_label
 
 MAX_INSTANCES_LOOKED_UP: Final = 1_000
 """A vote or a decision for more instances is described without their values."""
 
 
-def contents_text(evidence: Evidence, journeys: Sequence[Journey]) -> str:
-    """Return the contents of messages that have the same `contents_key`."""
+def contents_text(evidence: Evidence, journeys: Sequence[Journey], max_chars: int) -> str:
+    """Return the contents of messages that have the same `contents_key`.
+
+    A single command or result is quoted up to `max_chars`. Several get short quotes.
+    """
     body = journeys[0].body
     is_textbook = evidence.wording.is_textbook
     match body:
@@ -52,9 +55,14 @@ def contents_text(evidence: Evidence, journeys: Sequence[Journey]) -> str:
             requests = [
                 it.body for it in journeys if isinstance(it.body, msg.Request | msg.Requests)
             ]
-            return values_text(command for request in requests for command in request.commands)
+            commands = [command for request in requests for command in request.commands]
+            if len(set(commands)) == 1:
+                return value_label(commands[0], max_chars)
+            return values_text(commands)
         case msg.Reply() | msg.Replies():
             replies = dict.fromkeys(reply for it in journeys for reply in replies_in(it.body))
+            if len(replies) == 1:
+                return _reply_text(next(iter(replies)), max_chars)
             has_one_client = len({reply.client for reply in replies}) == 1
             owners = ["" if has_one_client else f" of {reply.client}" for reply in replies]
             return some_of([_reply_text(it) + of for it, of in zip(replies, owners, strict=True)])
@@ -153,11 +161,11 @@ def _value_behind(
     return None
 
 
-def _reply_text(reply: msg.Reply) -> str:
+def _reply_text(reply: msg.Reply, max_chars: int = MAX_VALUE_CHARS) -> str:
     command = command_text(reply.sequence)
     if reply.outcome != "chosen":
         return f"an unknown outcome for {command}"
-    result = quoted(reply.result) if reply.result else "an empty result"
+    result = quoted(reply.result, max_chars) if reply.result else "an empty result"
     return f"{result} from #{reply.instance} for {command}"
 
 

@@ -18,10 +18,13 @@ from paxos_engine.why.opening.facts import joined
 from paxos_engine.why.opening.fates import fate_of, fate_of_arrival
 from paxos_engine.why.opening.phrases import names_text
 from paxos_engine.why.opening.repeats import repeats_among
-from paxos_engine.why.reason import Reason, because
+from paxos_engine.why.reason import MAX_VALUE_CHARS, Reason, because
 
 MAX_GROUPS: Final = 3
 """A row may have messages with different contents. This many of them are described."""
+
+MAX_TITLE_VALUE_CHARS: Final = 400
+"""The first sentence quotes so much of a single command or result, so that it can be read back."""
 
 NOUNS: Final[dict[type[msg.Message], tuple[str, str]]] = {
     **dict.fromkeys((msg.Accept, msg.Accepts), ("an accept", "accepts")),
@@ -97,7 +100,8 @@ def later_in_row(
     """Yield the sentences about messages that a row gets only after the moment explained."""
     groups = _by_contents(journeys)
     for group in groups[:MAX_GROUPS]:
-        yield _statement(evidence, "reaches later" if are_arrivals else "sends later", group, [])
+        kind = "reaches later" if are_arrivals else "sends later"
+        yield _statement(evidence, kind, group, [], MAX_VALUE_CHARS)
     yield from _count_others(groups)
 
 
@@ -123,7 +127,11 @@ def _count_others(groups: Sequence[Sequence[Journey]]) -> Iterator[Reason]:
 
 
 def _statement(
-    evidence: Evidence, kind: str, journeys: Sequence[Journey], entries: list[ev.Entry | None]
+    evidence: Evidence,
+    kind: str,
+    journeys: Sequence[Journey],
+    entries: list[ev.Entry | None],
+    max_chars: int = MAX_TITLE_VALUE_CHARS,
 ) -> Reason:
     """Return the sentence that names the senders, the receivers and the contents."""
     body_type = type(journeys[0].body)
@@ -141,5 +149,5 @@ def _statement(
         reach="reaches" if is_one else "reach",
         noun=noun,
         Noun=noun[0].upper() + noun[1:],
-        contents=contents_text(evidence, journeys),
+        contents=contents_text(evidence, journeys, max_chars),
     )

@@ -17,7 +17,7 @@ from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from paxos_tui.timeline.timeline import RecordedTimeline
 from tests.bundled_scenarios import played
 from tests.runtime.driving import new_cluster
-from tests.tui.driving import finish, open_trace, timeline_of
+from tests.tui.driving import finish, open_console, open_trace, painted, timeline_of
 from tests.tui.lab_driving import open_lab
 
 
@@ -225,3 +225,18 @@ def test_a_narrowed_row_is_explained_without_the_commands_that_share_its_message
         assert "'before'" not in said
         assert "'after'" not in said
         assert "leaves out the other commands" in said
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("row", ["reply #3", "request set cfg"])
+async def test_a_long_value_can_be_read_back_once_and_as_plain_text(row) -> None:
+    value = "[b]bold[/] [/ \x1b[31m " + " ".join(f"word{number}" for number in range(45))
+    async with open_console((80, 24)) as console:
+        for command in (f"set cfg {value}", "get cfg"):
+            await console.submit(command)
+        await console.wait_for_answers(2)
+        await console.go_up_to(row)
+        explanation = await console.why("enter")
+        assert explanation.count(value.replace("\x1b", "␛")) == 1
+        assert explanation.count("word9") == 1
+        assert "word44" in painted(console)
