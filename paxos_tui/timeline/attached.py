@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from paxos_engine.trace.view.reachability import smallest_quorum
 from paxos_tui.text import visible
 from paxos_tui.timeline.timeline import LiveTimeline
 
@@ -11,6 +12,9 @@ if TYPE_CHECKING:  # only `attach` may import ZeroMQ
     from paxos_engine.distributed.attach.attached import AttachedCluster
 
 NOTICEABLE_LAG: Final = 1.0
+
+SILENT_STATUSES: Final = ("unreachable", "unresponsive", "refused")
+"""The trace does not show these, and such an acceptor may still vote."""
 
 
 class AttachedTimeline(LiveTimeline):
@@ -35,10 +39,20 @@ class AttachedTimeline(LiveTimeline):
         return self.cluster.has_foreign_faults
 
     @property
+    def reaches_no_quorum(self) -> bool:
+        """Whether the silent acceptors decide if there is a quorum."""
+        statuses = [self.cluster.status(name) for name in self.cluster.acceptors]
+        up = statuses.count("up")
+        silent = sum(status in SILENT_STATUSES for status in statuses)
+        return up < smallest_quorum(self.latest) <= up + silent
+
+    @property
     def notes(self) -> list[str]:
         """Status notes on unreachable nodes, on states that the trace missed, and on lag."""
         cluster = self.cluster
         notes: list[str] = [visible(problem, full=True) for problem in cluster.problems]
+        if self.reaches_no_quorum and any(map(cluster.is_reachable, cluster.nodes)):
+            notes.insert(0, "This console reaches no quorum")
         for name, node in self.latest.nodes.items():
             status = cluster.status(name)
             is_hidden = node.role == "client" or not node.status_seen

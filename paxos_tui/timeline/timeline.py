@@ -97,6 +97,11 @@ class Timeline:
         return not (self.is_live or self.takes_moves)
 
     @property
+    def reaches_no_quorum(self) -> bool:
+        """Whether a quorum would need acceptors that do not answer this console."""
+        return False
+
+    @property
     def has_foreign_faults(self) -> bool:
         """Whether another console has set the faults of the network and the disks."""
         return False

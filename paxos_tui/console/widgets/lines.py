@@ -171,7 +171,9 @@ class StatusLine(Line):
             return
         self._set_wrapped(())
         is_over = timeline.is_recorded and timeline.is_now and not timeline.is_growing
-        leading, *others = status_sentences(timeline.view, is_over=is_over)
+        leading, *others = status_sentences(
+            timeline.view, is_over=is_over, is_cause_noted=timeline.reaches_no_quorum
+        )
         redundant = [leading]
         if timeline.is_live and not timeline.is_now:
             past = Part("This is the past; the cluster keeps running.", "doubt")

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
+import shutil
+import signal
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -21,6 +25,7 @@ from paxos_tui.timeline.attached import AttachedTimeline
 from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import LocalCluster
 from tests.tui.driving import ConsoleDriver, new_console
+from tests.tui.scripted_views import HEADER, view_of
 
 
 @contextlib.asynccontextmanager
@@ -116,3 +121,43 @@ async def test_one_console_kills_the_primary_and_a_read_only_one_cannot_restart_
             await console.wait_for_node(killed, "crashed")
             await try_every_change(console)
         assert nodes.status(killed).status == "crashed"
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.parametrize("fault", ["gone", "frozen"])
+async def test_a_quorum_out_of_reach_is_named_and_no_cause_is_denied(tmp_path, fault) -> None:
+    here = LocalCluster(tmp_path / "here", leaders=1, acceptors=3, clients=1)
+    there = LocalCluster(shutil.copytree(here.directory, tmp_path / "there"))
+    with contextlib.ExitStack() as stack:
+        stack.push(here).start("L1", "C1", "A1")
+        stack.push(there).start("A2", "A3")
+        async with attach(here) as console:
+            await console.submit("set x 1")
+            await console.wait_for_answers(1)
+            if fault == "gone":
+                there.stop()
+            else:
+                for pid in [there.status(name).pid for name in ("A2", "A3")]:
+                    stack.callback(os.kill, pid, signal.SIGCONT)
+                    os.kill(pid, signal.SIGSTOP)
+            await console.wait_for_status("This console reaches no quorum. A2 ")
+            await console.submit("set y 1")
+            await console.until(lambda: re.search(r"has waited [\d.]+ s\.", console.status()))
+
+
+@pytest.mark.parametrize(
+    ("statuses", "is_warned"),
+    [
+        ("up up unreachable", False),
+        ("up unreachable unreachable", True),
+        ("up unresponsive unresponsive", True),
+        ("up crashed unreachable", True),
+        ("failed failed unreachable", False),  # the trace shows that
+    ],
+)
+def test_the_warning_needs_silent_acceptors_that_decide_the_quorum(statuses, is_warned) -> None:
+    view = view_of((0.0, "cluster", HEADER))
+    by_name = dict(zip(HEADER.acceptors, statuses.split(), strict=True))
+    timeline = Mock(latest=view, cluster=Mock(acceptors=list(by_name), status=by_name.get))
+    assert AttachedTimeline.reaches_no_quorum.fget(timeline) is is_warned

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from paxos_engine import ClusterView, Entry, Event, ProposalNumber
+from paxos_engine import ClusterView, Command, Entry, Event, ProposalNumber
 from paxos_engine.roles import events as ev
 from paxos_tui.console.widgets.lines import fit_sentences, fit_status
 from paxos_tui.console.widgets.state_pane import progress
@@ -169,3 +169,15 @@ def test_a_node_that_is_down_outlives_the_note_on_the_budget() -> None:
     assert "has none.There is no primary.A1 is down." in text_of(
         fit_status(notes, [leading], others, 118)
     )
+
+
+@pytest.mark.parametrize(("is_cause_noted", "end"), [(False, ": cause not seen."), (True, ".")])
+def test_a_wait_denies_no_cause_beside_a_note_that_names_one(is_cause_noted, end) -> None:
+    view = view_of(
+        (0.0, "cluster", HEADER),
+        (0.0, "cluster", ev.Skipped(1, "contact with A2 and A3 was lost", ("A2", "A3"))),
+        (0.0, "C1", ev.Submitted("C1", 1, Command("C1", 1, "x"))),
+        (1.0, "L1", ev.HeartbeatHeard(ProposalNumber(1, 2), "L2")),
+    )
+    sentences = [part.text for part in status_sentences(view, is_cause_noted=is_cause_noted)]
+    assert f"'x' has waited 1.0 s{end}" in sentences
