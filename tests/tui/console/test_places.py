@@ -209,3 +209,17 @@ async def test_a_fault_in_the_last_row_is_not_repeated_below_the_cursor():
         lines = console.app.timeline.log.lines()
         assert "network is calm" in console.cursor_row()
         assert len({line.seq for line in lines}) == len(lines)
+
+
+async def test_r_shows_the_present_only_if_it_has_recovered_a_node():
+    async with console_at("the past", after="3") as console:
+        console.cluster.crash("A2", "wipe")
+        await asyncio.sleep(0.5)
+        await console.press("r")
+        assert not console.cluster.is_failed("A3")
+        assert console.app.timeline.is_now
+        assert "A2 is wiped" in console.last_message()
+        await console.press("up", "up")
+        before = whereabouts(console)
+        await console.press("r")
+        assert whereabouts(console) == before
