@@ -44,11 +44,18 @@ class Hints:
         return self._next_move(moves) is not None
 
     def go_back(self, moves: tuple[str, ...]) -> None:
-        """Let the next hint be the one for `moves`, if the student has read that far."""
+        """Let the next hint be the one for `moves`, if the student has read that far.
+
+        A hint without moves belongs to no position, so it stays on show.
+        """
         due = self._describing(self._next_move(moves) or 0)
-        if self._index is None or self._index >= due:
+        index = self._index
+        stays = index is not None and index < len(self._puzzle.hints) and not self._described(index)
+        if stays and not self._described(due):
+            return
+        if index is None or index >= due:
             self._resume_at = due
-            if self._index != due:  # it does not apply here
+            if index != due and not stays:  # it does not apply here
                 self._index = None
 
     def advance(self, moves: tuple[str, ...]) -> None:

@@ -213,7 +213,7 @@ def test_from_any_position_the_hints_lead_to_the_goal_and_never_into_a_dead_end(
 
 
 @pytest.mark.quick_one_in(13)
-@pytest.mark.parametrize("name", READINGS)
+@pytest.mark.parametrize("name", [name for name in READINGS if any(READINGS[name])])
 @seeds(3, many=20)
 def test_after_going_back_one_h_gives_a_hint_that_applies_at_once(name, seeds):
     for seed in seeds:
@@ -234,7 +234,7 @@ def test_after_going_back_one_h_gives_a_hint_that_applies_at_once(name, seeds):
         title = TITLE.search(said(session))
         assert title, (seed, said(session))
         assert title["condition"] in (None, "next step"), (seed, said(session))
-        assert READINGS[name][int(title["number"]) - 1] or not any(READINGS[name])
+        assert READINGS[name][int(title["number"]) - 1]
 
 
 def test_a_late_slip_costs_one_backspace_and_not_the_whole_task():
@@ -353,9 +353,7 @@ def test_a_hint_that_is_read_ahead_says_what_comes_first():
 
 
 def test_the_hints_in_the_manual_fit_its_example(tmp_path):
-    hints = PAGE.split("```toml\n")[2].split("```")[0]
-    (tmp_path / "a.toml").write_text(re.sub(r"hints = .*\n", hints, EXAMPLE))
-    session = at_task("count", read_course(tmp_path))
+    session = own_task(tmp_path, hints=PAGE.split("```toml\n")[2].split("```")[0])
     press(session, ".")
     session.give_hint()
     session.give_hint()
@@ -363,9 +361,54 @@ def test_the_hints_in_the_manual_fit_its_example(tmp_path):
 
 
 def test_hints_that_do_not_name_their_moves_are_for_the_start_of_the_task(tmp_path):
-    (tmp_path / "a.toml").write_text(EXAMPLE)
-    session = at_task("count", read_course(tmp_path))
+    session = own_task(tmp_path)
     session.give_hint()
     assert "Hint 1 of 2: " in said(session)
     press(session, ".")
     assert "Hint 1 of 2, from the start of the task: " in said(session)
+
+
+def own_task(tmp_path, hints=""):
+    """Return a session at the task of the manual's example, perhaps with other hints."""
+    text = re.sub(r"hints = .*\n", hints, EXAMPLE) if hints else EXAMPLE
+    (tmp_path / "a.toml").write_text(text)
+    return at_task("count", read_course(tmp_path))
+
+
+def test_going_back_keeps_a_hint_without_moves_and_h_goes_on_to_the_solution(tmp_path):
+    session = own_task(tmp_path)
+    for expected in ("Hint 1 of 2: ", "Hint 2 of 2: "):
+        session.give_hint()
+        press(session, ".")
+        press(session, "backspace")
+        assert expected in said(session)
+    session.give_hint()
+    assert "Press V to watch the solution" in said(session)
+
+
+def test_a_hint_for_after_home_is_still_there_after_home(tmp_path):
+    session = own_task(tmp_path)
+    session.give_hint()
+    obey(session, "deliver accept L1->*")
+    session.give_hint()
+    assert "Hint 2 of 2, after Home: " in said(session)
+    session.restart()
+    assert "Hint 2 of 2: " in said(session)
+
+
+def test_a_hint_without_moves_stays_while_an_earlier_one_with_moves_comes_back(tmp_path):
+    session = own_task(tmp_path, 'hints = ["Deliver.", "Think."]\nhint_moves = ["1", "none"]\n')
+    press(session, ".")
+    session.give_hint()
+    press(session, "backspace")
+    assert "Hint 2 of 2: Think." in said(session)
+    session.give_hint()
+    assert "Hint 1 of 2: Deliver." in said(session)
+
+
+def test_the_asides_of_the_first_lesson_do_not_hold_its_hints_back():
+    session = at_task("two-phases")
+    for expected in ("Hint 1 of 2", "Hint 2 of 2", "no more hints"):
+        session.give_hint()
+        assert expected in said(session)
+        press(session, ".")
