@@ -22,6 +22,7 @@ def screenshot(app: App[Any]) -> str:
     """Return the screen as a self-contained SVG document."""
     head, end, body = app.export_screenshot().partition("</style>")
     head = re.sub(r"\s*(@font-face \{[^}]*\}|font-variant-east-asian:[^;]*;)", "", head)
+    head = head.replace("<svg ", '<svg xml:space="preserve" ', 1)  # or librsvg trims the spaces
     return head.replace("Fira Code, monospace", _FONTS) + end + _TEXT.sub(_align_to_cells, body)
 
 

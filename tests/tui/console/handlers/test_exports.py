@@ -161,6 +161,8 @@ async def test_a_screenshot_keeps_the_cells_of_the_screen_and_links_nothing() ->
         await pilot.pause()
         svg = screenshot(app)
     assert "https:" not in svg.partition("<style>")[2]
+    space = ElementTree.fromstring(svg).get("{http://www.w3.org/XML/1998/namespace}space")
+    assert space == "preserve", "or librsvg drops the spaces at the ends of a text"
     places = {
         text.text: (float(text.attrib["x"]), float(text.attrib["textLength"]))
         for text in ElementTree.fromstring(svg).iterfind(".//*[@textLength]")
