@@ -354,3 +354,30 @@ def test_a_promise_from_an_instance_on_is_judged_like_one_for_each_of_them(seeds
                 ranged += lines
                 single += lines
         assert kinds(judged_plain(ranged)) == kinds(judged_plain(single)), seed
+
+
+def promised_both(nodes, ballot, instance, first):
+    return [line | {"from_instance": first} for line in promised(nodes, ballot, instance)]
+
+
+@pytest.mark.parametrize(("instance", "first"), [(0, 2), ("0", 2), (2, 2), (-1, 1)])
+def test_a_promise_with_an_instance_and_a_range_is_not_checked(instance, first):
+    lines = chosen() + promised_both("c", 2, instance, first) + accepted("c", 1, "y", 3)
+    judgement = judged_plain(lines)
+    assert judgement.verdict == "not checked"
+    assert judgement.why_unchecked.startswith("line 6: promised has both 'instance' and 'from_inst")
+
+
+@pytest.mark.parametrize("first", [0, -1, None, "5", "next", True, 2])
+def test_an_unset_or_lower_first_instance_beside_an_instance_is_ignored(first):
+    lines = chosen() + promised_both("c", 2, 3, first)
+    assert judged_plain(lines).verdict == "safe"
+    assert kinds(judged_plain(lines + accepted("c", 1, "y", 3))) == ["accepted lower"]
+
+
+def test_an_ambiguous_promise_hides_no_proven_violation_and_invents_none():
+    assert kinds(judged_plain(promised_both("c", 1, 0, 2) + overruled())) == ["overrules chosen"]
+    broken_either_way = promised_both("c", 2, 2, 2) + accepted("c", 1, "y", 2)
+    assert kinds(judged_plain(broken_either_way)) == ["accepted lower"]
+    kept_as_a_range = promised_both("c", 2, 0, 2) + accepted("c", 1, "y", 0)
+    assert judged_plain(kept_as_a_range).verdict == "not checked"

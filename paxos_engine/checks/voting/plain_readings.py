@@ -5,6 +5,7 @@ A log is safe or violated only if these open questions make no difference:
 - In which order did a node write its files?
 - Is a skipped line with the right fields a promise, vote or decision under another name?
 - In a log without instances, does another field hold them?
+- Does a promise with both `instance` and `from_instance` cover one instance, or a range?
 """
 
 from __future__ import annotations
@@ -79,6 +80,11 @@ class Readings:
             doubt = self._doubt_about_instances(reading) or self._doubt_about_lookalikes(reading)
             if doubt:
                 reading.violations.clear()
+        if not (doubt or reading.violations) and (place := self._log.ambiguous_promise):
+            doubt = (
+                f"{place}: promised has both 'instance' and 'from_instance'. Leave out 'instance'"
+                " if it covers all instances from there on, or else 'from_instance'"
+            )
         return reading, doubt
 
     def _read(self, *, is_lenient: bool = False, with_lookalikes: bool = False) -> Reading:
@@ -130,7 +136,8 @@ class Readings:
         elif line.event == DECIDED:
             rules.decide(instance, record)
         elif line.event == PROMISED:
-            rules.promise(record, *self._log.span(line))
+            if line.rival_from_instance in (None, line.instance):  # or no instance is certain
+                rules.promise(record, *self._log.span(line))
         elif line.node in self._log.acceptors or len(self._log.acceptors) < self._acceptors:
             rules.vote(instance, record)
         else:  # a lookalike of a node that cannot be an acceptor

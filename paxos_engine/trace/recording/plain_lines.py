@@ -132,6 +132,14 @@ class PlainLine(NamedTuple):
         """The ballot as the line has it."""
         return self.raw.get("ballot")
 
+    @property
+    def rival_from_instance(self) -> int | None:
+        """A promise's `from_instance` that may be meant in place of its `instance`, if any."""
+        first = self.raw.get("from_instance")
+        if self.event != PROMISED or self.instance is None or type(first) is not int:
+            return None
+        return first if first > 0 and first >= self.instance else None  # 0 is an unset field
+
 
 class OtherLine(NamedTuple):
     """A line with an unknown `event`, or with none.

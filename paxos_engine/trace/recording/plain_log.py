@@ -48,6 +48,7 @@ class PlainLog:
         has_lookalikes: whether any skipped line has the fields of a promise, vote or decision.
         acceptors: the nodes that promise or vote, each with the files in which it does.
         deciders: the same for decisions.
+        ambiguous_promise: the first promise with a `rival_from_instance`.
         has_instances: False for a single decree.
         damage: the first file that ends early. The lines before that are intact.
         format_error: the first malformed line and its faults, in words. Such lines are skipped.
@@ -65,6 +66,7 @@ class PlainLog:
         self.acceptors: dict[str, list[str]] = {}
         self.deciders: dict[str, list[str]] = {}
         self.has_instances = False
+        self.ambiguous_promise: PlainLocation | None = None
         self.damage: Damage | None = None
         self.format_error = ""
         self._files = files
@@ -159,6 +161,8 @@ class PlainLog:
             files.append(place.file)
         if line.ballot and (problem := self._ballots.add(line, place)):
             self._note(place, problem)
+        if line.rival_from_instance is not None:
+            self.ambiguous_promise = self.ambiguous_promise or place
         if line.instance is not None:
             self.has_instances = True
         elif line.event != PROMISED:
