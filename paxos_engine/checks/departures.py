@@ -80,9 +80,11 @@ def departure_text(departure: Violation) -> str:
     return f'it departs from "{departure.rule}": {departure.text}'
 
 
-def doubt_text(finding: str) -> str:
+def doubt_text(finding: Violation, excuse: str = "a file is missing or cut short") -> str:
     """Return why a log is not checked whose `finding` rests on lines that may be missing."""
-    return f"{finding}. That is a bug, unless a file is missing or cut short"
+    if finding.kind == "learned early":
+        excuse += ", or the decision is from before the run"
+    return f"{finding.text}. That is a bug, unless {excuse}"
 
 
 def _instance(violation: Violation) -> str:

@@ -130,7 +130,7 @@ class RecordingChecker(SafetyChecker):
         if self._is_format_error_first:
             return str(self.format_error)
         unordered = self.unordered if self._needs_order else ""
-        doubt = doubt_text(self.doubt.text) if self.doubt else ""
+        doubt = doubt_text(self.doubt) if self.doubt else ""
         unknown = self._caveats.unknown_names
         if self._header.level == TraceLevel.PROTOCOL and doubt:
             unordered = ""  # no file is known to be missing, so the doubt says more

@@ -381,3 +381,12 @@ def test_an_ambiguous_promise_hides_no_proven_violation_and_invents_none():
     assert kinds(judged_plain(broken_either_way)) == ["accepted lower"]
     kept_as_a_range = promised_both("c", 2, 0, 2) + accepted("c", 1, "y", 0)
     assert judged_plain(kept_as_a_range).verdict == "not checked"
+
+
+def test_only_a_decision_without_a_quorum_may_be_from_before_the_run():
+    cause = "unless a file is missing or cut short, or the decision is from before the run"
+    judgement = judged_plain(decided("abc", ["a", "b", "c"], -1) + chosen())
+    assert judgement.verdict == "not checked"
+    assert cause in judgement.why_unchecked
+    overruling = promised("ab", 1) + accepted("a", 1) + accepted("b", 2, "y")
+    assert "before the run" not in judged_plain(overruling).why_unchecked

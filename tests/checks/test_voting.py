@@ -99,7 +99,7 @@ def test_what_rests_on_absent_lines_is_a_violation_only_in_a_known_order():
         assert judged(log.lines).verdict == "violated"
         judgement = by_files(log)
         assert outcome(judgement) == "not checked"
-        assert judgement.why_unchecked.endswith("unless a file is missing or cut short")
+        assert "unless a file is missing or cut short" in judgement.why_unchecked
         assert judgement.proof
 
 

@@ -191,15 +191,14 @@ def _add_open_findings(
     departures = [finding for finding in found if finding.kind in DEPARTURE_KINDS]
     if len(departures) < len(found):
         doubt = found[0]
-        text = evidence.violation(doubt).text
+        finding = evidence.violation(doubt)
         if doubt.kind == "overrules choosable" and not log.counts[PROMISED]:
-            judgement.why_unchecked = f"{text}. To rule that out, log the promises too"
+            judgement.why_unchecked = f"{finding.text}. To rule that out, log the promises too"
         elif judgement.plain and judgement.plain.quorum_advice:
-            judgement.why_unchecked = (
-                f"{text}. That is a bug, unless the quorum (--phase2) is wrong or lines are missing"
-            )
+            excuse = "the quorum (--phase2) is wrong or lines are missing"
+            judgement.why_unchecked = doubt_text(finding, excuse)
         else:
-            judgement.why_unchecked = doubt_text(text)
+            judgement.why_unchecked = doubt_text(finding)
         _show(judgement, evidence, doubt)
     shown = [Departure(evidence.violation(it), evidence.proof(it)) for it in departures]
     judgement.add_departures(shown, votes_only=votes_only)
