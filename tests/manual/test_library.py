@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -42,7 +43,7 @@ with connect("demo").subscribe() as history:
 @pytest.mark.real_time
 def test_the_examples_run_one_after_the_other_in_one_folder(tmp_path, monkeypatch, capsys) -> None:
     monkeypatch.chdir(tmp_path)
-    assert len(EXAMPLES) == TEXT.count("```python") > 0
+    assert len(EXAMPLES) == TEXT.count("\n```python") > 0
     *in_process, connecting = EXAMPLES
 
     def run(program: str, output: str) -> None:
@@ -64,6 +65,16 @@ def test_the_examples_pass_mypy(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "mypy", "--strict", str(tmp_path)]
     done = subprocess.run(command, cwd=PAGE.parents[2], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_guides_test_of_restore_finds_a_loss_that_a_cluster_does_not_notice() -> None:
+    (example,) = (program for program, _ in EXAMPLES if "class Total" in program)
+    (test,) = map(textwrap.dedent, re.findall(r"  ```python\n([^`]*)  ```", TEXT))
+    names = {}
+    exec(example.partition("with Cluster")[0] + test, names)
+    names["Total"].restore = lambda self, snapshot: None
+    with pytest.raises(AssertionError):
+        exec(test, names)
 
 
 def test_the_reference_has_every_export_once() -> None:

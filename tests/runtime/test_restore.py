@@ -1,17 +1,23 @@
 """A `restore` without effect loses no data, and a correct one always runs."""
 
+import bz2
+import gzip
 import itertools
 import json
 import logging
+import lzma
+import pickle
 import random
 import re
 import threading
+import zlib
 from collections import defaultdict
 
 import pytest
 
 from paxos_engine import ClusterConfig, StateMachineError
 from paxos_engine.roles.history.restore_check import restore_machine
+from paxos_engine.trace.recording.zstandard import zstd
 from tests.runtime.driving import new_cluster
 from tests.runtime.mistakes import Total
 from tests.runtime.restore_table import CORRECT, EXTRAS, FAULTY, restore_case
@@ -194,6 +200,50 @@ def test_a_loss_is_noticed_only_if_it_shortens_the_snapshot():
 
     assert not restore_machine(Forgets(), b'{"total": "9"}')
     assert restore_machine(Forgets(), b'{"total": "10"}')
+
+
+class Elsewhere(Ignores):
+    """Keeps its state outside its attributes, and gives it back `loss` bytes shorter."""
+
+    def __init__(self, stored, loss, returned=None):
+        super().__init__()
+        self.snapshot = lambda: stored[:-loss]
+        self.restore = lambda snapshot: returned
+
+
+ORDERS = json.dumps([f"order {number * 7919}" for number in range(5_000)]).encode()
+
+COMPRESSORS = {
+    "gzip": gzip.compress,
+    "zlib": zlib.compress,
+    "fast zlib": lambda data: zlib.compress(data, 1),
+    "bz2": bz2.compress,
+    "xz": lzma.compress,
+    "zstd": zstd.compress,
+    "with a version": lambda data: b"v2:" + zlib.compress(data),
+}
+
+
+@pytest.mark.parametrize("name", COMPRESSORS)
+def test_a_compressed_snapshot_may_shrink_by_less_than_two_percent(name):
+    stored = COMPRESSORS[name](ORDERS)[:1_000]
+    assert not restore_machine(Elsewhere(stored, 19), stored)
+    assert restore_machine(Elsewhere(stored, 20), stored) == (1_000, 980)
+    with pytest.raises(TypeError, match="returns a value"):
+        restore_machine(Elsewhere(stored, 1, returned=["a"]), stored)
+
+
+@pytest.mark.parametrize(
+    "stored",
+    [
+        ORDERS,
+        pickle.dumps(list(range(999))),
+        b'{"owner": "Jacky Smith", "quiz": 17, "debt": 2048.5}',
+    ],
+    ids=["json", "pickle", "too short to compress"],
+)
+def test_any_other_snapshot_may_not_shrink_by_a_byte(stored):
+    assert restore_machine(Elsewhere(stored, 1), stored)
 
 
 def test_a_snapshot_whose_length_varies_is_not_doubted():

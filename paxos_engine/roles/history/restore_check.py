@@ -1,7 +1,10 @@
 """Calls `restore` on a new state machine, and notices if it has had no effect.
 
 A restore is doubted only if no attribute has changed and the snapshot has become shorter. Other
-bytes alone prove nothing, because those of SQLite or gzip differ for equal contents.
+bytes alone prove nothing, because those of SQLite or gzip differ for equal contents. So does the
+length of a compressed snapshot, which may therefore shrink a little.
+
+This check must never become stricter: each stricter version has blamed a correct program.
 
 The machine gets no call before `restore`, because it may cache what it computes. Nor can a second
 machine stand in for the empty one, because the two may share a file or an object.
@@ -12,6 +15,7 @@ from __future__ import annotations
 
 import gc
 import inspect
+import re
 from collections import deque
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -28,6 +32,21 @@ _DATA: Final = (NoneType, Number, str, bytes, bytearray, SimpleNamespace, *_CONT
 _CODE: Final = (type, FunctionType, ModuleType, Enum)
 
 _ABSENT: Final = object()
+
+_COMPRESSED_TOLERANCE: Final = 0.02
+_MAX_HEADER_BYTES: Final = 16  # a machine may put a version before the compressed data
+_COMPRESSION_MAGIC: Final = re.compile(
+    rb"""
+    \x1f\x8b\x08                  # gzip
+    | x[\x9c\xda] | ^x[\x01^]     # zlib; the last two are common in other data
+    | BZh[1-9]1AY                 # bzip2
+    | \xfd7zXZ                    # xz
+    | PK\x03\x04                  # zip
+    | \x28\xb5\x2f\xfd            # Zstandard
+    | \x04\x22\x4d\x18            # LZ4
+    """,
+    re.VERBOSE,
+)
 
 
 class Shrinkage(NamedTuple):
@@ -64,7 +83,9 @@ def restore_machine(machine: StateMachine, snapshot: bytes) -> Shrinkage | None:
         return shrinkage if mistake else None
     if mistake:
         raise TypeError(f"it {mistake}, and leaves the machine empty: assign the state to self")
-    return shrinkage
+    is_slight = len(snapshot) - len(state) < _COMPRESSED_TOLERANCE * len(snapshot)
+    is_compressed = _COMPRESSION_MAGIC.search(snapshot[:_MAX_HEADER_BYTES])
+    return None if is_slight and is_compressed else shrinkage
 
 
 def _mistake(machine: StateMachine, returned: object) -> str:
