@@ -555,10 +555,11 @@ class Lab:
 
         A lab from a cluster or a recording also writes its past, as NAME.jsonl.zst. If the
         beginning of that past is gone, it writes only this file, with the events that are left.
+        If that file is the lab's own recording, `overwrite` replaces only the scenario.
 
         Raises:
             FileExistsError: a file exists, and `overwrite` is not set.
-            LabError: the files cannot be written.
+            LabError: the files cannot be written, or the lab continues one of them.
         """
         return save_branch(self._origin, self._saved_branch(), user_path(path), overwrite, progress)
 

@@ -45,6 +45,13 @@ class SavedBranch(NamedTuple):
     violates: str
 
 
+class SourceExistsError(FileExistsError, LabError):
+    """A file exists, and the lab continues it. Programs catch this as either of its bases."""
+
+    def __str__(self) -> str:
+        return str(self.strerror)
+
+
 def save_branch(
     origin: Origin, branch: SavedBranch, path: Path, overwrite: bool, progress: Progress | None
 ) -> list[Path]:
@@ -67,9 +74,16 @@ def save_branch(
             path: _scenario_text(path, replace(start, source=recording.name), branch),
             recording: recording_of(past, origin.cut.seq, origin.positions),
         }
+    paths = list(files)
+    is_own_past = isinstance(past, RecordedPast) and overwritten_input(recording, [past.file])
+    if overwrite and is_own_past and path in files:
+        del files[recording]  # it holds the past already
     for target in files:
         if overwritten_input(target, _files_continued(origin)):
-            raise LabError(f"this lab continues {target.name}, so save it under another name")
+            problem = f"this lab continues {target.name}, so save it under another name"
+            if overwrite:
+                raise LabError(problem)
+            raise SourceExistsError(errno.EEXIST, problem, str(target))
     for target in files:
         if not overwrite and os.path.lexists(target):
             raise FileExistsError(errno.EEXIST, "the file already exists", str(target))
@@ -82,7 +96,7 @@ def save_branch(
                 Path(folder, target.name).replace(target)
     except (OSError, RecorderError, Hole, UnicodeError) as error:
         raise LabError(f"cannot save {path}: {getattr(error, 'strerror', '') or error}") from error
-    return list(files)
+    return paths
 
 
 def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str, str]:

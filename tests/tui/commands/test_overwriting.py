@@ -1,6 +1,8 @@
 """No command writes over a file that it reads."""
 
+import errno
 import os
+import pickle
 import sys
 from pathlib import Path
 
@@ -11,7 +13,7 @@ from paxos_engine.grader.lab import rules_of
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.source import skeleton
 from paxos_engine.lab import Lab, LabError
-from paxos_engine.scenarios import perform, shipped_scenario
+from paxos_engine.scenarios import perform, read_scenario, shipped_scenario
 from paxos_engine.storage.datadir import data_files
 from paxos_engine.trace.recording.overwriting import overwritten_input
 from paxos_tui.console.app import PaxosApp
@@ -138,13 +140,33 @@ def test_attach_spares_the_files_of_its_cluster():
 def test_a_branch_is_not_saved_over_what_it_continues(branches):
     lab = Lab.from_recording("b.jsonl.zst", 40)
     before = contents()
-    for continuing in (lab, Lab.from_scenario("c.toml")):
-        for overwrite in (False, True):
-            with pytest.raises(LabError, match="another name"):
-                continuing.save("b", overwrite)
+    branch = Lab.from_scenario("c.toml")
+    for continuing, name in ((lab, "b.jsonl.zst"), (branch, "b.toml")):
+        with pytest.raises(LabError) as raised:
+            continuing.save("b")
+        error = pickle.loads(pickle.dumps(raised.value))
+        assert isinstance(error, FileExistsError)
+        assert (error.errno, error.filename) == (errno.EEXIST, name)
+        assert str(error) == f"this lab continues {name}, so save it under another name"
+    with pytest.raises(LabError, match="another name") as raised:
+        branch.save("b", overwrite=True)
+    assert not isinstance(raised.value, FileExistsError), "its handler may try to overwrite"
     assert contents() == before
     os.replace("run.jsonl", "b.jsonl.zst")
     assert lab.save("b", overwrite=True)
+
+
+@pytest.mark.parametrize("at", [40, None])
+def test_overwriting_a_branch_beside_its_own_recording_writes_only_the_scenario(branches, at):
+    recording = Path("b.jsonl.zst")
+    before = (recording.stat().st_ino, recording.read_bytes())
+    lab = Lab.from_recording(recording, at)
+    lab.do("fail A2")
+    assert lab.save("b", overwrite=True) == [Path("b.toml"), recording]
+    assert (recording.stat().st_ino, recording.read_bytes()) == before
+    assert Lab.from_scenario("b.toml", after=0).begins == lab.begins
+    played = perform(read_scenario("b.toml")).entries
+    assert played[-len(lab.entries) :] == lab.entries
 
 
 def test_any_other_file_is_replaced(branches):

@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from paxos_engine.lab.save import SourceExistsError
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
 from paxos_engine.roles.assembly.rule_set import is_variant_name
 from paxos_engine.trace.wording import counted
@@ -138,6 +139,8 @@ class BranchHandler(LabHandler):
         def write(job: Job[list[Path] | FileExistsError]) -> list[Path] | FileExistsError:
             try:
                 return lab.save(path, overwrite, job.report)
+            except SourceExistsError:
+                raise  # the next recording under that name would destroy the branch
             except FileExistsError as error:
                 return error
 
