@@ -587,6 +587,11 @@ class VariantLab(Lab):
         self._begin(built_in_origin(start, variant.classes if plays_opening else RIGHT), variant)
 
 
+def origin_of(lab: Lab) -> Origin:
+    """Return where a lab begins. This is no property, because those of `Lab` are public."""
+    return lab._origin  # noqa: SLF001
+
+
 def _load(file: str) -> RuleSet:
     try:
         return load_variant(file)

@@ -78,15 +78,7 @@ def save_branch(
     is_own_past = isinstance(past, RecordedPast) and overwritten_input(recording, [past.file])
     if overwrite and is_own_past and path in files:
         del files[recording]  # it holds the past already
-    for target in files:
-        if overwritten_input(target, _files_continued(origin)):
-            problem = f"this lab continues {target.name}, so save it under another name"
-            if overwrite:
-                raise LabError(problem)
-            raise SourceExistsError(errno.EEXIST, problem, str(target))
-    for target in files:
-        if not overwrite and os.path.lexists(target):
-            raise FileExistsError(errno.EEXIST, "the file already exists", str(target))
+    _refuse_existing(origin, list(files), overwrite)
     try:
         # A failed or cancelled save leaves the old files as they were.
         with tempfile.TemporaryDirectory(prefix=".lab-", dir=path.parent) as folder:
@@ -97,6 +89,19 @@ def save_branch(
     except (OSError, RecorderError, Hole, UnicodeError) as error:
         raise LabError(f"cannot save {path}: {getattr(error, 'strerror', '') or error}") from error
     return paths
+
+
+def _refuse_existing(origin: Origin, targets: Sequence[Path], overwrite: bool) -> None:
+    """Raise if the lab continues one of `targets`, or if one exists and may not be replaced."""
+    for target in targets:
+        if overwritten_input(target, _files_continued(origin)):
+            problem = f"this lab continues {target.name}, so save it under another name"
+            if overwrite:
+                raise LabError(problem)
+            raise SourceExistsError(errno.EEXIST, problem, str(target))
+    for target in targets:
+        if not overwrite and os.path.lexists(target):
+            raise FileExistsError(errno.EEXIST, "the file already exists", str(target))
 
 
 def portable_branch(origin: Origin, branch: SavedBranch, name: str) -> tuple[str, str]:
@@ -177,9 +182,29 @@ def _relative_start(start: Setup, path: Path) -> Setup:
 def _files_continued(origin: Origin) -> Iterator[Path | PinnedFile]:
     if isinstance(origin.past, RecordedPast):
         yield origin.past.file
-    if origin.scenario is not None and not _is_built_in(origin.start.source):
-        # The start's path is absolute, and the working directory may have changed.
-        yield from scenario_files(replace(origin.scenario, file=origin.start.source))
+    yield from files_needed(origin)
+
+
+def files_needed(origin: Origin) -> list[Path]:
+    """Return the earlier files that a saved branch starts from, and that saving does not write."""
+    if origin.scenario is None or _is_built_in(origin.start.source):
+        return []
+    # The start's path is absolute, and the working directory may have changed.
+    return list(scenario_files(replace(origin.scenario, file=origin.start.source)))
+
+
+def suggested_name(origin: Origin, stem: str) -> str:
+    """Return `stem`.toml, with a number added if the lab continues a file of that name."""
+    try:
+        inputs = list(_files_continued(origin))
+    except (LabError, ScenarioError):
+        inputs = []  # saving says what is wrong with them
+    path = Path(f"{stem}.toml")
+    number = 1
+    while any(overwritten_input(it, inputs) for it in (path, path.with_suffix(RECORDING_SUFFIX))):
+        number += 1
+        path = Path(f"{stem}-{number}.toml")
+    return path.name
 
 
 def _refuse_changed_source(origin: Origin, start: Setup, progress: Progress | None) -> None:

@@ -166,7 +166,7 @@ def test_overwriting_a_branch_beside_its_own_recording_writes_only_the_scenario(
     assert (recording.stat().st_ino, recording.read_bytes()) == before
     assert Lab.from_scenario("b.toml", after=0).begins == lab.begins
     played = perform(read_scenario("b.toml")).entries
-    assert played[-len(lab.entries) :] == lab.entries
+    assert list(played[-len(lab.entries) :]) == lab.entries
 
 
 def test_any_other_file_is_replaced(branches):

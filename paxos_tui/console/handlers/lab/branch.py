@@ -10,10 +10,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.lab.save import SourceExistsError
+from paxos_engine.lab.lab import origin_of
+from paxos_engine.lab.save import SourceExistsError, files_needed, suggested_name
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
 from paxos_engine.roles.assembly.rule_set import is_variant_name
-from paxos_engine.trace.wording import counted
+from paxos_engine.trace.wording import counted, listed
 from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.screens.rules import RulesScreen
 from paxos_tui.console.screens.work import Job
@@ -129,7 +130,7 @@ class BranchHandler(LabHandler):
         self.dialogs.ask(
             f"Save branch {branch} as",
             lambda text: self._save(_path(text)),
-            initial=f"lab-{branch}.toml",
+            initial=suggested_name(origin_of(self.timeline.lab), f"lab-{branch}"),
             validate=_validate_path,
         )
 
@@ -156,6 +157,8 @@ class BranchHandler(LabHandler):
                 how += f" --code {shlex.quote(str(code.path))}"
             if variant := lab.variant_needed:
                 how += f" --rule {shlex.quote(variant)}"
+            if needed := [file.name for file in files_needed(origin_of(lab))]:
+                how = f"It holds only the new moves, so keep {listed(needed)}. {how}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."
             self.timeline.remark = f"Saved {' and '.join(map(str, result))}. {how}"
