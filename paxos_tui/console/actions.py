@@ -328,7 +328,7 @@ _DISPLAY: Final = (
         "commands",
         "Find any command or list by its name, or by what it does",
     ),
-    Action("look.quit", "q", "quit", "Stop the cluster and quit; ctrl+q does the same"),
+    Action("look.quit", "q", "quit", "Stop the cluster and quit; ctrl+q does so without asking"),
 )
 
 _LAB: Final = (

@@ -118,7 +118,12 @@ class Dialogs:
         self.clear_status()
         self.open(PromptScreen(question, list(history), initial, validate, example), answered)
 
-    def confirm(self, describe: Callable[[], str], callback: Callable[[], None]) -> None:
+    def confirm(
+        self,
+        describe: Callable[[], str],
+        callback: Callable[[], None],
+        screen: type[ConfirmScreen] = ConfirmScreen,
+    ) -> None:
         """Show the continually updated text of `describe`; call `callback` if confirmed."""
 
         def answered(yes: bool | None) -> None:
@@ -126,7 +131,7 @@ class Dialogs:
                 callback()
 
         self.clear_status()
-        self.open(ConfirmScreen(describe), answered)
+        self.open(screen(describe), answered)
 
     def clear_status(self) -> None:
         """Clear the status message.

@@ -62,6 +62,7 @@ class SiteBranches(VisitorBranches):
         def download(files: dict[str, bytes]) -> None:
             for file, data in files.items():
                 self.send(Download(file, base64.b64encode(data).decode(), is_base64=True))
+            self._note_saved(lab)
             self.dialogs.show_status(f"Downloading {' and '.join(files)}.")
 
         self.run(Job("Saving the branch.", read), download)
@@ -203,6 +204,7 @@ def _timeline(opening: Opening) -> Timeline:
     argument = opening.argument
     if view == "lab":
         timeline = LabTimeline(linked_lab(argument))
+        timeline.given_moves = [timeline.moves]
         timeline.remark = LINKED
         return timeline
     if view in ("scenarios", "scenario", "wrong"):

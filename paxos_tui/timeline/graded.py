@@ -23,6 +23,7 @@ def counterexample_timeline(program: Program, narration: Narration, summary: str
         min(len(counterexample.moves) if counterexample.alone else focus.step, len(lab.moves))
     )
     timeline = LabTimeline(lab)
+    timeline.given_moves = [moves]
     if focus.step <= len(moves):
         timeline.blamed_lines[moves[: focus.step]] = focus.line
     if counterexample.alone:

@@ -78,6 +78,7 @@ class LabTimeline(Timeline):
         self.listeners: list[Callable[[], None]] = []  # called after every change
         self.task_instances: Collection[int] = ()  # the instances that a lesson's task names
         self.blamed_lines: dict[tuple[str, ...], int] = {}  # by the moves up to the blamed one
+        self.given_moves: list[tuple[str, ...]] = []  # the branches that the user has not made
         self.is_busy = False  # a worker thread is changing the lab
         self.queued_moves: deque[str] = deque()
         self._choices = ChoiceList()

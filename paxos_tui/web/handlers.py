@@ -112,6 +112,7 @@ class VisitorBranches(BranchHandler):
         def download(exported: tuple[str, str]) -> None:
             text, needed = exported
             self.send(Download(name, text))
+            self._note_saved(lab)
             how = f"It needs {needed} beside it." if needed else self.how_to_open.format(name)
             self.dialogs.show_status(f"Downloading {name}. {how}")
 

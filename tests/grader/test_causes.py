@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -14,6 +15,7 @@ from paxos_engine.grader.outcomes import Fault
 from paxos_engine.grader.program import Program
 from paxos_engine.grader.shrinking import shorten
 from paxos_engine.grader.stages import STAGES, grade
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.timeline.graded import counterexample_timeline
 from tests.grader.bugs import BUGS, style
 from tests.grader.files import SHARES_NUMBERS, SKIPS_PHASE_ONE, line_with, loaded
@@ -112,8 +114,10 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
         assert counterexample is not None
         focus = narrate(program, counterexample).focus
         error = replay(program, counterexample).played[-1].step.error
-        remark = counterexample_timeline(program, narrate(program, counterexample), "").remark
-    assert remark.startswith("Step 1 of 11 is the cause")
+        timeline = counterexample_timeline(program, narrate(program, counterexample), "")
+    assert timeline.remark.startswith("Step 1 of 11 is the cause")
+    viewer = Viewer(timeline, Mock(), Mock(), Mock())
+    assert not viewer.loss_warning(is_quitting=True), "the user has made none of these moves"
     assert error.startswith("None is not a value")
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))
     assert focus.detail == (

@@ -7,14 +7,17 @@ import contextlib
 import random
 import zlib
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from paxos_engine.lab import Lab, LabError
 from paxos_engine.lab.choices import move_for
 from paxos_engine.tomlfile import MAX_FILE_BYTES
+from paxos_tui.console.viewer import Viewer
 from paxos_tui.site import addresses
 from paxos_tui.site.addresses import address_of, linked_lab
+from paxos_tui.site.console import Opening, _timeline
 from paxos_tui.timeline.lab import LabTimeline
 
 HEAD = 'id = "x"\ntitle = "x"\nquestion = "x"\nanswer = "x"\n'
@@ -93,3 +96,12 @@ def test_a_link_of_release_0_5_0_still_opens():
     moves = linked_lab(link.removeprefix("#lab=")).moves
     assert (len(moves), moves[0]) == (8, "rules own-value")
     assert moves[-1].startswith("deliver promise A3->L1")
+
+
+def test_the_moves_of_a_link_do_not_count_as_unsaved():
+    lab = Lab()
+    for move in ["fail A1", "recover A1"] * 5:
+        lab.do(move)
+    timeline = _timeline(Opening("lab", packed_of(lab)))
+    assert len(timeline.moves) == 10
+    assert not Viewer(timeline, Mock(), Mock(), Mock()).loss_warning(is_quitting=True)

@@ -125,10 +125,13 @@ def test_the_live_cluster_fails_over_and_its_lab_is_saved_with_a_recording(page,
     assert (Path(__file__).name in reason, is_still_open) == (True, True)
     page.press("O", "time stands still")
     assert page.take("address") == ""
+    page.press("1" * 10, "move 10")
     page.send("keys", "S")
     for _ in range(2):
         file = page.take("download")
         (tmp_path / file["name"]).write_bytes(base64.b64decode(file["text"]))
+    page.press("\x1b", "You have left the lab")
+    page.press("O", "time stands still")  # without a question, since the moves are downloaded
     assert page.open("file", file=str(tmp_path / "lab-A.toml")) == ""
     page.see("A branch from the lab")
     assert page.open("file", file=str(tmp_path / "lab-A.jsonl.zst")) == ""

@@ -18,6 +18,7 @@ from paxos_engine.ladder.rows import Row
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.screens.closing import OneCommandPalette
 from paxos_tui.console.screens.lists import ListsScreen
+from paxos_tui.console.screens.prompt import QuitScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.folding.fold import Fold, RowOrFold
@@ -299,8 +300,12 @@ class DisplayHandler(Handler):
             self.dialogs.open(OneCommandPalette(id="--command-palette"))
 
     def quit(self) -> None:
-        """Quit the console."""
-        self.main.app.exit()
+        """Quit the console, after a confirmation if that loses many moves of a lab."""
+        if warning := self.viewer.loss_warning(is_quitting=True):
+            question = f"{warning} Quit anyway? A second q does so."
+            self.dialogs.confirm(lambda: question, self.main.app.exit, QuitScreen)
+        else:
+            self.main.app.exit()
 
 
 def _rows_of(rows_and_folds: Sequence[RowOrFold]) -> list[Row]:

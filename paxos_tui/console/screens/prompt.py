@@ -162,3 +162,9 @@ class ConfirmScreen(DialogScreen[bool]):
         self.set_interval(
             REFRESH_SECONDS, lambda: self.query(QuotedText).first().update(self._describe())
         )
+
+
+class QuitScreen(ConfirmScreen):
+    """A confirmation that a second q answers too."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("q", "dismiss(True)", "Quit")]

@@ -102,6 +102,15 @@ async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatc
     assert os.listdir(tmp_path) == []
 
 
+async def test_a_download_counts_as_saved():
+    async with visit("lab") as console:
+        await console.press(*"1" * 10)
+        assert console.app.viewer.loss_warning(is_quitting=True)
+        await console.press("S")
+        await console.wait_for_status("Downloading")
+        assert not console.app.viewer.loss_warning(is_quitting=True)
+
+
 async def test_a_returning_visitor_gets_a_skipped_lesson_before_the_optional_chapter():
     statuses = {lesson.scenario.id: "solved" for lesson in COURSE.required}
     del statuses["duel"]

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from paxos_engine.lab.lab import origin_of
+from paxos_engine.lab.lab import Lab, origin_of
 from paxos_engine.lab.save import SourceExistsError, files_needed, suggested_name
 from paxos_engine.lab.search import SAFETY_RULES, SearchProgress, break_it
 from paxos_engine.roles.assembly.rule_set import is_variant_name
@@ -151,7 +151,7 @@ class BranchHandler(LabHandler):
                 replace = partial(self._save, path, overwrite=True)
                 self.dialogs.confirm(lambda: f"{name} already exists. Replace it?", replace)
                 return
-            self.viewer.labs[self.timeline].add(SavedMoves(lab.wrong_rule, lab.moves))
+            self._note_saved(lab)
             how = f"To repeat it: paxos-tui play {shlex.quote(str(path))}"
             if code := self.timeline.code:
                 how += f" --code {shlex.quote(str(code.path))}"
@@ -165,6 +165,9 @@ class BranchHandler(LabHandler):
             self.main.redraw()
 
         self.run(Job(f"Saving {path}.", write), written)
+
+    def _note_saved(self, lab: Lab) -> None:
+        self.viewer.labs[self.timeline].add(SavedMoves(lab.wrong_rule, lab.moves))
 
 
 def _path(text: str) -> Path:

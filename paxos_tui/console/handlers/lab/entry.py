@@ -38,8 +38,6 @@ def _past_of(
 class EntryHandler(JobHandler):
     """Handles the actions that enter and leave the lab ("enter.*")."""
 
-    _last_lab: LabTimeline | None = None
-
     def lab(self) -> None:
         """Open the lab at the cursor."""
         timeline = self.timeline
@@ -75,7 +73,7 @@ class EntryHandler(JobHandler):
 
         self.run(
             Job("Rebuilding the nodes at this moment.", enter, hold_keys=TYPE_AHEAD_SECONDS),
-            self._show,
+            self._show_new,
         )
 
     def _cut_seq(self) -> int | None:
@@ -130,15 +128,24 @@ class EntryHandler(JobHandler):
                 run = _past_of(run, seen, at, reading, timeline.variant)
             result = what_if(run, ids, at=at, wrong=wrong, progress=comparing)
             opened = LabTimeline(result.lab, "what if", known, indexing)
+            opened.given_moves = [branch.moves for branch in opened.branches]
             details = [line for line in result.lines if line not in result.summary]
             opened.remark = " ".join([result.summary, "Tab compares the branches.", *details])
             return opened
 
-        self.run(Job("Running on twice: with the loss, and without it.", compare), self._show)
+        self.run(Job("Running on twice: with the loss, and without it.", compare), self._show_new)
+
+    def _show_new(self, lab: LabTimeline) -> None:
+        """Show a lab in place of the last one, after a confirmation if that loses many moves."""
+        if warning := self.viewer.loss_warning(is_quitting=False):
+            question = f"{warning} Replace it by a new one?"
+            self.dialogs.confirm(lambda: question, lambda: self._show(lab))
+        else:
+            self._show(lab)
 
     def _show(self, lab: LabTimeline) -> None:
         lab.parent = self.timeline
-        self._last_lab = lab
+        self.viewer.last_lab = lab
         self.viewer.switch(lab)
 
     def leave(self) -> None:
@@ -153,14 +160,14 @@ class EntryHandler(JobHandler):
         elif self.viewer.is_home:
             self.dialogs.show_status("Press q to quit.")
         else:
-            self._last_lab = lab
+            self.viewer.last_lab = lab
             self.viewer.switch(lab.parent or self.viewer.home)
             if not self.timeline.takes_moves:
                 self.dialogs.show_status("You have left the lab. Backspace returns to it.")
 
     def resume(self) -> None:
         """Return to the lab that was left last, with its branches."""
-        if self._last_lab is None:
+        if self.viewer.last_lab is None:
             self.refuse("There is no lab to return to. Press O to open one.")
         else:
-            self._show(self._last_lab)
+            self._show(self.viewer.last_lab)

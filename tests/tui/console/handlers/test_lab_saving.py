@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -9,8 +11,12 @@ from textual.widgets import Input
 
 from paxos_engine import Lab, write_trace
 from paxos_engine.scenarios import perform, read_scenario
+from paxos_tui.console.screens.prompt import ConfirmScreen
+from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
+from tests.tui.driving import timeline_of
 from tests.tui.lab_driving import open_lab
+from tests.tui.lessons import at_task
 
 
 @pytest.fixture(autouse=True)
@@ -62,3 +68,105 @@ async def test_s_says_that_an_earlier_file_is_gone():
         Path("first.toml").unlink()
         await console.keys("S enter")
         await console.wait_for_status("no longer plays the run")
+
+
+def lab_with(count):
+    lab = Lab()
+    make_moves(lab, count)
+    return lab
+
+
+def make_moves(lab, count):
+    for _ in range(count):
+        lab.do("fail A1" if lab.status("A1") == "up" else "recover A1")
+
+
+async def work(console, count):
+    make_moves(console.lab, count)
+    console.timeline.sync()
+    await console.next_frame()
+
+
+async def asks(console, key):
+    """Press a key, and return the question that it opens, or ""."""
+    await console.tap(key)
+    await asyncio.sleep(0.1)
+    await console.wait_for_work()
+    is_asking = console.app.return_code is None and isinstance(console.app.screen, ConfirmScreen)
+    return console.question_text() if is_asking else ""
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("confirmation", ["q", "enter"])
+async def test_q_asks_before_it_discards_ten_moves(confirmation):
+    async with open_lab(lab_with(10)) as console:
+        assert "10 unsaved moves. Quit anyway?" in await asks(console, "q")
+        await console.close()
+        assert await asks(console, "q")
+        await console.tap(confirmation)
+        await console.until(lambda: console.app.return_code == 0)
+    assert not list(Path().iterdir())
+
+
+@pytest.mark.parametrize(("count", "key"), [(9, "q"), (10, "ctrl+c")])
+async def test_a_shorter_branch_and_ctrl_c_quit_at_once(count, key):
+    async with open_lab(lab_with(count)) as console:
+        assert not await asks(console, key)
+        assert console.app.return_code == 0
+
+
+async def test_only_the_moves_after_a_save_count_and_those_of_every_branch():
+    async with open_lab(lab_with(12)) as console:
+        warning = partial(console.app.viewer.loss_warning, is_quitting=True)
+        await console.keys("S enter")
+        await console.wait_for_text("Saved")
+        await work(console, 9)
+        assert not warning()
+        await work(console, 1)
+        console.lab.rewind(0)
+        console.lab.do("fail A2")
+        console.timeline.sync()
+        assert (console.timeline.branch, warning()) == ("B", "The lab has 10 unsaved moves.")
+
+
+@pytest.mark.slow
+async def test_a_lesson_never_asks():
+    async with open_lab(at_task("gap").timeline) as console:
+        await work(console, 12)
+        assert not await asks(console, "q")
+        assert console.app.return_code == 0
+
+
+@pytest.mark.quick_one_in(2)
+@pytest.mark.parametrize("key", ["O", "I"])
+async def test_a_lab_that_was_left_is_neither_replaced_nor_ended_without_a_question(key):
+    async with open_lab(timeline_of(NarratedScenario(played("S04")))) as console:
+        await console.press("end")
+        await console.go_up_to("promise 2 of 3")
+        await console.keys("O")
+        await work(console, 10)
+        first = console.timeline
+        await console.keys("escape")
+        for discarding in ("q", key):
+            assert "10 unsaved moves" in await asks(console, discarding)
+            await console.close()
+        await console.keys("backspace")
+        assert console.timeline is first
+        await console.keys("escape")
+        assert "Replace it" in await asks(console, key)
+        await console.keys("enter")
+        assert console.timeline is not first
+        assert not await asks(console, "q")
+
+
+@pytest.mark.slow
+async def test_what_if_within_a_lab_keeps_that_lab_and_adds_no_unsaved_moves():
+    async with open_lab(lab_with(10)) as console:
+        first = console.timeline
+        assert not await asks(console, "I")
+        assert console.timeline is not first
+        assert await asks(console, "q")
+        await console.close()
+        await console.keys("escape S enter")
+        await console.wait_for_text("Saved")
+        assert not await asks(console, "q")
