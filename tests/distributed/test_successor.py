@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import shutil
-import tarfile
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -25,12 +24,12 @@ from paxos_engine.storage.device import SystemDevice
 from paxos_engine.storage.manifest import read_manifest
 from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
 from tests.distributed.inspection import stored
+from tests.released.stored import each_release_with, extract
 from tests.released.write import KEYS, ROUNDS
 from tests.tui.command import call
 
 pytestmark = pytest.mark.usefixtures("short_logs")
 
-RELEASES = sorted(Path(__file__).parents[1].glob("released/*/data.tar.xz"))
 SMALLEST = {"leaders": 1, "acceptors": 1, "clients": 1}
 
 
@@ -88,12 +87,10 @@ def test_processes_continue_a_data_directory_and_then_survive_a_lost_disk(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("archive", RELEASES, ids=lambda path: path.parent.name)
+@each_release_with("data.tar.xz")
 @pytest.mark.parametrize("ending", ["stopped", "killed"])
-def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending: str) -> None:
-    with tarfile.open(archive) as files:
-        files.extraction_filter = getattr(tarfile, "data_filter", None)  # since Python 3.11.4
-        files.extractall(tmp_path)
+def test_directories_of_released_versions(tmp_path: Path, release: Path, ending: str) -> None:
+    extract(release / "data.tar.xz", tmp_path)
     old = tmp_path / ending
     new = tmp_path / "new"
     for lost in ("L1", "L2", "A1"):
@@ -102,7 +99,7 @@ def test_directories_of_released_versions(tmp_path: Path, archive: Path, ending:
     create_successor(new, old)
     answered = KEYS * ROUNDS - 1
     if ending == "killed":
-        answered = int(archive.with_name("answered.json").read_text())
+        answered = int((release / "answered.json").read_text())
     assert all(stored(new, f"k{key}") > answered - KEYS for key in range(KEYS))
     assert logs(old) == before
 

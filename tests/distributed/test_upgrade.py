@@ -22,18 +22,10 @@ from tests.distributed.harness import TIMEOUT, wait_for
 from tests.distributed.inspection import follow
 from tests.distributed.load import Load
 from tests.distributed.machines import Machine, Program
+from tests.released.stored import COMMITS
 
 pytestmark = pytest.mark.soak
 
-RELEASES = {
-    "0.2.0": "985a6ea",
-    "0.3.0": "4062804",
-    "0.8.0": "4b1b5e8",
-    "0.9.0": "a37b528",
-    "1.0.0": "6d71244",
-    "1.1.0": "99eb4a3",
-    "1.2.0": "c14be33",
-}
 REPOSITORY = Path(__file__).parents[2]
 
 OLD_PROGRAM = """
@@ -65,7 +57,7 @@ class Release:
     """The code of a released version, which runs with today's interpreter and libraries."""
 
     def __init__(self, version: str, root: Path) -> None:
-        command = ["git", "-C", REPOSITORY, "archive", RELEASES[version]]
+        command = ["git", "-C", REPOSITORY, "archive", COMMITS[version]]
         try:
             archive = subprocess.run(command, capture_output=True, check=True).stdout
         except (OSError, subprocess.CalledProcessError):
@@ -168,7 +160,7 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
 def runs_this_code(machine: Machine) -> bool:
     """Go by the search path, because a `Release` reports the version that is installed."""
     path = psutil.Process(machine.process.pid).environ().get("PYTHONPATH", "")
-    return Path(path).name not in RELEASES
+    return Path(path).name not in COMMITS
 
 
 def wait_for_strict(directory: Path) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import gzip
 from pathlib import Path
 
-RECORDING = Path(__file__).parent.parent / "released/d9ca36d/trace.jsonl.gz"
+RECORDING = Path(__file__).parent.parent / "released/0.1.0/trace.jsonl.gz"
 LINES = gzip.decompress(RECORDING.read_bytes()).splitlines(keepends=True)
 
 

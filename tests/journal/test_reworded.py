@@ -20,7 +20,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.trace.recording.json_codec import from_line, to_json
 
-RECORDING = Path(__file__).parent.parent / "released/4062804/simulated-new-disks.jsonl.gz"
+RECORDING = Path(__file__).parent.parent / "released/0.3.0/simulated-new-disks.jsonl.gz"
 HEADER = ev.Header(("A1",), ("L1",), (1, 1), "multi", 0, {})
 EXIT = "its memory and its unsynced records (its process ended: killed by SIGKILL)"
 

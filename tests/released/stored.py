@@ -7,7 +7,31 @@ from pathlib import Path
 
 import pytest
 
-RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/surface.json"))
+COMMITS = {
+    "0.1.0-first": "56a55b2",
+    "0.1.0": "d9ca36d",
+    "0.2.0": "985a6ea",
+    "0.3.0": "4062804",
+    "0.4.0": "b7d54aa",
+    "0.5.0": "547f02c",
+    "0.6.0": "03556d9",
+    "0.7.0": "ad3f5c4",
+    "0.8.0": "4b1b5e8",
+    "0.9.0": "a37b528",
+    "1.0.0": "6d71244",
+    "1.1.0": "99eb4a3",
+    "1.2.0": "c14be33",
+}
+"""The commit whose code wrote each folder. Two commits were released as 0.1.0."""
+
+
+def version_key(version: str) -> tuple[list[int], bool]:
+    """Sort by numbers, and a version with a suffix before the same one without."""
+    numbers, _, suffix = version.partition("-")
+    return [int(number) for number in numbers.split(".")], not suffix
+
+
+RELEASES = [Path(__file__).with_name(version) for version in sorted(COMMITS, key=version_key)]
 
 
 def each_release_with(

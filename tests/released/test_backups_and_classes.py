@@ -43,7 +43,7 @@ def test_a_backup_passes_its_check_with_the_same_facts(release: Path) -> None:
 
 @each_release_with(
     "cluster.backup",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3", "c14be33"),
+    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
 )
 @pytest.mark.real_time
 def test_a_backup_restores_with_every_value(release: Path, tmp_path: Path) -> None:

@@ -39,7 +39,7 @@ from paxos_tui.course.progress import CourseProgress
 from paxos_tui.site.addresses import linked_lab
 from tests.bundled_scenarios import played
 from tests.distributed.harness import LocalCluster
-from tests.released.stored import RELEASES, each_release_with, extract
+from tests.released.stored import RELEASES, each_release_with, extract, version_key
 from tests.released.surface import lacking, moved, positions, surface
 from tests.released.write import KEYS, PADDING, RENEWED, ROUNDS, SHAPE, THEME, WRONG_RULE
 from tests.released.write_site import LINK_KEYS
@@ -53,12 +53,19 @@ each_release_with_new_disks = each_release_with("renewed.tar.xz")
 
 LAST_VALUES = [KEYS * (ROUNDS - 1) + key for key in range(KEYS)]
 
-REORDERED = {"56a55b2": {"Judgement": "violations", "NodeView": "lacks_keys"}}
+REORDERED = {"0.1.0-first": {"Judgement": "violations", "NodeView": "lacks_keys"}}
 """Fields that moved between two releases. Their constructors accept both orders."""
 
 
-def test_there_are_releases() -> None:
-    assert RELEASES
+def test_the_table_of_commits_has_every_stored_release() -> None:
+    folders = {path.parent for path in Path(__file__).parent.glob("*/surface.json")}
+    assert folders == set(RELEASES)
+
+
+def test_releases_are_sorted_by_version() -> None:
+    versions = ["0.1.0-first", "0.1.0", "0.9.0", "0.10.0", "1.0.0"]
+    in_text_order = sorted(versions)
+    assert sorted(in_text_order, key=version_key) == versions
 
 
 @each_release
@@ -193,12 +200,12 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
     assert {name for name, status in statuses.items() if status == "solved"} == finished.keys()
 
 
-# These have the format of 4062804.
+# These have the format of 0.3.0.
 @pytest.mark.slow
 @each_release_with(
     "nodes.tar.xz",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3", "c14be33"),
-    soak=("b7d54aa",),
+    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
+    soak=("0.4.0",),
 )
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
@@ -283,20 +290,20 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
     assert judge_trace(path).verdict == "safe"
 
 
-# These are the file of 4062804.
+# These are the file of 0.3.0.
 @pytest.mark.slow
 @each_release_with(
     "unsafe.py.txt",
     soak=(
-        "b7d54aa",
-        "547f02c",
-        "03556d9",
-        "ad3f5c4",
-        "4b1b5e8",
-        "a37b528",
-        "6d71244",
-        "99eb4a3",
-        "c14be33",
+        "0.4.0",
+        "0.5.0",
+        "0.6.0",
+        "0.7.0",
+        "0.8.0",
+        "0.9.0",
+        "1.0.0",
+        "1.1.0",
+        "1.2.0",
     ),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
@@ -306,7 +313,7 @@ def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> No
 
 @each_release_with(
     "right-log.py.txt",
-    slow=("547f02c", "03556d9", "ad3f5c4", "4b1b5e8", "a37b528", "6d71244", "99eb4a3", "c14be33"),
+    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
 )
 @pytest.mark.parametrize(
     ("name", "verdict"),

@@ -5,6 +5,7 @@ Unpack the version with `git archive`, copy this file and `write_site.py` into i
 python -m tests.released.write FOLDER
 
 It needs npm and Chromium. Adapt the imports of helpers that have moved since that version.
+Name the folder after the version, and add its commit to `COMMITS` in `stored.py`.
 """
 
 from __future__ import annotations

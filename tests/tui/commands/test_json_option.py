@@ -96,7 +96,7 @@ def folder(inputs, tmp_path, monkeypatch):
         call("play", "S20", "--headless", "--wrong", "--record", "bug.jsonl")
         call("grade", "--new", "mine.py")
         Path("broken.py").write_text("print('loading')\n", encoding="utf-8")
-        released = Path(__file__).parents[2] / "released/b7d54aa"
+        released = Path(__file__).parents[2] / "released/0.4.0"
         shutil.copy(released / "cluster.backup", "old.backup")
         Path("class").mkdir()
     monkeypatch.chdir(shutil.copytree(inputs, tmp_path / "work"))

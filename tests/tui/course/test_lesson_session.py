@@ -47,7 +47,7 @@ def test_every_wrong_rule_has_pseudocode_that_fits_80_columns() -> None:
 
 
 def test_a_lecturers_lesson_without_the_optional_keys_shows_rule_and_harm() -> None:
-    course = read_course(ROOT / "tests/released/985a6ea/lessons")
+    course = read_course(ROOT / "tests/released/0.2.0/lessons")
     session = at_task("adopt", course)
     code = PSEUDOCODE["own-value"]
     assert not session.hidden
