@@ -21,7 +21,7 @@ class Killed(BaseException):
     """The process is killed here."""
 
 
-def _path_of(descriptor: int) -> str | bytes:
+def path_of(descriptor: int) -> str | bytes:
     """Return a path by which a file can be opened again, also if it is open only for writing."""
     if hasattr(fcntl, "F_GETPATH"):  # macOS
         return fcntl.fcntl(descriptor, fcntl.F_GETPATH, bytes(1024)).partition(b"\0")[0]
@@ -111,7 +111,7 @@ class CrashingDevice(SystemDevice):
         self.calls_left -= 1
 
     def _change(self, descriptor: int) -> None:
-        copy = os.open(_path_of(descriptor), os.O_RDWR)
+        copy = os.open(path_of(descriptor), os.O_RDWR)
         self._copies.append(copy)
         before = os.pread(copy, os.fstat(copy).st_size, 0)
 
