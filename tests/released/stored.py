@@ -34,18 +34,17 @@ def version_key(version: str) -> tuple[list[int], bool]:
 RELEASES = [Path(__file__).with_name(version) for version in sorted(COMMITS, key=version_key)]
 
 
-def each_release_with(
-    name: str, *, slow: tuple[str, ...] = (), soak: tuple[str, ...] = ()
-) -> pytest.MarkDecorator:
-    """Run a test for each release that stored `name`. Those in `slow` or `soak` get that mark."""
-    marks = dict.fromkeys(slow, pytest.mark.slow) | dict.fromkeys(soak, pytest.mark.soak)
-    releases = [
-        pytest.param(path, id=path.name, marks=marks.get(path.name, ()))
-        for path in RELEASES
-        if (path / name).exists()
-    ]
+def each_release_with(name: str, *, soak: tuple[str, ...] = ()) -> pytest.MarkDecorator:
+    """Run a test for each release that stored `name`. The versions in `soak` get that mark.
+
+    Those between the oldest and the newest are slow.
+    """
+    releases = [path for path in RELEASES if (path / name).exists()]
     assert releases, f"no release has {name}"
-    return pytest.mark.parametrize("release", releases)
+    marks = {path.name: pytest.mark.slow for path in releases[1:-1]}
+    marks |= dict.fromkeys(soak, pytest.mark.soak)
+    cases = [pytest.param(path, id=path.name, marks=marks.get(path.name, ())) for path in releases]
+    return pytest.mark.parametrize("release", cases)
 
 
 def extract(path: Path, directory: Path) -> None:

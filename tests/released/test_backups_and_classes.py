@@ -41,10 +41,7 @@ def test_a_backup_passes_its_check_with_the_same_facts(release: Path) -> None:
     assert not found["without_quorum"]
 
 
-@each_release_with(
-    "cluster.backup",
-    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
-)
+@each_release_with("cluster.backup")
 @pytest.mark.real_time
 def test_a_backup_restores_with_every_value(release: Path, tmp_path: Path) -> None:
     directory = tmp_path / "restored"
@@ -68,7 +65,6 @@ def class_folder(release: Path, tmp_path: Path) -> Path:
     return tmp_path / "class"
 
 
-@pytest.mark.quick_one_in(9)
 @each_class
 @pytest.mark.real_time
 async def test_visitors_return_by_the_old_link_with_their_cookie_or_code(
@@ -95,7 +91,6 @@ async def test_visitors_return_by_the_old_link_with_their_cookie_or_code(
             }
 
 
-@pytest.mark.quick_one_in(9)
 @each_class
 def test_a_class_keeps_its_report(release: Path, class_folder: Path) -> None:
     result = call("serve", "--report", "--json", "--data-dir", str(class_folder))

@@ -86,7 +86,6 @@ def test_rows_and_their_messages_answer_to_their_released_names() -> None:
     assert not made.is_round
 
 
-@pytest.mark.quick_one_in(16)
 @each_release
 def test_data_directories_open_with_all_that_was_answered(release: Path, tmp_path: Path) -> None:
     extract(release / "data.tar.xz", tmp_path)
@@ -138,7 +137,6 @@ def test_reordered_classes_accept_the_positional_calls_of_each_release(release: 
             assert type(expected)(*args, **kwargs) == expected
 
 
-@pytest.mark.quick_one_in(20)
 @each_release_with_turns
 @pytest.mark.parametrize("name", ["trace", "simulated", WRONG_RULE])
 def test_recorded_turns_replay_to_the_recorded_events(release: Path, name: str) -> None:
@@ -167,7 +165,6 @@ def test_saved_branches_play_as_they_expect(release: Path, start: str) -> None:
     assert performance.good
 
 
-@pytest.mark.quick_one_in(12)
 @each_release_with_lab
 def test_lessons_pass_their_check(release: Path) -> None:
     result = call("learn", str(release / "lessons"), "--check")
@@ -184,14 +181,12 @@ def statuses_with(progress: Path, state: Path) -> dict[str, str]:
     return {lesson["id"]: lesson["status"] for lesson in lessons}
 
 
-@pytest.mark.quick_one_in(12)
 @each_release_with_lab
 def test_course_progress_is_kept(release: Path, tmp_path: Path) -> None:
     statuses = statuses_with(release / "progress.json", tmp_path)
     assert list(statuses.values())[:3] == ["solved", "watched", "new"]
 
 
-@pytest.mark.quick_one_in(5)
 @each_release_with("finished.json")
 def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Path) -> None:
     finished = json.loads((release / "finished.json").read_bytes())["built-in"]
@@ -200,13 +195,8 @@ def test_a_finished_course_keeps_every_solved_lesson(release: Path, tmp_path: Pa
     assert {name for name, status in statuses.items() if status == "solved"} == finished.keys()
 
 
-# These have the format of 0.3.0.
 @pytest.mark.slow
-@each_release_with(
-    "nodes.tar.xz",
-    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
-    soak=("0.4.0",),
-)
+@each_release_with("nodes.tar.xz", soak=("0.4.0",))  # it has the format of 0.3.0
 @pytest.mark.real_time
 def test_cluster_directories_start_with_all_that_was_answered(
     release: Path, tmp_path: Path
@@ -227,7 +217,6 @@ def read_from_processes(directory: Path) -> list[int]:
         return [int(answer.result(60).result) for answer in answers]
 
 
-@pytest.mark.quick_one_in(5)
 @each_release_with("memory.tar.xz")
 @pytest.mark.parametrize(
     "kind", ["data", pytest.param("nodes", marks=[pytest.mark.slow, pytest.mark.real_time])]
@@ -245,7 +234,6 @@ def test_nodes_start_from_their_saved_memory(release: Path, tmp_path: Path, kind
     assert values == LAST_VALUES
 
 
-@pytest.mark.quick_one_in(7)
 @each_release_with_new_disks
 def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_path: Path) -> None:
     extract(release / "renewed.tar.xz", tmp_path)
@@ -257,7 +245,6 @@ def test_replaced_disks_stay_admitted_and_hold_the_history(release: Path, tmp_pa
         assert cluster.submit("get k0").result(60).result == str(KEYS * (ROUNDS - 1))
 
 
-@pytest.mark.quick_one_in(20)
 @each_release_with_new_disks
 @pytest.mark.parametrize("name", ["new-disks", "simulated-new-disks"])
 def test_recordings_with_new_disks_replay_whole_and_are_safe(release: Path, name: str) -> None:
@@ -276,7 +263,6 @@ def test_the_recording_has_a_snapshot_of_several_chunks(release: Path) -> None:
     assert len({body.offset for body in bodies if type(body) is SnapshotChunk}) > 3
 
 
-@pytest.mark.quick_one_in(6)
 @each_release_with("resent.jsonl.gz")
 def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release: Path) -> None:
     path = release / "resent.jsonl.gz"
@@ -294,27 +280,14 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
 @pytest.mark.slow
 @each_release_with(
     "unsafe.py.txt",
-    soak=(
-        "0.4.0",
-        "0.5.0",
-        "0.6.0",
-        "0.7.0",
-        "0.8.0",
-        "0.9.0",
-        "1.0.0",
-        "1.1.0",
-        "1.2.0",
-    ),
+    soak=("0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
     file = shutil.copyfile(release / "unsafe.py.txt", tmp_path / "mine.py")
     assert json.loads(call("grade", str(file), "--json").stdout)["verdict"] == "unsafe"
 
 
-@each_release_with(
-    "right-log.py.txt",
-    slow=("0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0", "1.2.0"),
-)
+@each_release_with("right-log.py.txt")
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [("unsafe", "unsafe"), pytest.param("right", "passed", marks=pytest.mark.soak)],
@@ -338,7 +311,6 @@ def test_a_variant_keeps_its_verdict(release, tmp_path, monkeypatch, name, flags
     assert result.returncode == code, result.stderr
 
 
-@pytest.mark.quick_one_in(5)
 @each_release_with("process-logs.tar.xz")
 @pytest.mark.parametrize("verdict", ["safe", "violated"])
 def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, verdict: str) -> None:
@@ -347,7 +319,6 @@ def test_logs_of_processes_keep_their_verdict(release: Path, tmp_path: Path, ver
     assert json.loads(call("check", *files, "--json").stdout)["verdict"] == verdict
 
 
-@pytest.mark.quick_one_in(6)
 @each_release_with("logger-logs.tar.xz")
 @pytest.mark.parametrize("verdict", ["safe", "violated"])
 def test_logs_with_the_fields_of_a_logger_keep_their_verdict(release, tmp_path, verdict) -> None:
@@ -380,7 +351,6 @@ def test_a_recording_of_an_own_machine_says_so_and_stays_safe(release):
     assert judge_trace(path).verdict == "safe"
 
 
-@pytest.mark.quick_one_in(4)
 @each_release_with("bookmarks.json")
 def test_the_course_resumes_at_the_bookmark(release: Path, tmp_path: Path) -> None:
     (tmp_path / "paxos-tui").mkdir()
