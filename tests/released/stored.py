@@ -21,6 +21,7 @@ COMMITS = {
     "1.0.0": "6d71244",
     "1.1.0": "99eb4a3",
     "1.2.0": "c14be33",
+    "1.3.0": "9434e54",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 

@@ -196,6 +196,7 @@ def _write_saved_memory(folder: Path, directory: Path) -> None:
         _fill_and_lose_logs(cluster, data)
     with LocalCluster(nodes), connect(nodes) as connection:
         _fill_and_lose_logs(connection, nodes)
+    shutil.rmtree(nodes / "events")  # they name the lost logs by their paths on this machine
     with tarfile.open(folder / "memory.tar.xz", "w:xz") as archive:
         archive.add(data, "data", filter=_without_owner)
         archive.add(nodes, "nodes", filter=_without_owner)
