@@ -115,6 +115,13 @@ def test_a_clean_stop_syncs_what_is_pending(tmp_path: Path) -> None:
         assert disk.records() == RECORDS[:2]
 
 
+def test_a_compaction_syncs_the_pending_records_first(tmp_path):
+    with closing(open_disk(tmp_path)) as disk:
+        disk.append(RECORDS)
+        disk.replace(RECORDS[-1:])
+        assert (disk.mark, disk.records()) == (len(RECORDS), RECORDS[-1:])
+
+
 def test_records_that_someone_else_has_appended_are_damage(tmp_path: Path) -> None:
     with closing(open_disk(tmp_path)) as disk:
         (file,) = log_files(tmp_path)
