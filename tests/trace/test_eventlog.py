@@ -77,6 +77,13 @@ def test_values_keep_their_type_and_may_span_chunks(tmp_path: Path, value: str |
     assert {path.stat().st_mode & 0o777 for path in tmp_path.iterdir()} == {0o600}
 
 
+def test_other_users_cannot_enter_the_directory(tmp_path):
+    writer = EventWriter(tmp_path / "A1", 1)
+    writer.publish("A1", Dropped(3))
+    writer.close()
+    assert (tmp_path / "A1").stat().st_mode & 0o777 == 0o700
+
+
 def test_the_files_are_capped_and_only_a_slow_reader_misses_events(tmp_path: Path) -> None:
     writer = EventWriter(tmp_path, 1, max_bytes=8_000)
     fast = EventParser("A1")
