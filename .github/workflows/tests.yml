@@ -49,7 +49,7 @@ jobs:
           sudo apt-get install --yes zsh spin etcd-server zstd nftables
       - run: make test
       - run: make test-slow
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: snapshots-${{ matrix.os }}-${{ matrix.python }}
