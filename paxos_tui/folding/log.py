@@ -20,11 +20,8 @@ from paxos_tui.folding.lines import SEQ, Line, merge, row_at, shown
 from paxos_tui.folding.notable_commands import CommandKey
 from paxos_tui.folding.notices import NOTICE
 from paxos_tui.folding.outline import Outline
-from paxos_tui.folding.priorities import MIN_EARLIER_LINES
+from paxos_tui.folding.priorities import MAX_MOVING_ROWS, MIN_EARLIER_LINES
 from paxos_tui.folding.run_outline import RunOutline
-
-MAX_MOVING_ROWS: Final = 8
-"""The newest rows scroll by unfolded. They get about a quarter of the pane, up to this many."""
 
 GAP_LINES: Final = 30
 """Enough lines below the cursor to step from the lost accept of a staged gap to its no-op."""

@@ -34,9 +34,9 @@ async def log_after(keys, seed=2):
 
 
 @pytest.mark.quick_one_in(3)
-@pytest.mark.parametrize("start", ["aa", "ww", "G"])
-async def test_phase_one_comes_before_an_older_command(start):
-    log = await log_after(f"{start}s12srp")
+@pytest.mark.parametrize("keys", ["aas12srp", "wws12srp", "Gs12srp", "sppsppwwp"])
+async def test_phase_one_comes_before_an_older_command(keys):
+    log = await log_after(keys)
     assert re.search(TAKEOVER, log), log
 
 
@@ -45,7 +45,8 @@ async def test_phase_one_comes_before_an_older_command(start):
 async def test_phase_one_is_drawn_after_random_keys(seed):
     rng = random.Random(seed)
     between = "".join(rng.choices("ssss1234prxh", k=rng.randint(1, 6)))
-    keys = f"{FOLDING_KEYS[seed % len(FOLDING_KEYS)]}{between}hrsp"
+    folding = FOLDING_KEYS[seed % len(FOLDING_KEYS)]
+    keys = f"{folding}{between}hrsp" if seed % 3 else f"s{between}hr{folding}p"
     log = await log_after(keys, seed)
     assert re.search(TAKEOVER, log), f"{keys}\n{log}"
 
