@@ -51,8 +51,6 @@ class AttachedTimeline(LiveTimeline):
         """Status notes on unreachable nodes, on states that the trace missed, and on lag."""
         cluster = self.cluster
         notes: list[str] = [visible(problem, full=True) for problem in cluster.problems]
-        if self.reaches_no_quorum and any(map(cluster.is_reachable, cluster.nodes)):
-            notes.insert(0, "This console reaches no quorum")
         for name, node in self.latest.nodes.items():
             status = cluster.status(name)
             is_hidden = node.role == "client" or not node.status_seen

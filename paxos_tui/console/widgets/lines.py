@@ -34,6 +34,8 @@ if TYPE_CHECKING:
 
 MAX_MESSAGE_LINES: Final = 5
 
+NO_QUORUM_REACHED: Final = Part("This console reaches no quorum.", "fault")
+
 
 class Line(Drawn):
     """One line of parts, painted again only when they change."""
@@ -169,7 +171,6 @@ class StatusLine(Line):
         if message.text:
             self._show_message(message, timeline, spec, width)
             return
-        self._set_wrapped(())
         is_over = timeline.is_recorded and timeline.is_now and not timeline.is_growing
         leading, *others = status_sentences(
             timeline.view, is_over=is_over, is_cause_noted=timeline.reaches_no_quorum
@@ -187,7 +188,11 @@ class StatusLine(Line):
         is_present = timeline.is_live and timeline.is_now
         can_recover = is_present and not refusal(timeline, "nodes.recover_all")
         hint = recovery_hint(timeline.view) if can_recover else []
-        self.set_parts(_spaced(fit_status(notes, redundant, others, width, advice, hint)))
+        status = _spaced(fit_status(notes, redundant, others, width, advice, hint))
+        warning = _spaced([NO_QUORUM_REACHED]) if timeline.reaches_no_quorum else []
+        parts = [*warning, *status]
+        self._set_wrapped([status, warning] if warning and width_of(parts) > width else ())
+        self.set_parts(parts)
 
 
 def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[Part, Part]:

@@ -144,6 +144,10 @@ async def test_a_quorum_out_of_reach_is_named_and_no_cause_is_denied(tmp_path, f
             await console.wait_for_status("This console reaches no quorum. A2 ")
             await console.submit("set y 1")
             await console.until(lambda: re.search(r"has waited [\d.]+ s\.", console.status()))
+            await console.resize(80, 24)
+            await console.wait_for_text("This console reaches no quorum.")
+            both = r"A2 and A3 are unreachable\. 'set y 1' has waited|A3 is unresponsive: silent"
+            await console.until(lambda: re.search(both, console.screen()))
 
 
 @pytest.mark.parametrize(
