@@ -157,7 +157,7 @@ class BranchHandler(LabHandler):
                 how += f" --code {shlex.quote(str(code.path))}"
             if variant := lab.variant_needed:
                 how += f" --rule {shlex.quote(variant)}"
-            if needed := [file.name for file in files_needed(origin_of(lab))]:
+            if needed := [os.path.relpath(file) for file in files_needed(origin_of(lab))]:
                 how = f"It holds only the new moves, so keep {listed(needed)}. {how}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."

@@ -47,6 +47,15 @@ async def test_a_reopened_branch_is_offered_a_free_name_and_says_which_files_it_
     assert perform(read_scenario("lab-A-3.toml")).entries
 
 
+async def test_a_needed_file_of_the_same_name_is_named_with_its_folder():
+    Path("monday").mkdir()
+    Lab().save("monday/lab-A")
+    async with open_lab(Lab.from_scenario("monday/lab-A.toml")) as console:
+        await console.keys("S enter")
+        await console.wait_for_text("Saved lab-A.toml")
+        assert "keep monday/lab-A.toml." in console.timeline.remark
+
+
 @pytest.mark.slow
 async def test_s_neither_offers_nor_takes_the_name_of_the_labs_own_recording():
     save_with_its_past("lab-A")
