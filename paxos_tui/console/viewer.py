@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -75,20 +75,22 @@ class Viewer:
             self._on_switch()
             self.repaint()
 
-    def loss_warning(self, *, is_quitting: bool) -> str:
-        """Return a sentence if many moves would be lost by quitting, or else by a new lab."""
-        left = _labs_behind(self.last_lab)
-        in_use = _labs_behind(self.timeline) | _labs_behind(self.home)
-        discarded = left | in_use if is_quitting else left - in_use
-        count = max(map(self._count_unsaved, discarded), default=0)
-        return f"The lab has {count:,} unsaved moves." if count >= MIN_MOVES_TO_CONFIRM else ""
+    def loss_warning(self, *kept: Timeline | None) -> str:
+        """Return a sentence if many moves would be lost once only the timelines `kept` remain."""
+        lost = _labs_behind(self.timeline, self.home, self.last_lab) - _labs_behind(*kept)
+        counts = (count for lab in lost for count in self._unsaved_counts(lab))
+        count, branch = max(counts, default=(0, ""))
+        if count < MIN_MOVES_TO_CONFIRM:
+            return ""
+        return f"Branch {branch} of the lab has {count:,} unsaved moves."
 
-    def _count_unsaved(self, lab: LabTimeline) -> int:
-        """Return the most moves that a branch has beyond those that are saved or were given."""
-        if lab.has_fixed_rules:
-            return 0
-        kept = [*lab.given_moves, *(saved.moves for saved in self.labs[lab])]
-        return max((_count_beyond(branch.moves, kept) for branch in lab.branches), default=0)
+    def _unsaved_counts(self, lab: LabTimeline) -> Iterator[tuple[int, str]]:
+        """Yield how many moves each branch has beyond those saved or given, and its name."""
+        others = [*lab.given_moves, *(saved.moves for saved in self.labs[lab])]
+        for branch in () if lab.has_fixed_rules else lab.branches:
+            moves = lab.moves if branch.is_current else branch.moves  # without the undone ones
+            shared = max((_shared_length(moves, other) for other in others), default=0)
+            yield len(moves) - shared, branch.name
 
     def _track_lab(self) -> None:
         if (lab := as_lab(self.timeline)) and lab not in self.labs:
@@ -97,19 +99,18 @@ class Viewer:
             self.labs[lab] = given if lab.has_fixed_rules else set()
 
 
-def _labs_behind(timeline: Timeline | None) -> set[LabTimeline]:
-    """Return `timeline` if it is a lab, and the labs to which escape leads from there."""
+def _labs_behind(*timelines: Timeline | None) -> set[LabTimeline]:
+    """Return the labs among `timelines`, and those to which escape leads from them."""
     labs = set()
-    while isinstance(timeline, LabTimeline) and timeline not in labs:
-        labs.add(timeline)
-        timeline = timeline.parent
+    unvisited = list(timelines)
+    while unvisited:
+        timeline = unvisited.pop()
+        if timeline and (lab := as_lab(timeline)) and lab not in labs:
+            labs.add(lab)
+            unvisited.append(lab.parent)
     return labs
 
 
-def _count_beyond(moves: tuple[str, ...], kept: list[tuple[str, ...]]) -> int:
-    """Return how many of `moves` follow the longest beginning that a kept branch shares."""
-    shared = 0
-    for other in kept:
-        while shared < len(moves) and moves[: shared + 1] == other[: shared + 1]:
-            shared += 1
-    return len(moves) - shared
+def _shared_length(moves: tuple[str, ...], other: tuple[str, ...]) -> int:
+    length = min(len(moves), len(other))
+    return next((at for at in range(length) if moves[at] != other[at]), length)

@@ -117,7 +117,7 @@ def test_a_failure_that_a_reused_number_brings_about_names_the_missing_save(tmp_
         timeline = counterexample_timeline(program, narrate(program, counterexample), "")
     assert timeline.remark.startswith("Step 1 of 11 is the cause")
     viewer = Viewer(timeline, Mock(), Mock(), Mock())
-    assert not viewer.loss_warning(is_quitting=True), "the user has made none of these moves"
+    assert not viewer.loss_warning(), "the user has made none of these moves"
     assert error.startswith("None is not a value")
     assert (focus.step, focus.line) == (1, line_with(program.path, "node.prepare"))
     assert focus.detail == (

@@ -104,4 +104,4 @@ def test_the_moves_of_a_link_do_not_count_as_unsaved():
         lab.do(move)
     timeline = _timeline(Opening("lab", packed_of(lab)))
     assert len(timeline.moves) == 10
-    assert not Viewer(timeline, Mock(), Mock(), Mock()).loss_warning(is_quitting=True)
+    assert not Viewer(timeline, Mock(), Mock(), Mock()).loss_warning()

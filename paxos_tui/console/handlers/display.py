@@ -301,7 +301,7 @@ class DisplayHandler(Handler):
 
     def quit(self) -> None:
         """Quit the console, after a confirmation if that loses many moves of a lab."""
-        if warning := self.viewer.loss_warning(is_quitting=True):
+        if warning := self.viewer.loss_warning():
             question = f"{warning} Quit anyway? A second q does so."
             self.dialogs.confirm(lambda: question, self.main.app.exit, QuitScreen)
         else:

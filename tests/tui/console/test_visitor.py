@@ -105,10 +105,10 @@ async def test_exports_are_downloads_and_no_file_is_written(tmp_path, monkeypatc
 async def test_a_download_counts_as_saved():
     async with visit("lab") as console:
         await console.press(*"1" * 10)
-        assert console.app.viewer.loss_warning(is_quitting=True)
+        assert console.app.viewer.loss_warning()
         await console.press("S")
         await console.wait_for_status("Downloading")
-        assert not console.app.viewer.loss_warning(is_quitting=True)
+        assert not console.app.viewer.loss_warning()
 
 
 async def test_a_returning_visitor_gets_a_skipped_lesson_before_the_optional_chapter():

@@ -137,8 +137,8 @@ class EntryHandler(JobHandler):
 
     def _show_new(self, lab: LabTimeline) -> None:
         """Show a lab in place of the last one, after a confirmation if that loses many moves."""
-        if warning := self.viewer.loss_warning(is_quitting=False):
-            question = f"{warning} Replace it by a new one?"
+        if warning := self.viewer.loss_warning(self.timeline, self.viewer.home):
+            question = f"{warning} Replace the lab?"
             self.dialogs.confirm(lambda: question, lambda: self._show(lab))
         else:
             self._show(lab)
@@ -152,6 +152,7 @@ class EntryHandler(JobHandler):
         """Return to the run from which the lab was entered."""
         if (lab := as_lab(self.timeline)) is None:
             return
+        outer = as_lab(lab.parent) if lab.parent else None
         if lab.queued_moves:
             lab.queued_moves.clear()
             self.viewer.repaint()
@@ -159,11 +160,19 @@ class EntryHandler(JobHandler):
             lab.on_leave()
         elif self.viewer.is_home:
             self.dialogs.show_status("Press q to quit.")
+        elif outer and (warning := self.viewer.loss_warning(outer, self.viewer.home)):
+            question = f"{warning} Leave it for good?"
+            self.dialogs.confirm(lambda: question, lambda: self._return_to(outer))
         else:
             self.viewer.last_lab = lab
             self.viewer.switch(lab.parent or self.viewer.home)
             if not self.timeline.takes_moves:
                 self.dialogs.show_status("You have left the lab. Backspace returns to it.")
+
+    def _return_to(self, outer: LabTimeline) -> None:
+        """Return from what if to the lab around it, where no key leads back."""
+        self.viewer.last_lab = outer
+        self.viewer.switch(outer)
 
     def resume(self) -> None:
         """Return to the lab that was left last, with its branches."""

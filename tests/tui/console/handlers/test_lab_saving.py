@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from functools import partial
 from pathlib import Path
 
 import pytest
@@ -126,7 +125,7 @@ async def test_a_shorter_branch_and_ctrl_c_quit_at_once(count, key):
 
 async def test_only_the_moves_after_a_save_count_and_those_of_every_branch():
     async with open_lab(lab_with(12)) as console:
-        warning = partial(console.app.viewer.loss_warning, is_quitting=True)
+        warning = console.app.viewer.loss_warning
         await console.keys("S enter")
         await console.wait_for_text("Saved")
         await work(console, 9)
@@ -135,7 +134,14 @@ async def test_only_the_moves_after_a_save_count_and_those_of_every_branch():
         console.lab.rewind(0)
         console.lab.do("fail A2")
         console.timeline.sync()
-        assert (console.timeline.branch, warning()) == ("B", "The lab has 10 unsaved moves.")
+        assert console.timeline.branch == "B"
+        assert warning() == "Branch A of the lab has 10 unsaved moves."
+
+
+async def test_moves_that_are_undone_do_not_count():
+    async with open_lab(lab_with(10)) as console:
+        await console.keys("backspace")
+        assert not await asks(console, "q")
 
 
 @pytest.mark.slow
@@ -162,7 +168,7 @@ async def test_a_lab_that_was_left_is_neither_replaced_nor_ended_without_a_quest
         await console.keys("backspace")
         assert console.timeline is first
         await console.keys("escape")
-        assert "Replace it" in await asks(console, key)
+        assert "Replace the lab?" in await asks(console, key)
         await console.keys("enter")
         assert console.timeline is not first
         assert not await asks(console, "q")
@@ -178,4 +184,15 @@ async def test_what_if_within_a_lab_keeps_that_lab_and_adds_no_unsaved_moves():
         await console.close()
         await console.keys("escape S enter")
         await console.wait_for_text("Saved")
+        assert not await asks(console, "q")
+
+
+async def test_escape_asks_before_it_ends_what_if_within_a_lab():
+    async with open_lab() as console:
+        outer = console.timeline
+        await console.keys("I")
+        await work(console, 10)
+        assert "10 unsaved moves. Leave it for good?" in await asks(console, "escape")
+        await console.keys("enter")
+        assert console.timeline is outer
         assert not await asks(console, "q")
