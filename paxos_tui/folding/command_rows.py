@@ -77,7 +77,8 @@ class CommandRows(NamedTuple):
         """Return its accept that left a gap: it chose nothing, but its leader's `later` did."""
         numbers = {later.rows[at].number for at in later.choices}
         numbers -= {self.rows[at].number for at in self.choices}
-        accepts = _of_kind(self.rows, "accept")
+        chosen_at = min(self.choices, default=NOW)  # a later accept only repeats the choice
+        accepts = [at for at in _of_kind(self.rows, "accept") if at < chosen_at]
         return next((at for at in accepts if self.rows[at].number in numbers), None)
 
     def last_dependent_row(self) -> int:

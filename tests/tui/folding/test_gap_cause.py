@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import random
 import re
 
 import pytest
@@ -94,3 +95,35 @@ async def test_g_draws_the_lost_accept_of_x_although_y_was_lost_too(monkeypatch,
         story = re.search(STORY, "\n".join(console.ladder()))
         assert story, console.screen()
         assert f"Gap #{story[1]} is open" in console.status()
+
+
+async def assert_g_draws_the_gap_that_it_names(console):
+    await console.press("G")
+    named = re.compile(r"Gap (#\d+) is open")
+    await console.until(lambda: named.search(console.status()))
+    gap = named.search(console.status())[1]
+    assert re.search(rf"✗.* accept {gap} X", "\n".join(console.ladder())), console.screen()
+    await console.press("end")
+
+
+async def test_an_accept_that_repeats_a_choice_is_not_drawn_as_the_cause_of_a_gap():
+    async with open_console((80, 24), ClusterConfig(seed=2)) as console:
+        await console.press("p")
+        for _ in range(2):
+            await asyncio.sleep(2)
+            await assert_g_draws_the_gap_that_it_names(console)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(12))
+async def test_g_draws_the_gap_that_it_names_after_random_keys(seed):
+    rng = random.Random(seed)
+    async with open_console((80, 24), ClusterConfig(seed=seed)) as console:
+        cluster = console.cluster
+        for _ in range(4):
+            for key in rng.choices("ppp12rawxs", k=rng.randrange(4)):
+                await (console.submit("set x 1") if key == "s" else console.press(key))
+                await asyncio.sleep(rng.uniform(0.2, 2))
+            if all(map(cluster.is_failed, cluster.leaders)):
+                await console.press("r")
+            await assert_g_draws_the_gap_that_it_names(console)
