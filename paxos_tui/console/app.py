@@ -429,12 +429,19 @@ class PaxosApp(PaintingApp, CrashReportingApp, LateTimersApp):
             return False
         return self.screen is self.main and (name == "look.quit" or not self.main.is_too_small)
 
+    def action_leave(self) -> None:
+        """Quit from a dialog as from the main screen, which asks about unsaved moves."""
+        self._leave_unless_alt(self.handlers.display.quit)
+
     def action_leave_now(self) -> None:
-        """Quit from any screen."""
+        """Quit from any screen, without a question."""
+        self._leave_unless_alt(self.exit)
+
+    def _leave_unless_alt(self, leave: Callable[[], None]) -> None:
         if ignored := self._alt_keys.refusal("look.quit"):
             self.dialogs.warn(ignored)
         else:
-            self.exit()
+            leave()
 
     def action_redraw(self) -> None:
         """Redraw the screen, even while the user types."""

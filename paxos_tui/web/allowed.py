@@ -31,7 +31,7 @@ ALLOWED_ACTIONS: Final = frozenset(
 )
 """Those that write a file in a terminal make a download instead: see `handlers.py`."""
 
-ALLOWED_APP_ACTIONS: Final = ("do", "leave_now", "redraw", "command_palette")
+ALLOWED_APP_ACTIONS: Final = ("do", "leave", "leave_now", "redraw", "command_palette")
 """Textual's application has more, which suspend the process or write a screenshot."""
 
 NOT_ALLOWED: Final = "This is not available in the browser."

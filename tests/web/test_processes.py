@@ -121,3 +121,15 @@ async def test_a_visitors_console_ignores_reports_and_keys_with_alt(tmp_path):
             await console.expect("Ignored ]")
             await console.press("sone two\x1bb\x1bdthree\r")
             await console.expect("one three")
+
+
+@pytest.mark.slow
+async def test_q_in_a_dialog_asks_before_it_discards_a_lab(tmp_path):
+    with server(tmp_path) as process:
+        async with student(process.link, "Ann") as ann:
+            console = await ann.connect("view=lab")
+            await console.expect("what can happen next")
+            await console.press("1" * 10 + "Uq")
+            await console.expect("10 unsaved moves. Quit anyway?")
+            await console.press("q")
+            assert await console.ending() == Ending.QUIT

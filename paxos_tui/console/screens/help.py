@@ -115,7 +115,7 @@ class ViolationScreen(DialogScreen[None]):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss", "Look around"),
-        Binding("q", "app.leave_now", "Quit"),
+        Binding("q", "app.leave", "Quit"),
     ]
 
     def __init__(self, explanation: list[str]) -> None:

@@ -39,7 +39,7 @@ class LessonsScreen(DialogScreen[Lesson | None]):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,U", "dismiss(None)", "Close"),
-        Binding("q", "app.leave_now", "Quit"),
+        Binding("q", "app.leave", "Quit"),
     ]
 
     def __init__(self, course: Course, progress: CourseProgress, offered: Lesson) -> None:

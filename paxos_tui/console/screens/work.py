@@ -88,7 +88,7 @@ class WorkScreen(DialogScreen[None]):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "cancel", "Cancel"),
-        Binding("q", "app.leave_now", "Quit"),
+        Binding("q", "app.leave", "Quit"),
     ]
 
     def __init__(self, job: Job[Any]) -> None:

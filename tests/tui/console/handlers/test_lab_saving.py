@@ -10,7 +10,10 @@ from textual.widgets import Input
 
 from paxos_engine import Lab, write_trace
 from paxos_engine.scenarios import perform, read_scenario
+from paxos_tui.console.screens.help import ViolationScreen
+from paxos_tui.console.screens.lessons import LessonsScreen
 from paxos_tui.console.screens.prompt import ConfirmScreen
+from paxos_tui.console.screens.work import WorkScreen
 from paxos_tui.timeline.narrated_scenario import NarratedScenario
 from tests.bundled_scenarios import played
 from tests.tui.driving import timeline_of
@@ -196,3 +199,64 @@ async def test_escape_asks_before_it_ends_what_if_within_a_lab():
         await console.keys("enter")
         assert console.timeline is outer
         assert not await asks(console, "q")
+
+
+async def start_search(console, virtual_time):
+    virtual_time.call_seconds = 5
+    await console.press("B", "enter")
+    assert isinstance(console.app.screen, WorkScreen)
+    virtual_time.call_seconds = 0
+
+
+async def list_lessons(console, _):
+    await console.press("U")
+    assert isinstance(console.app.screen, LessonsScreen)
+
+
+async def show_violation(console, _):
+    console.app.dialogs.open(ViolationScreen(["Two values are chosen."]))
+    await console.next_frame()
+
+
+@pytest.mark.parametrize("open_dialog", [start_search, list_lessons, show_violation])
+async def test_q_asks_in_a_dialog_and_escape_returns_to_that(open_dialog, virtual_time):
+    async with open_lab(lab_with(10)) as console:
+        await open_dialog(console, virtual_time)
+        dialog = console.app.screen
+        assert "10 unsaved moves. Quit anyway?" in await asks(console, "q")
+        await console.press("escape")
+        assert console.app.screen is dialog
+        assert await asks(console, "q")
+        await console.tap("q")
+        await console.until(lambda: console.app.return_code == 0)
+
+
+@pytest.mark.quick_one_in(3)
+@pytest.mark.parametrize(("count", "key"), [(10, "ctrl+q"), (10, "ctrl+c"), (9, "q")])
+async def test_what_quits_at_once_does_so_during_a_search_too(count, key, virtual_time):
+    async with open_lab(lab_with(count)) as console:
+        await start_search(console, virtual_time)
+        await console.tap(key)
+        await console.until(lambda: console.app.return_code == 0)
+
+
+async def test_alt_q_is_ignored_during_a_search(virtual_time):
+    async with open_lab(lab_with(10)) as console:
+        await start_search(console, virtual_time)
+        await console.send("\x1bq")
+        assert console.last_message().startswith("Ignored q")
+        assert isinstance(console.app.screen, WorkScreen)
+
+
+@pytest.mark.slow
+async def test_a_search_that_ends_under_the_question_keeps_its_result(virtual_time):
+    async with open_lab(lab_with(10)) as console:
+        await start_search(console, virtual_time)
+        job = console.app.screen.job
+        assert await asks(console, "q")
+        await console.until(job.future.done)
+        await console.next_frame()
+        assert "Quit anyway?" in console.question_text()
+        assert not job.is_cancelled
+        await console.close()
+        await console.until(lambda: len(console.timeline.moves) > 10)
