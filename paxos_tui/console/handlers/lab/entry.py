@@ -14,6 +14,7 @@ from paxos_engine.trace.recording.files import DamagedFile
 from paxos_tui.console.handlers.lab.base import JobHandler
 from paxos_tui.console.screens.work import Job
 from paxos_tui.console.widgets.single_messages import SingleMessagesPane
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.timeline.lab import LabTimeline, as_lab, index_snapshot
 
 TYPE_AHEAD_SECONDS = 1.0
@@ -144,9 +145,16 @@ class EntryHandler(JobHandler):
             self._show(lab)
 
     def _show(self, lab: LabTimeline) -> None:
-        lab.parent = self.timeline
+        self._outermost(lab).parent = self.timeline
         self.viewer.last_lab = lab
         self.viewer.switch(lab)
+
+    def _outermost(self, lab: LabTimeline) -> LabTimeline:
+        """Return the outermost lab to which only escape from `lab` leads, or else `lab`."""
+        outer = as_lab(lab.parent) if lab.parent else None
+        if outer is None or outer is self.viewer.home or as_lesson(outer):
+            return lab
+        return self._outermost(outer)
 
     def leave(self) -> None:
         """Return to the run from which the lab was entered."""
