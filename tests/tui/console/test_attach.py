@@ -15,6 +15,8 @@ from unittest.mock import Mock
 import pytest
 
 from paxos_engine.distributed.attach.attached import AttachedCluster
+from paxos_engine.roles.events import Sent
+from paxos_engine.roles.messages import Request
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.console.actions import ACTIONS, CHANGING_GROUPS, PALETTE_ACTIONS
 from paxos_tui.console.handlers.processes import left_down_text
@@ -22,9 +24,10 @@ from paxos_tui.console.restrictions import READ_ONLY
 from paxos_tui.console.widgets.do import Do
 from paxos_tui.timeline import sources
 from paxos_tui.timeline.attached import AttachedTimeline
+from paxos_tui.timeline.timeline import Timeline
 from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import LocalCluster
-from tests.tui.driving import ConsoleDriver, new_console
+from tests.tui.driving import ConsoleDriver, new_console, open_trace, recorded
 from tests.tui.scripted_views import HEADER, view_of
 
 
@@ -148,6 +151,29 @@ async def test_a_quorum_out_of_reach_is_named_and_no_cause_is_denied(tmp_path, f
             await console.wait_for_text("This console reaches no quorum.")
             both = r"A2 and A3 are unreachable\. 'set y 1' has waited|A3 is unresponsive: silent"
             await console.until(lambda: re.search(both, console.screen()))
+            explanation = await console.why("E")
+            assert "has waited for its answer" in explanation
+            assert not re.search("have to wait|can answer", explanation)
+
+
+def is_request(event) -> bool:
+    return isinstance(event, Sent) and isinstance(event.body, Request)
+
+
+@pytest.mark.parametrize("key", ["E", "enter"])
+async def test_no_explanation_reassures_while_no_quorum_is_reached(key, monkeypatch) -> None:
+    entries = recorded("load")
+    requests = (at for at, it in enumerate(entries) if is_request(it.event))
+    async with open_trace(entries[: max(requests) + 1]) as console:
+        usual = await console.why(key)
+        await console.press("escape", "end")
+        monkeypatch.setattr(Timeline, "reaches_no_quorum", True)
+        shortened = await console.why(key)
+    for reassurance in ("a leader can answer it", "You only have to wait"):
+        assert reassurance in usual
+        assert reassurance not in shortened
+    assert "has waited for its answer" in shortened
+    assert set(shortened.splitlines()) < set(usual.splitlines())
 
 
 @pytest.mark.parametrize(
