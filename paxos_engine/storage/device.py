@@ -122,6 +122,17 @@ def make_directory(path: Path, device: Device) -> None:
     device.sync_directory(path.parent)
 
 
+def sync_tree(path: Path, device: Device) -> None:
+    """Fsync a file, or a directory and everything in it."""
+    if path.is_dir():
+        for entry in path.iterdir():
+            sync_tree(entry, device)
+        device.sync_directory(path)
+    else:
+        with path.open("rb") as file:
+            device.sync(file.fileno())
+
+
 def write_atomically(path: Path, data: bytes, device: Device, mode: int = 0o644) -> None:
     """Replace a file durably, through a temporary file whose name ends in `.new`."""
     temp = path.with_name(f"{path.name}.new")

@@ -1,6 +1,7 @@
 """The files of a cluster of processes, and its backups, reach the system's own `fsync`."""
 
 import sys
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -56,3 +57,28 @@ def test_a_successor_is_synced_by_its_creation_and_by_a_repetition(tmp_path, mon
         syncs = SyncWatcher(monkeypatch)
         create_successor(tmp_path / "new", tmp_path / "old", leaders=1, acceptors=1, clients=1)
         assert syncs.is_synced(tmp_path / "new")
+
+
+def test_a_successor_syncs_each_module_before_it_gets_its_name(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(tmp_path)  # restores the path afterwards
+    old = tmp_path / "old"
+    new = tmp_path / "new"
+    open_dir(old).close()
+    (old / "till.py").write_text("from paxos_engine.roles.history.machine import KeyValueStore")
+    (old / "shop/prices").mkdir(parents=True)
+    (old / "shop/__init__.py").touch()
+    (old / "shop/prices/fruit.py").write_text("APPLE = 1")
+    syncs = SyncWatcher(monkeypatch)
+    rename = Path.rename
+    renamed = []
+
+    def checked_rename(copy, target):
+        if target.name in ("shop", "till.py"):
+            assert all(map(syncs.is_synced, [copy, *copy.rglob("*")]))
+            assert set(renamed) <= syncs.synced_names(new)
+            renamed.append(target.name)
+        return rename(copy, target)
+
+    monkeypatch.setattr(Path, "rename", checked_rename)
+    create_successor(new, old, machine="till:KeyValueStore", leaders=1, acceptors=1, clients=1)
+    assert renamed == ["shop", "till.py"]

@@ -22,6 +22,10 @@ class SyncWatcher:
         """Return the bytes of `file` that would survive a power cut."""
         return self._synced.get(file.stat().st_ino, b"")
 
+    def synced_names(self, directory):
+        """Return the names in `directory` that would survive a power cut."""
+        return set(self._synced.get(directory.stat().st_ino, ()))
+
     def is_synced(self, path):
         """Return whether a file or a directory was synced, and has not changed since."""
         return self._synced.get(path.stat().st_ino) == _content(path)

@@ -44,7 +44,7 @@ from paxos_engine.roles.history.machine import StateMachine, StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.machine_check import restore_doubt
-from paxos_engine.storage.device import SystemDevice, make_directory, write_atomically
+from paxos_engine.storage.device import SystemDevice, make_directory, sync_tree, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.machine_record import (
     KEY_VALUE_STORE,
@@ -295,7 +295,9 @@ def write_pending(spec: ClusterSpec, history: History, modules: Sequence[Path] =
             shutil.copytree(path, copy, dirs_exist_ok=True)
         else:
             shutil.copy(path, copy)
+        sync_tree(copy, device)
         device.rename(copy, spec.directory / path.name)
+        device.sync_directory(spec.directory)  # the last module's name must not outlast the others
     make_directory(spec.directory / "events", device)  # `up` may not be able to
     records = dict.fromkeys(spec.leaders, history.leader_records())
     records |= dict.fromkeys(spec.acceptors, history.acceptor_records())
