@@ -557,6 +557,9 @@ class Lab:
         beginning of that past is gone, it writes only this file, with the events that are left.
         If that file is the lab's own recording, `overwrite` replaces only the scenario.
 
+        Catch `LabError` first if you overwrite or delete a file that exists. For the lab's own
+        scenario, the error is a `FileExistsError` too, but the lab needs that file.
+
         Raises:
             FileExistsError: a file exists, and `overwrite` is not set.
             LabError: the files cannot be written, or the lab continues one of them.
