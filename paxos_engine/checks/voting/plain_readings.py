@@ -136,7 +136,8 @@ class Readings:
         elif line.event == DECIDED:
             rules.decide(instance, record)
         elif line.event == PROMISED:
-            if line.rival_from_instance in (None, line.instance):  # or no instance is certain
+            # If its two fields disagree, there is no instance that the promise certainly covers.
+            if line.rival_from_instance in (None, line.instance):
                 rules.promise(record, *self._log.span(line))
         elif line.node in self._log.acceptors or len(self._log.acceptors) < self._acceptors:
             rules.vote(instance, record)

@@ -1,10 +1,11 @@
 """Calls `restore` on a new state machine, and notices if it has had no effect.
 
 A restore is doubted only if no attribute has changed and the snapshot has become shorter. Other
-bytes alone prove nothing, because those of SQLite or gzip differ for equal contents. So does the
-length of a compressed snapshot, which may therefore shrink a little.
+bytes alone prove nothing, because those of SQLite or gzip differ for equal contents. The length
+of a compressed snapshot varies too, so it may shrink a little.
 
-This check must never become stricter: each stricter version has blamed a correct program.
+This check must never become stricter: a correct machine may keep its state where the check cannot
+see it, such as in a file, and would be blamed.
 
 The machine gets no call before `restore`, because it may cache what it computes. Nor can a second
 machine stand in for the empty one, because the two may share a file or an object.
