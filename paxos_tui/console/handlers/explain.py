@@ -62,9 +62,6 @@ MAX_LINES: Final = 12
 
 TOO_OLD: Final = "This happened too long ago to be explained."
 
-REASSURANCES: Final = ("goes on", "help: wait")
-"""The kinds of reason which say that a command will be answered without help."""
-
 
 class ExplainHandler(Handler):
     """Handles the actions that open an explanation ("why.*")."""
@@ -248,9 +245,6 @@ class ExplainHandler(Handler):
     def _show(self, explanation: Explanation, *more: Paragraph, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
         main = self.main
-        if self.timeline.reaches_no_quorum:  # explanations rest on the trace, which lacks that
-            reasons = tuple(it for it in explanation.reasons if it.kind not in REASSURANCES)
-            explanation = explanation._replace(reasons=reasons)
         verb = explanation.remedy[0] if explanation.remedy else ""
         action = REMEDIES[verb] if verb in ("write off", "new disk") else "nodes.toggle"
         can_act = not (self.timeline.is_recorded or refusal(self.timeline, action))

@@ -182,10 +182,16 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.picture.show(timeline, spec, columns, self._marked_node)
         self._show_lists(timeline, columns)
         self.playback.show(timeline, spec, columns)
+        self._correct_explanation()
         message = self.status_message()
         self._status.show(timeline, spec, notes, message)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
+
+    def _correct_explanation(self) -> None:
+        """Advise no waiting without a quorum. The trace does not show silent acceptors."""
+        if self.is_explaining and self._timeline and self._timeline.reaches_no_quorum:
+            self.why.drop_reassurances()
 
     @property
     def _marked_node(self) -> str:
@@ -433,6 +439,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.set_class(has_load and self.active == "instances", "-why-table")
         self._set_explaining(is_open=True)
         self.why.show_explanation(explanation, more, glyphs, remedy)
+        self._correct_explanation()
         self.why.focus()
         self.call_after_refresh(self.redraw)
 

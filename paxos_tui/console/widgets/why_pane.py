@@ -27,6 +27,9 @@ MAX_GLOSSARY_TERMS: Final = 4
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
 
+REASSURANCES: Final = ("goes on", "help: wait")
+"""The kinds of reason which say that a command will be answered without help."""
+
 Legend: TypeAlias = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
 
@@ -91,6 +94,16 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.scroll_home(animate=False, immediate=True)
         if any(reason.events for reason in reasons):  # otherwise the move would hide the title
             self.action_move(1)
+
+    def drop_reassurances(self) -> None:
+        """Remove the sentences which say that waiting is enough, and keep the selection."""
+        dropped = {at for at, reason in enumerate(self._reasons) if reason.kind in REASSURANCES}
+        if not dropped:
+            return
+        selected = self.body.selected
+        self._reasons = [it for at, it in enumerate(self._reasons) if at not in dropped]
+        self.body.show([it for at, it in enumerate(self.body.paragraphs) if at not in dropped])
+        self.body.select(selected - sum(at < selected for at in dropped))
 
     @property
     def event(self) -> int:

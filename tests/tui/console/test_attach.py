@@ -166,9 +166,15 @@ async def test_no_explanation_reassures_while_no_quorum_is_reached(key, monkeypa
     requests = (at for at, it in enumerate(entries) if is_request(it.event))
     async with open_trace(entries[: max(requests) + 1]) as console:
         usual = await console.why(key)
-        await console.press("escape", "end")
+        pane = console.app.main.why
+        selected = pane.event
         monkeypatch.setattr(Timeline, "reaches_no_quorum", True)
-        shortened = await console.why(key)
+        monkeypatch.setattr(type(console.app.timeline), "notes", ["A2 is unresponsive"])
+        await console.until(lambda: pane.text != usual)
+        assert pane.event == selected > 0
+        shortened = pane.text
+        await console.press("escape", "end")
+        assert await console.why(key) == shortened
     for reassurance in ("a leader can answer it", "You only have to wait"):
         assert reassurance in usual
         assert reassurance not in shortened
