@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from benchmarks.grading.paxos_style_bugs import UNSAFE
-from benchmarks.grading.paxos_variants import ACCEPT_CHECK, RARE_BUGS, USUAL_BUGS, variant
+from benchmarks.grading.paxos_variants import ACCEPT_CHECK, USUAL_BUGS, variant
 from paxos_engine.grader.alone.peers import NodeBounds
 from paxos_engine.grader.alone.rules import Rule
 from paxos_engine.grader.counterexample import Move
@@ -113,8 +113,9 @@ def test_peers_report_no_other_value_above_a_chosen_one(tmp_path: Path) -> None:
 
 
 def test_a_harmless_breach_hides_no_other(tmp_path: Path) -> None:
-    """Half of two promises meets every majority, but half of the votes is none."""
-    with loaded(tmp_path, RARE_BUGS["half of an even number is a quorum"]) as program:
+    """Half of two promises meets every majority, but one vote that counts twice is none."""
+    edits = {"len(self.reports) >= self.majority": "self.reports"}
+    with loaded(tmp_path, edits | USUAL_BUGS["a repeated vote counts twice"]) as program:
         result = grade(program, stages=[Stage(2, NodeBounds("L2", 1, acceptors=2))])
     assert (result.verdict, list(result.doubts)) == (
         "unsafe",

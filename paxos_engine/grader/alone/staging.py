@@ -63,6 +63,8 @@ class Staging:
             self._follow_script(node)
         accepts = [move for move in run.network if move.message.kind == "accept"]
         run.play(sorted(accepts, key=lambda move: self._rules.order(move.message.number)))
+        # Acceptors may refuse a second value, and its proposer still learn it from earlier votes.
+        run.play([move for move in run.network if move.message.kind == "accepted"])
         return run
 
     # --- which attempts there are --------------------------------------------------------
