@@ -1,10 +1,11 @@
-"""Detects the user's use of clocks, random numbers and files, which are outside its node.
+"""Detects the user's use of what is outside its node: clocks, random numbers, files and debuggers.
 
 Only the child imports this, since it changes the standard library for the whole process.
 """
 
 from __future__ import annotations
 
+import bdb
 import builtins
 import datetime
 import functools
@@ -15,7 +16,7 @@ import random
 import time
 from collections.abc import Callable
 from types import FrameType
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 from paxos_engine.grader.interface import Misuse
 
@@ -40,6 +41,7 @@ class Ambient:
         guarded_open = self._guarded(io.open)
         vars(builtins)["open"] = guarded_open
         vars(io)["open"] = guarded_open
+        bdb.Bdb.set_trace = _refuse_debugger  # type: ignore[method-assign]
         _limit_log_handlers()
 
     def _shifted(self, clock: Callable[[], float], unit: float) -> Callable[[], float]:
@@ -79,6 +81,11 @@ class _DateTime(datetime.datetime):
     @classmethod
     def utcnow(cls) -> _DateTime:
         return cls.now(datetime.UTC).replace(tzinfo=None)
+
+
+def _refuse_debugger(*_: object, **__: object) -> NoReturn:
+    """Fail in the line that calls `breakpoint` or `pdb.set_trace`."""
+    raise Misuse("a debugger has no terminal here: use print() instead")
 
 
 def _limit_log_handlers() -> None:

@@ -69,6 +69,17 @@ def test_a_failure_names_its_line(tmp_path: Path, statement: str) -> None:
     assert line == line_with(program.path, "# here")
 
 
+@pytest.mark.parametrize("statement", ["breakpoint()", "import pdb; pdb.set_trace()"])
+def test_a_debugger_fails_in_its_own_line(tmp_path, monkeypatch, statement):
+    monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
+    advice = "a debugger has no terminal here: use print() instead"
+    with loaded(tmp_path, _in_timeout(statement)) as program:
+        assert _failure(program) == (line_with(program.path, "# here"), advice)
+    with pytest.raises(CodeError) as caught:
+        Program(write(tmp_path, {FIRST_LINE: f"{statement}\n{FIRST_LINE}"}))
+    assert str(caught.value) == f"line 3: {advice}"
+
+
 @pytest.mark.parametrize(
     ("mistake", "advice"),
     [
