@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from typing import Final
 
+from paxos_engine.grader.counterexample import Counterexample, Run, rank_of
 from paxos_engine.grader.log.repeats import Repeat
 from paxos_engine.grader.messages import TIMEOUT
 from paxos_engine.grader.narration import Narration, StepText
@@ -58,11 +59,23 @@ def counterexample_lines(narration: Narration, program: Program) -> Iterator[str
         nodes = listed(counterexample.alone)
         text = f"{start if counterexample.moves else 'Only'} {nodes} run, on a perfect network."
         notes[len(counterexample.moves) + 1] = text
+    yield from _start_lines(counterexample, program)
     yield from step_table(shown, marks, program.sources, notes)
     if shown[-1].step < len(steps):
         yield f"     ({counted(len(steps) - shown[-1].step, 'more step')})"
     if is_log:
         yield from _log_lines(narration)
+
+
+def _start_lines(counterexample: Counterexample, program: Program) -> Iterator[str]:
+    """Yield what the nodes print in their first `__init__`. Equal output is shown once."""
+    acceptors = counterexample.acceptors
+    nodes = Run(program, acceptors, counterexample.proposers).states
+    outputs = {node: program.start(rank_of(node), acceptors).printed for node in nodes}
+    for output, group in groupby(outputs, outputs.__getitem__):
+        if output.strip():
+            yield from labelled(" " * 5, f"The first __init__ of {listed(list(group))} prints:")
+            yield from printed_lines(output.splitlines())
 
 
 def _repeat_note(repeat: Repeat) -> str:

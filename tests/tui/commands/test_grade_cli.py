@@ -65,6 +65,21 @@ def test_the_skeleton_loads_and_is_stuck_and_replaces_no_file(tmp_path: Path) ->
     assert "\n  L1 has no state before this step.\n" in done.stdout
 
 
+def test_a_counterexample_begins_with_what_the_first_init_prints(tmp_path):
+    edits = {
+        "self.node = node": "self.node = node; print('disk:', saved)",
+        "self.begin(None)": "self.begin(None); print('second' if node.rank == 2 else '')",
+        "self.node.prepare(self.number)": "pass",  # so no acceptor has a step
+    }
+    report = call("grade", str(write(tmp_path, edits))).stdout
+    assert report.partition(" acceptors\n")[2].splitlines()[:4] == [
+        "     The first __init__ of L2 prints:",
+        "        | second",
+        "     The first __init__ of A1 and A2 prints:",
+        "        | disk: None",
+    ]
+
+
 def test_a_counterexample_names_the_line_and_the_attributes_and_escapes_prints(
     tmp_path: Path,
 ) -> None:
