@@ -248,7 +248,7 @@ def test_a_key_in_lower_case_wins_over_a_loggers_own():
     ("cause", "data"),
     [
         ("wrapped in another", text_of({"log": json.dumps(it)} for it in chosen()).encode()),
-        ("wrapped in another", text_of({"fields": it} for it in chosen()).encode()),
+        ("wrapped in another", text_of({"body": it} for it in chosen()).encode()),
         ("several events", json.dumps(chosen()).encode()),
         ("spread over several lines", json.dumps(chosen()[0], indent=1).encode()),
         ("not JSON", repr(chosen()[0]).encode()),

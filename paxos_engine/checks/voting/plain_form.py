@@ -2,6 +2,7 @@
 
 The log is read up to three times: to count its acceptors, to apply the rules, and to collect the
 lines that the report shows. If its lines can be understood in several ways, each costs more passes.
+Events that a logger has wrapped cost one more.
 """
 
 from __future__ import annotations

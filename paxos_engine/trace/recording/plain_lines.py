@@ -82,7 +82,7 @@ _FULL_FORM_NAMES: Final = (*EVENTS_BY_NAME, *MESSAGES_BY_KIND)
 
 # These find a field even where it is no JSON, or is nested in the logger's own object.
 _QUOTED_EVENT: Final = rb"""["']event\\?["']\s*:\s*\\?["'](%b)\b"""
-_KNOWN_EVENT: Final = re.compile(_QUOTED_EVENT % "|".join(EVENTS).encode(), re.IGNORECASE)
+KNOWN_EVENT: Final = re.compile(_QUOTED_EVENT % "|".join(EVENTS).encode(), re.IGNORECASE)
 _HEADER: Final = re.compile(_QUOTED_EVENT % b"header", re.IGNORECASE)
 _SEQ: Final = re.compile(rb"""["']seq\\?["']\s*:""", re.IGNORECASE)
 _EVENT_KEY: Final = re.compile(rb""""event\\?"\s*:""", re.IGNORECASE)
@@ -169,8 +169,14 @@ def is_plain_log(lines: Iterable[bytes]) -> bool:
         for line in islice(events, MAX_EVENTS_BEFORE_HEADER):
             if _HEADER.search(line):
                 return False
-            is_plain |= not _SEQ.search(line) or "ballot" in main_object(embedded_objects(line))
+            is_plain |= not _SEQ.search(line) or _has_ballot(line)
     return is_plain
+
+
+def _has_ballot(line: bytes) -> bool:
+    raw = main_object(embedded_objects(line))
+    is_wrapped = bool(raw) and "event" not in raw
+    return "ballot" in raw or (is_wrapped and b'"ballot' in line.lower())
 
 
 def has_header_or_seq(line: bytes) -> bool:
@@ -184,7 +190,7 @@ def _is_event(line: bytes) -> bool:
     try:
         read = read_plain_line(line)
     except TraceFormatError:
-        return bool(_KNOWN_EVENT.search(line)) or not embedded_objects(line).fault
+        return bool(KNOWN_EVENT.search(line)) or not embedded_objects(line).fault
     return bool(read.event) or (isinstance(read, OtherLine) and read.lookalike is not None)
 
 
@@ -227,7 +233,7 @@ def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
         return found.fault
     if name and not found.fault and sum("event" in raw for raw in found.objects) == 1:
         return ""
-    if not _KNOWN_EVENT.search(line):
+    if not KNOWN_EVENT.search(line):
         is_bare = _BARE_EVENT.search(line) and _BARE_CONTENT.search(line)
         return "this is not JSON" if is_bare else ""
     if found.fault:

@@ -28,6 +28,7 @@ from paxos_engine.trace.recording.plain_lines import (
     read_plain_line,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
+from paxos_engine.trace.recording.wrapped_lines import find_wrappers, unwrap
 
 PROGRESS_EVERY: Final = 10_000
 """Lines between two reports of progress."""
@@ -50,6 +51,7 @@ class PlainLog:
         deciders: the same for decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
         has_instances: False for a single decree.
+        wrappers: the logger's field that holds the events, by file; empty if they are not wrapped.
         damage: the first file that ends early. The lines before that are intact.
         format_error: the first malformed line and its faults, in words. Such lines are skipped.
 
@@ -69,6 +71,7 @@ class PlainLog:
         self.ambiguous_promise: PlainLocation | None = None
         self.damage: Damage | None = None
         self.format_error = ""
+        self.wrappers = find_wrappers({name: _lines(file) for name, file in files.items()})
         self._files = files
         self._progress = progress
         self._lines_read = 0
@@ -118,7 +121,9 @@ class PlainLog:
         shown = name if len(self._files) > 1 else ""
         names = list(self._files)
         start = sum(self._lengths[earlier] for earlier in names[: names.index(name)])
-        for number, text in enumerate(_lines(self._files[name]), 1):
+        wrapper = self.wrappers.get(name)
+        for number, line in enumerate(_lines(self._files[name]), 1):
+            text = unwrap(line, wrapper) if wrapper else line
             self._lines_read += 1
             if self._lines_read % PROGRESS_EVERY == 0:
                 self._progress(self._lines_read)

@@ -1,0 +1,155 @@
+"""Events that a logger has wrapped get the verdict of the unwrapped log, or none."""
+
+from __future__ import annotations
+
+import json
+import random
+
+import pytest
+
+from paxos_engine import judge_trace
+from paxos_engine.trace.recording import wrapped_lines
+from tests.checks.foreign_logs import judged_plain
+from tests.checks.plain_logs import accepted, chosen, overruled, promised
+from tests.checks.voting_runs import Run, plain_files
+from tests.work_budget import seeds
+
+
+def loguru(message, extra):
+    record = {"extra": extra, "line": 5, "message": message, "template": message}
+    return {"text": f"INFO | {message} {extra}\n", "record": record}
+
+
+LOGGERS = {
+    "tracing": lambda it: {"level": "INFO", "fields": it, "target": "paxos", "span": {"from": 1}},
+    "tracing, as text": lambda it: {"fields": {"message": json.dumps(it)}},
+    "loguru": lambda it: loguru("step", it),
+    "loguru, as text": lambda it: loguru(json.dumps(it), {"node": "host"}),
+    "winston": lambda it: {"level": "info", "message": it, "seq": 1},
+    "a formatter": lambda it: {"message": json.dumps(it), "rtt": float("inf")},
+    "slog": lambda it: {"source": {"file": "main.go"}, "msg": f"paxos: {json.dumps(it)}"},
+}
+each_logger = pytest.mark.parametrize("wrap", LOGGERS.values(), ids=LOGGERS)
+
+*START, BAD_VOTE = overruled()
+
+
+def without_instance(line):
+    return {key: content for key, content in line.items() if key != "instance"}
+
+
+def random_log(seed):
+    """Return the files of a run, in which one line may be wrong, and the size of its cluster."""
+    run = Run(seed, length=100)
+    files = [[json.loads(line) for line in file] for file in plain_files(run, run.steps)]
+    changes = [{}, {"value": "é\\"}, {"value": "y", "event": "acept"}, {"ballot": None}]
+    if votes := [line for file in files for line in file if line["event"] == "accepted"]:
+        run.rng.choice(votes).update(run.rng.choice(changes))
+    if run.rng.random() < 0.5:
+        files = [[line for file in files for line in file]]
+    return files, {"acceptors": len(run.nodes), "phase2": run.phase2}
+
+
+@each_logger
+def test_a_wrapped_log_is_recognised_and_keeps_its_line_numbers(wrap, tmp_path):
+    lines = [{"message": "starting"}, *map(wrap, overruled())]
+    (tmp_path / "log").write_text("\n".join(map(json.dumps, lines)))
+    judgement = judge_trace(tmp_path / "log")
+    assert judgement.verdict == "violated"
+    assert judgement.violations[0].evidence == (4, 5, 9)
+
+
+@seeds(25, 2_000)
+def test_wrapping_changes_nothing_in_the_judgement(seeds):
+    verdicts = set()
+    for seed in seeds:
+        files, size = random_log(seed)
+        rng = random.Random(seed)
+        wrapped = [map(rng.choice([*LOGGERS.values()]), file) for file in files]
+        expected = judged_plain(*files, **size)
+        assert judged_plain(*wrapped, **size) == expected, seed
+        verdicts.add(expected.verdict)
+    assert verdicts == {"safe", "violated", "not checked"}
+
+
+@seeds(200, 10_000)
+def test_damage_leads_to_no_false_verdict(seeds):
+    for seed in seeds:
+        rng = random.Random(seed)
+        events, verdict = rng.choice([(overruled(), "violated"), (overruled(new="x"), "safe")])
+        wrap = rng.choice([*LOGGERS.values()])
+        lines = [f"{json.dumps(wrap(event))}\n".encode() for event in events]
+        at = rng.randrange(len(lines))
+        cut = rng.randrange(2, len(lines[at]))
+        head = lines[at][:cut]
+        lines[at] = rng.choice([head, head + b"\n", head + b"\n" + lines[at][cut:], lines[at][:-1]])
+        assert judged_plain(lines).verdict in (verdict, "not checked"), seed
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        lambda it: {"body": it},
+        lambda it: {"msg": it},
+        lambda it: {"message": it, "src": "n1"},
+        lambda it: {"message": it, "senderId": 1},
+        lambda it: {"message": it, "To": {"id": 1}},
+        lambda it: {"fields": {"message": json.dumps(it), "peer": 1}},
+        lambda it: loguru(json.dumps(it), {"from": 1}),
+        lambda it: {"log": json.dumps(it) + "\n", "stream": "stdout"},
+        lambda it: {"_PID": "7", "MESSAGE": json.dumps(it)},
+    ],
+)
+def test_what_may_be_a_message_or_a_part_of_a_line_is_refused(wrap):
+    judgement = judged_plain(map(wrap, overruled()))
+    assert judgement.why_unchecked.startswith("line 1: the event is wrapped in another object")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        {"message": START[-1], "also": BAD_VOTE},
+        {"message": "accepted", "data": BAD_VOTE},
+        {"fields": BAD_VOTE},
+        {"message": without_instance(START[-1]), "span": {"instance": 1}},
+        {"message": promised("c", 2, None)[0], "from_instance": 1},
+        {"message": json.dumps(BAD_VOTE)[:16], "instance": "host"},
+        f'{{"message": {json.dumps(BAD_VOTE)}, "message": {json.dumps(START[-1])}}}\n'.encode(),
+    ],
+)
+def test_a_line_that_would_lose_something_is_refused(line):
+    judgement = judged_plain([*({"message": it} for it in START), line])
+    assert judgement.verdict == "not checked"
+    assert judgement.why_unchecked.startswith("line 8: ")
+
+
+def test_a_span_may_repeat_the_instance():
+    lines = [{"fields": it, "span": {"instance": 0}} for it in overruled()]
+    assert judged_plain(lines).verdict == "violated"
+
+
+@each_logger
+def test_a_file_with_only_a_misspelt_vote_is_not_skipped(wrap):
+    misspelt = accepted("c", 2, "y")[0] | {"event": "acept"}
+    judgement = judged_plain(map(wrap, chosen()), [wrap(misspelt)])
+    assert "'acept' has the fields of a vote" in judgement.why_unchecked
+
+
+@each_logger
+def test_without_any_instance_a_violation_is_not_checked(wrap):
+    assert judged_plain(wrap(without_instance(it)) for it in chosen()).verdict == "safe"
+    judgement = judged_plain(wrap(without_instance(it)) for it in overruled())
+    assert judgement.verdict == "not checked"
+    assert "the logger's own fields may hold the instance" in judgement.why_unchecked
+
+
+@pytest.mark.parametrize("event", [*promised("d", 1), {"event": "started"}])
+def test_one_unwrapped_event_in_any_file_leaves_all_others_wrapped(event):
+    judgement = judged_plain(({"fields": it} for it in overruled()), [event])
+    assert "line 1: the event is wrapped" in judgement.why_unchecked
+
+
+def test_the_search_for_a_wrapper_ends_at_the_first_unwrapped_event():
+    lines = (json.dumps(it).encode() for it in chosen())
+    assert wrapped_lines.find_wrappers({"log": lines}) == {}
+    assert len(list(lines)) == len(chosen()) - 1
