@@ -390,3 +390,32 @@ def test_only_a_decision_without_a_quorum_may_be_from_before_the_run():
     assert cause in judgement.why_unchecked
     overruling = promised("ab", 1) + accepted("a", 1) + accepted("b", 2, "y")
     assert "before the run" not in judged_plain(overruling).why_unchecked
+
+
+def table_of(lines, **options):
+    return {label: cells for label, *cells in judged_plain(lines, **options).plain.table}
+
+
+def test_a_cell_shows_two_values_of_a_node_whether_or_not_they_are_cited():
+    lines = accepted("ab", 1) + accepted("ab", 1, "a long value")
+    assert table_of(lines)["accepted 1"] == ['"x", v1', '"x", v1']
+    assert "(other values are left out)" not in table_of(lines + lines)
+    assert "(other values are left out)" in table_of(lines + accepted("b", 1, "z"))
+    assert table_of(decided("a") + decided("a", "y"))["decided"] == ['"x", "y"']
+
+
+def test_the_table_keeps_the_whole_ballot_of_a_cited_vote():
+    later = [line for ballot in range(2, 10) for line in accepted("bc", ballot)]
+    early = accepted("a", 1) + decided("a")
+    table = table_of(promised("bc", 1) + decided("bc") + later + early)
+    assert table["promised 1"] == ["-", "yes", "yes"]
+    assert table["accepted 1"] == ['"x"', "-", "-"]
+    remark = "(a node's votes after its own decision do not count)"
+    assert remark in table
+    assert remark not in table_of(early + promised("a", 2))
+
+
+def test_the_table_grows_for_the_ballots_that_are_cited():
+    votes = [line for node in range(8) for line in accepted([node], node)]
+    table = table_of(votes + decided([0]), acceptors=17)
+    assert all(f"accepted {ballot}" in table for ballot in range(8))

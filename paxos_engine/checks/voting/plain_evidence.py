@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
-from typing import Final
+from typing import Final, TypeAlias
 
 from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
@@ -22,11 +22,15 @@ from paxos_engine.trace.recording.plain_lines import (
 )
 from paxos_engine.trace.recording.plain_log import PlainLog
 
+_Cell: TypeAlias = dict[str, PlainLine]
+"""One node's lines in a row of the table, by their values."""
+
 SINGLE_DECREE: Final = 0
 """The instance of all lines in a log that names none."""
 
 MAX_BALLOTS_SHOWN: Final = 6
 MAX_NODES_SHOWN: Final = 9
+MAX_VALUES_SHOWN: Final = 2
 MAX_CELL_LENGTH: Final = 10
 MAX_TEXT_LENGTH: Final = 60
 
@@ -79,9 +83,11 @@ class PlainEvidence:
         self._has_instances = log.has_instances
         self._finding = findings[0]
         self._lines: dict[int, tuple[PlainLocation, PlainLine]] = {}  # by position
-        self._ballots: dict[Ballot, dict[tuple[str, str], PlainLine]] = {}  # by event and node
-        self._decisions: dict[str, PlainLine] = {}
+        self._ballots: dict[Ballot, dict[tuple[str, str], _Cell]] = {}  # by event and node
+        self._decisions: dict[str, _Cell] = {}
         self._has_more_ballots = False
+        self._has_more_values = False
+        self._has_late_votes = False
         wanted = {position for finding in findings for position in finding.evidence}
         for place, line in log:
             if place.position in wanted:
@@ -130,10 +136,12 @@ class PlainEvidence:
         short_names = {value: name for name, value in self._long_values().items()}
         title = f"instance {self._finding.instance}" if self._has_instances else ""
         rows = [[title, *map(_node_text, nodes)]]
-        for label, lines in self._rows():
-            cells = {node: line.value or "yes" for node, line in lines.items()}
-            cells = {node: short_names.get(cell, cell) for node, cell in cells.items()}
-            rows.append([label, *(cells.get(node, "-") for node in nodes)])
+        for label, cells in self._rows():
+            rows.append([label, *(_cell_text(cells.get(node, {}), short_names) for node in nodes)])
+        if self._has_late_votes and self._finding.kind == "learned early":
+            rows.append(["(a node's votes after its own decision do not count)"])
+        if self._has_more_values:
+            rows.append(["(other values are left out)"])
         if self._has_more_ballots:
             rows.append(["(other ballots are left out)"])
         if len(self._all_nodes()) > len(nodes):
@@ -148,13 +156,15 @@ class PlainEvidence:
 
     def _add_to_table(self, line: PlainLine, *, is_evidence: bool) -> None:
         if line.event == DECIDED:
-            cells = self._decisions
-            cells[line.node] = line if is_evidence else cells.get(line.node, line)
-            return
-        row = self._ballots.setdefault(line.ballot, {})
-        if is_evidence or (line.event, line.node) not in row:
-            row[line.event, line.node] = line
-        if len(self._ballots) > MAX_BALLOTS_SHOWN:
+            cell = self._decisions.setdefault(line.node, {})
+        else:
+            row = self._ballots.setdefault(line.ballot, {})
+            cell = row.setdefault((line.event, line.node), {})
+            self._has_late_votes |= line.value in self._decisions.get(line.node, ())
+        if is_evidence or len(cell) < MAX_VALUES_SHOWN:
+            cell[line.value] = line
+        self._has_more_values |= line.value not in cell
+        if len(self._ballots) > max(MAX_BALLOTS_SHOWN, len(self._finding.vote_ballots)):
             self._has_more_ballots = True
             del self._ballots[self._least_relevant_ballot()]
 
@@ -167,21 +177,20 @@ class PlainEvidence:
             has_votes = any(event == ACCEPTED for event, _ in self._ballots[ballot])
             return ballot in cited, has_votes, cited[0] < ballot < cited[-1], ballot
 
-        return min(self._ballots, key=relevance)
+        return min(self._ballots.keys() - self._finding.vote_ballots, key=relevance)
 
-    def _rows(self) -> list[tuple[str, dict[str, PlainLine]]]:
-        """Return the label of each row, and its lines by node."""
+    def _rows(self) -> list[tuple[str, dict[str, _Cell]]]:
+        """Return the label of each row, and its cells by node."""
         rows = []
-        for ballot in sorted(self._ballots):
+        for _, row in sorted(self._ballots.items()):
             for event in (PROMISED, ACCEPTED):
-                lines = [line for line in self._ballots[ballot].values() if line.event == event]
-                if lines:
-                    label = f"{event} {_ballot_text(lines[0])}"
-                    rows.append((label, {line.node: line for line in lines}))
+                cells = {node: cell for (kind, node), cell in row.items() if kind == event}
+                if lines := [line for cell in cells.values() for line in cell.values()]:
+                    rows.append((f"{event} {_ballot_text(lines[0])}", cells))
         return [*rows, (DECIDED, self._decisions)] if self._decisions else rows
 
     def _all_nodes(self) -> set[str]:
-        return {node for _, lines in self._rows() for node in lines}
+        return {node for _, cells in self._rows() for node in cells}
 
     def _nodes(self) -> list[str]:
         """Return the nodes that get a column: first those of the evidence."""
@@ -191,8 +200,8 @@ class PlainEvidence:
 
     def _long_values(self) -> dict[str, str]:
         nodes = self._nodes()
-        shown = (lines[node].value for _, lines in self._rows() for node in nodes if node in lines)
-        values = dict.fromkeys(value for value in shown if len(value) > MAX_CELL_LENGTH)
+        shown = (cells.get(node, {}) for _, cells in self._rows() for node in nodes)
+        values = dict.fromkeys(it for cell in shown for it in cell if len(it) > MAX_CELL_LENGTH)
         return {f"v{count}": value for count, value in enumerate(values, 1)}
 
     def _where(self, line: PlainLine) -> str:
@@ -206,6 +215,10 @@ class PlainEvidence:
         subject = _ballot_text(line) if line.event == PROMISED else values[line.value]
         under = f" under {_ballot_text(line)}" if line.event == ACCEPTED else ""
         return f"{_node_text(line.node)} {line.event} {subject}{self._where(line)}{under}"
+
+
+def _cell_text(cell: _Cell, short_names: dict[str, str]) -> str:
+    return ", ".join(short_names.get(value, value or "yes") for value in cell) or "-"
 
 
 def _node_text(node: str) -> str:

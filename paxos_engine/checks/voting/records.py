@@ -93,6 +93,7 @@ class Finding(NamedTuple):
         record: the record that breaks it.
         other: the record that it contradicts, if there is one.
         votes: the positions of the votes that belong to the evidence.
+        vote_ballots: their ballots, if `other` does not have them.
     """
 
     kind: str
@@ -100,6 +101,7 @@ class Finding(NamedTuple):
     record: Record
     other: Record | None = None
     votes: tuple[int, ...] = ()
+    vote_ballots: tuple[Ballot, ...] = ()
 
     @property
     def rule(self) -> str:

@@ -307,7 +307,10 @@ class VotingRules:
             kind = "learned unvoted no-op"
         else:
             kind = "learned early"
-        return Finding(kind, instance, decision, votes=votes)
+        cited = set(votes)
+        tallies = (it for it in state.tallies.values() if cited.intersection(it.votes.values()))
+        ballots = tuple(tally.first.ballot for tally in tallies)
+        return Finding(kind, instance, decision, votes=votes, vote_ballots=ballots)
 
 
 def _reach(state: InstanceState, record: Record) -> None:
