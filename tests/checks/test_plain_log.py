@@ -419,3 +419,13 @@ def test_the_table_grows_for_the_ballots_that_are_cited():
     votes = [line for node in range(8) for line in accepted([node], node)]
     table = table_of(votes + decided([0]), acceptors=17)
     assert all(f"accepted {ballot}" in table for ballot in range(8))
+
+
+@pytest.mark.parametrize("outbid", ["ab", "c"])
+def test_the_causes_say_how_to_log_a_lower_node_that_wins(outbid):
+    def run(sign):
+        winner = [3, sign]
+        return promised(outbid, [3, 2 * sign]) + promised("ab", winner) + accepted("abc", winner)
+
+    assert "as in [3, -2]" in judged_plain(run(1)).plain.possible_causes
+    assert judged_plain(run(-1)).verdict == "safe"

@@ -61,6 +61,7 @@ _CAUSES_OF_LOWER_BALLOT: Final = (
     " causes are:"
     "\n- a lost disk, or several runs in one file"
     "\n- ballots that do not begin with the round"
+    "\n- a lower node that wins within a round: negate it, as in [3, -2]"
     "\n- a promise that lacks its instance or from_instance"
     "\n- logging outside the acceptor's lock"
     "\n- logging votes that are copied from a peer or the disk"

@@ -36,6 +36,7 @@ NO_VOTES: Final = f"no line is a vote, such as {EXAMPLES[ACCEPTED]}"
 _FORGETTING_KINDS: Final = (
     "promised lower",
     "accepted lower",
+    "accepted lower rank",
     "accepted below vote",
     "number shared",
     "learned two",
