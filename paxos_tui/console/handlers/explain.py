@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
@@ -30,7 +31,7 @@ from paxos_engine.why.event import (
 )
 from paxos_engine.why.opening.gaps import open_with_gap
 from paxos_engine.why.stretch import explain_stretch
-from paxos_tui.console.actions import ACTIONS
+from paxos_tui.console.actions import ACTIONS, ON_SELECTED_NODE
 from paxos_tui.console.handlers.base import Handler, Ui
 from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.restrictions import refusal
@@ -244,16 +245,41 @@ class ExplainHandler(Handler):
 
     def _show(self, explanation: Explanation, *more: Paragraph, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
-        main = self.main
-        verb = explanation.remedy[0] if explanation.remedy else ""
-        action = REMEDIES[verb] if verb in ("write off", "new disk") else "nodes.toggle"
-        can_act = not (self.timeline.is_recorded or refusal(self.timeline, action))
-        keys = keys_for(explanation.remedy) if can_act and main.spec.suggests_moves else ""
-        remedy = f"Press {keys}." if keys else ""
-        nodes = explanation.remedy[1:]
-        if keys and action != "nodes.toggle" and nodes and main.selected_node not in nodes:
-            remedy = f"Select {nodes[0]} with n, and press {keys}."
-        main.explain(explanation, more, remedy, headings or main.active)
+        advice = partial(self._advice, self._outstanding(explanation.remedy))
+        self.main.explain(explanation, more, advice, headings or self.main.active)
+
+    def _advice(self, remedy: Sequence[str]) -> str:
+        """Return the sentence with the keys for `remedy`; empty once they would not apply it."""
+        keys = keys_for(remedy) if self._outstanding(remedy) else ""
+        if not keys or self.timeline.is_recorded or not self.main.spec.suggests_moves:
+            return ""
+        verb, *nodes = remedy
+        action = REMEDIES.get(verb, "nodes.toggle")
+        if refusal(self.timeline, action):
+            return ""
+        if action in ON_SELECTED_NODE and nodes and self.main.selected_node not in nodes:
+            return f"Select {nodes[0]} with n, and press {keys}."
+        return f"Press {keys}."
+
+    def _outstanding(self, remedy: Sequence[str]) -> Sequence[str]:
+        """Return what is left to do of `remedy` at present, where the keys of a live run act."""
+        if not (remedy and self.timeline.is_live):
+            return remedy
+        verb, *names = remedy
+        view = self.timeline.latest
+        nodes = [view.nodes[name] for name in names if name in view.nodes]
+        if verb in ("recover", "resume"):
+            down = [node.name for node in nodes if node.status != "up" and not node.needs_disk]
+            return (verb, *down) if down else ()
+        is_needed = {
+            "fail": all(it.status == "up" for it in nodes) and not self.timeline.reaches_no_quorum,
+            "write off": not any(it.takes_part or it.name in view.written_off for it in nodes),
+            "new disk": all(it.needs_disk for it in nodes),
+            "heal": view.fault_rules.is_partitioned,
+            "calm": view.fault_rules.has_adversary,
+            "fast disks": view.fault_rules.disk_delay > 0,
+        }
+        return remedy if is_needed.get(verb, True) else ()
 
 
 def explain_row(timeline: Timeline, row: Row) -> Steps[Explanation | None]:

@@ -97,6 +97,8 @@ class NetworkHandler(ClusterHandler):
     def fill_gaps(self) -> None:
         """Fill gaps now."""
         self.cluster.fill_gaps()
+        if self.main.why.has_reason("help: fill gaps"):
+            self.main.close_explanation()
         count = len(self.view.open_gaps) + self.view.unlisted_gap_count
         can_make = not refusal(self.timeline, "network.make_gap")
         hint = " To see one, press G." if can_make else ""

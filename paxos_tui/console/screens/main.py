@@ -90,6 +90,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._timeline: Timeline | None = None
         self._notes: list[str] = []
         self._seen: object = None
+        self._advice: Callable[[], str] = str
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
         self.ladder = LadderPane(id="ladder")
@@ -189,9 +190,14 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
 
     def _correct_explanation(self) -> None:
-        """Advise no waiting without a quorum. The trace does not show silent acceptors."""
+        """Keep the advice true. Waiting needs a quorum, and the trace hides silent acceptors."""
         if self.is_explaining and self._timeline and self._timeline.reaches_no_quorum:
             self.why.drop_reassurances()
+        if self.is_explaining and self.why.advice:
+            if advice := self._advice():
+                self.why.replace_advice(advice)
+            else:
+                self.close_explanation()
 
     @property
     def _marked_node(self) -> str:
@@ -417,7 +423,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self,
         explanation: Explanation | None,
         more: Sequence[Paragraph] = (),
-        remedy: str = "",
+        advice: Callable[[], str] = str,
         headings: str = "",
     ) -> None:
         """Open the explanation pane next to the ladder.
@@ -425,7 +431,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         Args:
             explanation: the sentences, or None to show only the legend.
             more: extra paragraphs to show below the sentences.
-            remedy: advice to the user, or "".
+            advice: returns the keys to press, in a sentence. The pane closes when that turns empty.
             headings: the key in `HEADINGS` of the pane whose columns to explain.
         """
         picture = self.picture
@@ -438,7 +444,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         has_load = self._timeline is not None and self._timeline.log.is_folded
         self.set_class(has_load and self.active == "instances", "-why-table")
         self._set_explaining(is_open=True)
-        self.why.show_explanation(explanation, more, glyphs, remedy)
+        self._advice = advice
+        self.why.show_explanation(explanation, more, glyphs, advice())
         self._correct_explanation()
         self.why.focus()
         self.call_after_refresh(self.redraw)

@@ -45,6 +45,7 @@ class WhyPane(VerticalScroll, can_focus=True):
         super().__init__(id=id)
         self.border_title = "why?   up down: sentence   enter: its event   escape: close"
         self.body = Paragraphs()
+        self.advice = ""
         self._reasons: Sequence[Reason] = ()  # those of the first paragraphs
 
     def compose(self) -> ComposeResult:
@@ -76,7 +77,7 @@ class WhyPane(VerticalScroll, can_focus=True):
         explanation: Explanation | None,
         more: Sequence[Paragraph],
         legend: Legend,
-        remedy: str,
+        advice: str,
     ) -> None:
         """Replace the pane's content.
 
@@ -84,16 +85,30 @@ class WhyPane(VerticalScroll, can_focus=True):
             explanation: the sentences, or None to show only the legend.
             more: extra paragraphs to show below the sentences.
             legend: the relevant glyphs and headings, with their meanings.
-            remedy: advice to the user, or "".
+            advice: the keys to press, in a sentence, or "".
         """
         reasons = explanation.lines if explanation is not None else ()
         self._reasons = reasons
+        self.advice = advice
         sentences = [_sentence(reason, is_title=not at) for at, reason in enumerate(reasons)]
-        advice = [Paragraph([Part(remedy, "strong")], INDENT, is_quoted=False)] if remedy else []
-        self.body.show([*sentences, *advice, *more, _definitions(reasons, legend)])
+        keys = [Paragraph([Part(advice, "strong")], INDENT, is_quoted=False)] if advice else []
+        self.body.show([*sentences, *keys, *more, _definitions(reasons, legend)])
         self.scroll_home(animate=False, immediate=True)
         if any(reason.events for reason in reasons):  # otherwise the move would hide the title
             self.action_move(1)
+
+    def has_reason(self, kind: str) -> bool:
+        """Return whether a sentence is of this kind."""
+        return any(reason.kind == kind for reason in self._reasons)
+
+    def replace_advice(self, advice: str) -> None:
+        """Show other keys below the sentences."""
+        if advice != self.advice:
+            self.advice = advice
+            paragraphs = list(self.body.paragraphs)
+            at = len(self._reasons)
+            paragraphs[at] = paragraphs[at]._replace(parts=[Part(advice, "strong")])
+            self.body.show(paragraphs, self.body.selected)
 
     def drop_reassurances(self) -> None:
         """Remove the sentences which say that waiting is enough, and keep the selection."""

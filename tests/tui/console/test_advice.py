@@ -1,0 +1,115 @@
+"""Whenever the console says to press a key, pressing it does what the console says."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import re
+
+import pytest
+
+from paxos_engine import Explanation
+from paxos_engine.why.reason import because
+from tests.tui.driving import open_console, painted
+from tests.work_budget import seeds
+
+
+async def play(console, keys):
+    for key in keys.split():
+        await (console.type(key) if key == "yes" else console.press(key))
+        await asyncio.sleep(0.3)
+
+
+async def advise(console, verb, *nodes):
+    reason = because(f"help: {verb}", nodes=nodes)
+    console.app.handlers.explain._show(Explanation(reason, remedy=(verb, *nodes)))
+    await console.next_frame()
+
+
+async def test_advice_stays_until_all_its_keys_are_pressed():
+    async with open_console((80, 24)) as console:
+        await play(console, "1 2 3 4")
+        await console.submit("set x 1")
+        await console.wait_for_status("has waited")
+        for key in ["E", "h", "1"]:
+            await play(console, key)
+            assert "Press 1 and 2." in painted(console)
+        await play(console, "2")
+        assert not console.app.main.is_explaining
+        await console.wait_for_answers(1)
+
+
+@pytest.mark.quick_one_in(6)
+@pytest.mark.parametrize(
+    ("fault", "remedy", "advice", "keys"),
+    [
+        ("a", ["calm"], "Press a.", "a"),
+        ("1 2", ["recover", "A1", "A2"], "Press 1 and 2.", "r"),
+        ("1 2", ["recover", "A1", "A2"], "Press 1 and 2.", "1 1 2 1"),
+        ("2", ["recover", "A1", "A2"], "Press 2.", "2"),
+        ("[", ["recover", "L1"], "Press [.", "f"),
+        ("v", ["resume", "L1"], "Press r.", "r"),
+        ("", ["fill gaps"], "Press g.", "r g"),
+        ("x", ["heal"], "Press h.", "r h"),
+        ("d", ["fast disks"], "Press d.", "g d"),
+        ("", ["fail", "L1"], "Press [.", "r ["),
+        ("[", ["write off", "L1"], "Press F.", "F escape F enter"),
+        ("[", ["write off", "L1"], "Press F.", "r"),
+        ("D yes", ["new disk", "L1"], "Press D.", "r D"),
+    ],
+)
+async def test_each_remedy_is_advised_until_it_is_applied(fault, remedy, advice, keys):
+    async with open_console((80, 24)) as console:
+        main = console.app.main
+        await play(console, fault)
+        await advise(console, *remedy)
+        for key in keys.split():
+            assert main.is_explaining
+            assert advice in main.why.text
+            await play(console, key)
+        assert not main.is_explaining
+
+
+async def test_advice_follows_the_selected_node():
+    async with open_console((80, 24)) as console:
+        await play(console, "D yes e")
+        assert "Press D." in painted(console)
+        await play(console, "n")
+        assert "Select L1 with n, and press D." in painted(console)
+
+
+@pytest.mark.slow
+async def test_the_past_is_explained_without_a_key_that_would_undo_its_remedy():
+    async with open_console((80, 24)) as console:
+        await play(console, "1 2 3")
+        await console.submit("set x 1")
+        await console.wait_for_status("has waited")
+        waiting = console.app.timeline.seq
+        await play(console, "r")
+        console.app.action_do("time.event", waiting)
+        await play(console, "E")
+        assert "Bring A1 back." in painted(console)
+        assert "Press 1" not in painted(console)
+
+
+@pytest.mark.slow
+@seeds(3, 60)
+async def test_advised_keys_bring_nodes_back_after_random_keys(seeds):
+    followed = 0
+    for seed in seeds:
+        rng = random.Random(seed)
+        async with open_console((80, 24)) as console:
+            for _ in range(5):
+                await play(console, " ".join(["r", *rng.sample("12345", rng.randint(3, 5))]))
+                await console.submit("incr n")
+                others = rng.choices([*"12345rhngE", "left", "tab"], k=rng.randrange(4))
+                await play(console, " ".join(["E", *others]))
+                if advice := re.search(r"Press (\d(?: and \d)*)\.", painted(console)):
+                    keys = advice[1].split(" and ")
+                    left = [key for key in keys if console.cluster.is_failed(f"A{key}")]
+                    assert left, seed
+                    await play(console, " ".join(left))
+                    assert not any(console.cluster.is_failed(f"A{key}") for key in keys), seed
+                    assert advice[0] not in painted(console), seed
+                    followed += 1
+    assert followed > len(seeds)
