@@ -153,17 +153,24 @@ class NetworkHandler(ClusterHandler):
         def describe() -> str:
             if not self.viewer.is_home or (home.is_now and not home.is_seeking):
                 return ""
-            return gap_guide(home, filled, seq, is_explaining=self.main.why.has_focus)
+            return gap_guide(home, filled, seq, self._step_keys())
 
         self.dialogs.show_guide(describe)
 
+    def _step_keys(self) -> str:
+        """Return the keys that step on. Down needs the message log, and a row to go to."""
+        log = self.timeline.log
+        if self.main.query_one("#filter").has_focus:
+            return "enter, then right"
+        if self.main.active != "ladder" or log.filter_text or log.cleared_seq:
+            return "right"
+        return "escape, then down" if self.main.why.has_focus else "down"
 
-def gap_guide(
-    timeline: Timeline, filled: GapFilled, opened_seq: int, *, is_explaining: bool
-) -> str:
+
+def gap_guide(timeline: Timeline, filled: GapFilled, opened_seq: int, step_keys: str) -> str:
     """Return the state of a gap at the cursor, and the keys that go on from there."""
     gap = f"Gap #{filled.instance}"
-    step_on = f"Press {'escape, then ' if is_explaining else ''}down to step on."
+    step_on = f"Press {step_keys} to step on."
     if timeline.is_seeking:
         return f"{gap}: moving the cursor."
     if timeline.seq < opened_seq:

@@ -113,3 +113,50 @@ async def test_advised_keys_bring_nodes_back_after_random_keys(seeds):
                     assert advice[0] not in painted(console), seed
                     followed += 1
     assert followed > len(seeds)
+
+
+async def follow_gap_guide(console):
+    """Press what the guide says, check that it steps on, and return the keys."""
+    await console.wait_for_status("Gap #")
+    advice = re.search(r"Press (.*) to step on", console.status())
+    if advice:
+        before = console.position
+        await play(console, advice[1].replace(", then", ""))
+        assert console.position > before, painted(console)
+    return advice and advice[1]
+
+
+@pytest.mark.quick_one_in(6)
+@pytest.mark.parametrize(
+    ("keys", "advised"),
+    [
+        ("@", "right"),
+        ("@ @", "down"),
+        ("l s", "right"),
+        ("enter", "escape, then down"),
+        ("/ z z", "enter, then right"),
+        ("/ z z enter", "right"),
+    ],
+)
+async def test_the_guide_of_a_gap_names_a_key_that_steps_on(keys, advised):
+    async with open_console((80, 24)) as console:
+        await console.press("G")
+        await console.wait_for_status("to step on")
+        await play(console, keys)
+        assert await follow_gap_guide(console) == advised
+
+
+@pytest.mark.slow
+@seeds(4, 60)
+async def test_the_guide_of_a_gap_holds_after_random_keys(seeds):
+    keys = [*"@zenmc/", "tab", "shift+tab", "enter", "escape", "up", "left"]
+    advised = set()
+    for seed in seeds:
+        rng = random.Random(seed)
+        async with open_console(rng.choice([(80, 24), (200, 50)])) as console:
+            await console.press("G")
+            await console.wait_for_status("to step on")
+            for _ in range(6):
+                await play(console, " ".join(rng.choices(keys, k=2)))
+                advised.add(await follow_gap_guide(console))
+    assert {"right", "down"} <= advised
