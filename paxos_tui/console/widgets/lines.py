@@ -188,11 +188,22 @@ class StatusLine(Line):
         is_present = timeline.is_live and timeline.is_now
         can_recover = is_present and not refusal(timeline, "nodes.recover_all")
         hint = recovery_hint(timeline.view) if can_recover else []
-        status = _spaced(fit_status(notes, redundant, others, width, advice, hint))
-        warning = _spaced([NO_QUORUM_REACHED]) if timeline.reaches_no_quorum else []
-        parts = [*warning, *status]
-        self._set_wrapped([status, warning] if warning and width_of(parts) > width else ())
-        self.set_parts(parts)
+        status = fit_status(notes, redundant, others, width, advice, hint)
+        warning = [NO_QUORUM_REACHED] if timeline.reaches_no_quorum else []
+        lines = _wrap_sentences([*status, *warning], width) if warning else []
+        self._set_wrapped(lines if len(lines) > 1 else ())
+        self.set_parts(_spaced([*warning, *status]))
+
+
+def _wrap_sentences(sentences: Sequence[Part], width: int) -> list[list[Part]]:
+    """Fill lines with whole sentences. Of more than three, return the first and the last two."""
+    lines: list[list[Part]] = []
+    for sentence in sentences:
+        if not lines or _width([*lines[-1], sentence]) > width:
+            lines.append([])
+        lines[-1].append(sentence)
+    del lines[1:-2]
+    return [_spaced(line) for line in lines]
 
 
 def title_and_verdict(title: str, verdict: SafetyVerdict, width: int) -> tuple[Part, Part]:

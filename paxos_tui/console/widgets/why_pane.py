@@ -27,7 +27,7 @@ MAX_GLOSSARY_TERMS: Final = 4
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
 
-REASSURANCES: Final = ("goes on", "help: wait")
+REASSURANCES: Final = ("goes on", "leader gone", "leader cut off", "help: wait", "help: fail")
 """The kinds of reason which say that a command will be answered without help."""
 
 Legend: TypeAlias = Sequence[tuple[str, str]]
@@ -116,9 +116,10 @@ class WhyPane(VerticalScroll, can_focus=True):
         if not dropped:
             return
         selected = self.body.selected
+        moved_by = sum(at < selected for at in dropped)
         self._reasons = [it for at, it in enumerate(self._reasons) if at not in dropped]
         self.body.show([it for at, it in enumerate(self.body.paragraphs) if at not in dropped])
-        self.body.select(selected - sum(at < selected for at in dropped))
+        self.body.select(-1 if selected in dropped else selected - moved_by)
 
     @property
     def event(self) -> int:

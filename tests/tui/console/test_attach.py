@@ -14,9 +14,11 @@ from unittest.mock import Mock
 
 import pytest
 
+from paxos_engine import Explanation
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.roles.events import Sent
 from paxos_engine.roles.messages import Request
+from paxos_engine.why.reason import because
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.console.actions import ACTIONS, CHANGING_GROUPS, PALETTE_ACTIONS
 from paxos_tui.console.handlers.processes import left_down_text
@@ -27,7 +29,7 @@ from paxos_tui.timeline.attached import AttachedTimeline
 from paxos_tui.timeline.timeline import Timeline
 from tests.distributed.contact import lasting_contact
 from tests.distributed.harness import LocalCluster
-from tests.tui.driving import ConsoleDriver, new_console, open_trace, recorded
+from tests.tui.driving import ConsoleDriver, new_console, open_console, open_trace, recorded
 from tests.tui.scripted_views import HEADER, view_of
 
 
@@ -180,6 +182,33 @@ async def test_no_explanation_reassures_while_no_quorum_is_reached(key, monkeypa
         assert reassurance not in shortened
     assert "has waited for its answer" in shortened
     assert set(shortened.splitlines()) < set(usual.splitlines())
+
+
+@pytest.mark.parametrize("kind", ["leader gone", "leader cut off", "help: fail"])
+async def test_without_a_quorum_no_takeover_or_winner_is_promised(kind, monkeypatch):
+    fields = {"leader": "L1", "nodes": ("L1",), "count": 1, "total": 3, "needed": 2}
+    promise = because(kind, **fields)._replace(events=(1,))
+    title = because("what broke", text="It waits")
+    async with open_console((80, 24)) as console:
+        monkeypatch.setattr(Timeline, "reaches_no_quorum", True)
+        console.app.handlers.explain._show(Explanation(title, (promise,), ("fail", "L1")))
+        pane = console.app.main.why
+        assert pane.sentences == [title.text]
+        assert (pane.advice, pane.event) == ("", 0)
+
+
+@pytest.mark.parametrize("silent", [2, 3, 9])
+async def test_the_waiting_command_fits_beside_silent_acceptors(silent, monkeypatch):
+    notes = [f"A{n + 1} is unresponsive: silent for 12 s" for n in range(silent)]
+    async with open_console((80, 24)) as console:
+        await console.press("1", "2", "3")
+        await console.submit("set y 2")
+        await console.wait_for_status("has waited")
+        monkeypatch.setattr(Timeline, "reaches_no_quorum", True)
+        monkeypatch.setattr(type(console.app.timeline), "notes", notes)
+        await console.wait_for_text("This console reaches no quorum.")
+        assert re.search(r"'set y 2' has waited .* needed\.", console.screen())
+        assert notes[0] in console.screen()
 
 
 @pytest.mark.parametrize(
