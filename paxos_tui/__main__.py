@@ -16,6 +16,10 @@ def main() -> None:
     if os.name == "nt":
         print("paxos-tui runs on Linux and macOS; on Windows, use WSL", file=sys.stderr)
         sys.exit(2)
+    # GNU screen inherits COLORTERM, but version 4 misreads 24-bit colours.
+    is_in_screen = os.environ.get("STY") and not os.environ.get("TERM", "").startswith("tmux")
+    if is_in_screen and os.environ.pop("COLORTERM", None):
+        os.environ.setdefault("TEXTUAL_COLOR_SYSTEM", "256")
     try:
         with importing():
             from paxos_tui import output

@@ -353,3 +353,22 @@ def test_a_terminal_is_asked_how_wide_it_draws_and_one_that_says_nothing_draws_a
         terminal.expect_raw(b"True\r\n" + asked + b"\r\x1b[KFalse")
         assert terminal.read_until_exit() == 0
         assert terminal.is_restored
+
+
+@pytest.mark.quick_one_in(5)
+@pytest.mark.parametrize(
+    ("term", "session", "has_24_bits"),
+    [
+        ("screen", "1.pts-0.host", False),
+        ("screen.xterm-256color", "1.pts-0.host", False),
+        ("xterm-256color", "", True),
+        ("screen-256color", "", True),  # tmux
+        ("tmux-256color", "1.pts-0.host", True),
+    ],
+)
+def test_only_gnu_screen_gets_256_colours(term, session, has_24_bits, monkeypatch):
+    monkeypatch.delenv("NO_COLOR", raising=False)
+    with Terminal(PROGRAM, environment={"TERM": term, "STY": session}) as terminal:
+        terminal.expect("is primary")
+        assert (b"38;2;" in terminal.raw) == has_24_bits
+        assert (b"38;5;" in terminal.raw) != has_24_bits
