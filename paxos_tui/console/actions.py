@@ -405,5 +405,6 @@ NAVIGATION_KEYS: Final = (
     ("escape", "Close what is open; return from a scenario to the cluster"),
     ("ctrl+z", "Return to the shell; fg continues"),
     ("mouse", "Click a node, a row, a tab, or a word of the footer"),
+    ("drag", "Most terminals select text with Shift and a drag"),
 )
 """Help entries for the keys that widgets and screens handle themselves."""

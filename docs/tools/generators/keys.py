@@ -24,7 +24,7 @@ SPELLINGS: Final = {
 }
 """How the manual writes a key, where capitals are not enough."""
 
-NOT_KEYS: Final = ("mouse", "fault keys")
+NOT_KEYS: Final = ("mouse", "drag", "fault keys")
 
 
 def console() -> str:
