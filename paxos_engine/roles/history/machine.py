@@ -9,6 +9,8 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple, Protocol
 
+from paxos_engine.roles.history.snapshot import exact_json
+
 
 class Outcome(NamedTuple):
     """The outcome of applying one command.
@@ -195,6 +197,6 @@ def dump_store(store: KeyValueStore) -> bytearray:
     for first in range(0, len(keys), _KEYS_PER_WRITE):
         part = {key: store.items[key] for key in keys[first : first + _KEYS_PER_WRITE]}
         out += b", " if first else b""
-        out += json.dumps(part).encode()[1:-1]  # without the braces
+        out += exact_json(part)[1:-1]  # without the braces
     out += b"}"
     return out

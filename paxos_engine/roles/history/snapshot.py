@@ -27,6 +27,15 @@ PIECE_BYTES: Final = 1 << 20
 _HEAD: Final = b'{"machine": "'
 _MIDDLE: Final = b'", "sessions": '
 _QUOTE: Final = re.compile(b'"')
+_SURROGATE_PAIR: Final = re.compile(r"[\ud800-\udbff][\udc00-\udfff]")
+
+
+def exact_json(content: object) -> bytes:
+    """Encode like `json.dumps`, but without escapes if `json.loads` would join two surrogates."""
+    text = json.dumps(content)
+    if "\\ud" in text and _SURROGATE_PAIR.search(raw := json.dumps(content, ensure_ascii=False)):
+        return raw.encode(errors="surrogatepass")
+    return text.encode()
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -40,7 +49,7 @@ class SnapshotBody:
     @classmethod
     def of(cls, machine: bytes | bytearray, sessions: Sessions) -> SnapshotBody:
         """Return the body for a machine's state and the sessions."""
-        sessions_json = json.dumps(sessions.to_plain()).encode()
+        sessions_json = exact_json(sessions.to_plain())
         return cls(_HEAD, machine, b"%b%b}" % (_MIDDLE, sessions_json))
 
     @classmethod
