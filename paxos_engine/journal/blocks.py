@@ -140,13 +140,13 @@ def _positions_of(value: int, nodes: bytearray) -> Iterator[int]:
 
 
 def _encode_verbatim(entry: Entry) -> bytes:
-    """Encode an entry in full: as msgpack, or as slower JSON if it has lone surrogates."""
+    """Encode an entry in full: as msgpack, or as slower JSON if msgpack cannot hold it."""
     event = entry.event
     if type(event) is ev.TurnsTaken:  # the journal already has these inputs
         event = ev.TurnsTaken(b"")
     try:
         return _ENCODER.encode((entry.node, event.name, event))
-    except UnicodeEncodeError:
+    except (UnicodeEncodeError, OverflowError):  # a lone surrogate, or a seed beyond 64 bits
         return to_line(Entry(entry.seq, entry.t, entry.node, event))
 
 

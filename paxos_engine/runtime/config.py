@@ -21,8 +21,6 @@ from paxos_engine.wire.codec import MAX_COALESCE_BYTES
 MAX_NODES: Final = 99
 """Each node is a socket, and may be a thread; beyond this, one process is the wrong tool."""
 
-MAX_RECORDED_SEED: Final = 2**63 - 1
-
 MODES: Final = ("multi", "classic")
 ELECTIONS: Final = ("number", "port")
 THREADS: Final = ("auto", "each", "one")
@@ -220,9 +218,8 @@ class ClusterConfig:
         if self.record is None:
             return
         unreadable = f"so {self.record} will be unreadable"
-        if type(self.seed) is not int or not -MAX_RECORDED_SEED <= self.seed <= MAX_RECORDED_SEED:
-            advice = f"give a whole number up to {MAX_RECORDED_SEED}"
-            warn_caller(f"seed is {self.seed!r:.60}, {unreadable}: {advice}")
+        if type(self.seed) is not int:
+            warn_caller(f"seed is {self.seed!r:.60}, {unreadable}: give a whole number")
         command: object = self.command
         if not isinstance(command, str):
             warn_caller(f"command is {command!r:.60}, {unreadable}: give text")

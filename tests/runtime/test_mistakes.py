@@ -188,7 +188,6 @@ def test_faults_of_nodes_that_exist_get_no_warning():
         ({"allow_empty_disk": "false"}, "counts as True"),
         ({"data_dir": ""}, "means the working directory"),
         ({"record": "x", "seed": None}, "x will be unreadable"),
-        ({"record": "x", "seed": 2**63}, "x will be unreadable"),
         ({"record": "x", "command": ["run"]}, "x will be unreadable"),
     ],
 )

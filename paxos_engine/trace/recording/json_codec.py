@@ -254,6 +254,8 @@ def _fields(kind: type) -> tuple[_Field, ...]:
         if kind is not Sent or field.name != "body":
             key = field.name.rstrip("_")
             write, read = _QUORUM if key == "quorum" else _coder(hints[field.name])
+            if key == "seed":  # no check stores it, so it may exceed 64 bits
+                read = _exact_type(int, "integer")
             form = forms.form_of(key, hints[field.name])
             found.append(_Field(field.name, key, write, read, field.default, form))
     return tuple(found)
