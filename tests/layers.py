@@ -12,13 +12,14 @@ TUI = ROOT / "paxos_tui"
 
 DRIVER_PARTS = {"roles", "node", "storage", "wire", "faults", "trace", "checks"}
 
-SHARED = {"caller", "exports", "progress", "system_files"}
+SHARED = {"caller", "exports", "file_sync", "progress", "system_files"}
 """What any part of the engine may import."""
 
 MAY_IMPORT = {
     "caller": set(),
     "progress": set(),
     "exports": set(),
+    "file_sync": set(),
     "system_files": set(),
     "extras": set(),
     "runner": set(),

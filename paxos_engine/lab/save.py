@@ -13,6 +13,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from paxos_engine.file_sync import sync_if_supported
 from paxos_engine.journal.recorded import RecordedPast, recording_of
 from paxos_engine.journal.replay import Hole
 from paxos_engine.lab.moves import actions_of
@@ -84,6 +85,7 @@ def save_branch(
         with tempfile.TemporaryDirectory(prefix=".lab-", dir=path.parent) as folder:
             for target, content in files.items():
                 _write(Path(folder, target.name), content, origin.cut.seq, progress)
+                sync_if_supported(Path(folder, target.name))
             for target in reversed(files):
                 Path(folder, target.name).replace(target)
     except (OSError, RecorderError, Hole, UnicodeError) as error:

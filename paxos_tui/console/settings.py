@@ -15,6 +15,7 @@ from typing import Final
 
 from platformdirs import user_config_path
 
+from paxos_engine.file_sync import sync_if_supported
 from paxos_engine.tomlfile import TomlError, parse_toml, read_text_file, suggestion
 from paxos_tui.console.keymap import Keymap
 
@@ -132,10 +133,8 @@ def _replace_file(path: Path, data: bytes) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=path.parent) as folder:
         draft = Path(folder, path.name)
-        with draft.open("wb") as file:
-            file.write(data)
-            file.flush()
-            os.fsync(file.fileno())
+        draft.write_bytes(data)
+        sync_if_supported(draft)
         if path.exists():
             shutil.copymode(path, draft)
         draft.replace(path)

@@ -23,6 +23,7 @@ from urllib.parse import unquote
 import msgspec
 from platformdirs import user_state_path
 
+from paxos_engine.file_sync import sync_if_supported
 from paxos_engine.lessons.catalog import Course
 from paxos_engine.lessons.lesson import Lesson
 from paxos_engine.tomlfile import read_text_file
@@ -236,4 +237,5 @@ def _write(path: Path, content: object) -> None:
     with tempfile.TemporaryDirectory(dir=path.parent) as folder:
         draft = Path(folder, path.name)
         draft.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")
+        sync_if_supported(draft)
         draft.replace(path)
