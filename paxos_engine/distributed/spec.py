@@ -12,6 +12,8 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from hashlib import sha256
+from importlib.machinery import PathFinder
+from os.path import realpath
 from pathlib import Path
 from typing import Final
 
@@ -243,14 +245,28 @@ class ClusterSpec:
 
     def _load_error(self, error: BaseException) -> ConfigError:
         problem = f"the machine {self.machine} cannot be loaded: {error_text(error)}"
-        if isinstance(error, ModuleNotFoundError):
-            problem += f"; install it, or put it in {self.directory}"
-        return ConfigError(problem)
+        advice = self._name_advice()
+        if isinstance(error, ModuleNotFoundError) and not advice:
+            advice = f"; install it, or put it in {self.directory}"
+        return ConfigError(problem + advice)
+
+    def _name_advice(self) -> str:
+        """Return a clause on why the machine's name misses its file; empty if it does not."""
+        module = self.machine.partition(":")[0]
+        if module.endswith(".py") and module not in sys.modules:
+            return f"; leave out .py in {self.directory / CLUSTER_FILE}"
+        name = module.partition(".")[0]
+        own = PathFinder.find_spec(name, [str(self.directory)])
+        loaded = getattr(sys.modules.get(name), "__spec__", None)
+        if own and own.origin and loaded and realpath(loaded.origin or "") != realpath(own.origin):
+            return f"; another module hides {own.origin}: rename yours, also in {CLUSTER_FILE}"
+        return ""
 
     def _check_methods(self, machine: StateMachine) -> None:
         for method in ("apply", "snapshot", "restore"):
             if not callable(getattr(machine, method, None)):
-                raise ConfigError(f"the machine {self.machine} has no method {method}")
+                problem = f"the machine {self.machine} has no method {method}"
+                raise ConfigError(problem + self._name_advice())
         for mistake in machine_mistakes(machine):
             _log.warning("%s", mistake)
 
