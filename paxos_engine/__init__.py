@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from paxos_engine.exports import lazy_exports
 
 if os.name == "nt":  # no file locks (fcntl), among others
-    raise ImportError("paxos_engine runs on Linux and macOS; on Windows, use WSL")
+    raise ImportError("paxos_engine runs on Linux; on Windows, use WSL")
 
 if TYPE_CHECKING:
     from paxos_engine.aliases import Letter, Piece, Rung, Seldom, Waypoints, tell_letter, tell_rung

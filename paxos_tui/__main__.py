@@ -14,7 +14,7 @@ from paxos_tui.startup import importing
 def main() -> None:
     """Run the command line."""
     if os.name == "nt":
-        print("paxos-tui runs on Linux and macOS; on Windows, use WSL", file=sys.stderr)
+        print("paxos-tui runs on Linux; on Windows, use WSL", file=sys.stderr)
         sys.exit(2)
     # GNU screen inherits COLORTERM, but version 4 misreads 24-bit colours.
     is_in_screen = os.environ.get("STY") and not os.environ.get("TERM", "").startswith("tmux")

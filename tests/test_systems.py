@@ -23,13 +23,13 @@ def test_on_windows_the_program_names_the_supported_systems() -> None:
     program = "from paxos_tui.__main__ import main; main()"
     assert run(ON_WINDOWS + program) == (
         2,
-        "paxos-tui runs on Linux and macOS; on Windows, use WSL\n",
+        "paxos-tui runs on Linux; on Windows, use WSL\n",
     )
 
 
 def test_on_windows_importing_the_engine_names_them_too() -> None:
     _, output = run(ON_WINDOWS + "import paxos_engine")
-    why = "ImportError: paxos_engine runs on Linux and macOS; on Windows, use WSL"
+    why = "ImportError: paxos_engine runs on Linux; on Windows, use WSL"
     assert output.splitlines()[-1] == why
 
 

@@ -12,7 +12,7 @@ from typing import Final
 from paxos_engine.runner import THREADS, Runner
 
 MAX_PAUSE: Final = 0.1
-"""The longest single pause, in seconds: shorter than any protocol timer."""
+"""The longest single pause, in seconds. A protocol timer may fire that much later."""
 
 MIN_WORK_RATIO: Final = 1 / 3
 """The minimum running time after a pause, as a fraction of that pause."""

@@ -1,7 +1,7 @@
 """Encodes and decodes WAL records, the bodies of the frames in a WAL file.
 
-This format is deliberately separate from the wire format: later versions of the program read a WAL,
-but only peers in the same run read a datagram.
+This format is deliberately separate from the wire format, so that each can grow on its own.
+Later versions must read both, because recordings store datagrams.
 """
 
 from __future__ import annotations
