@@ -32,6 +32,7 @@ def test_the_program_of_the_readme_prints_what_was_chosen(tmp_path: Path) -> Non
         ),
         ("| 256 commands outstanding | {}/s | {}/s |", "| the default | {}/s | PySyncObj: {}/s |"),
         ("with batching | {}/s | {}/s |", "a-batch) | {}/s | PySyncObj with batching: {}/s |"),
+        ("our median is {} ms, and etcd's {} ms", "a single command, median | {} ms | etcd: {} ms"),
     ],
 )
 def test_a_headline_figure_is_the_one_on_the_page_of_figures(sentence: str, row: str) -> None:
