@@ -169,14 +169,10 @@ def is_plain_log(lines: Iterable[bytes]) -> bool:
         for line in islice(events, MAX_EVENTS_BEFORE_HEADER):
             if _HEADER.search(line):
                 return False
-            is_plain |= not _SEQ.search(line) or _has_ballot(line)
+            raw = main_object(embedded_objects(line))
+            wraps_ballot = bool(raw) and "event" not in raw and b'"ballot' in line.lower()
+            is_plain |= not _SEQ.search(line) or "ballot" in raw or wraps_ballot
     return is_plain
-
-
-def _has_ballot(line: bytes) -> bool:
-    raw = main_object(embedded_objects(line))
-    is_wrapped = bool(raw) and "event" not in raw
-    return "ballot" in raw or (is_wrapped and b'"ballot' in line.lower())
 
 
 def has_header_or_seq(line: bytes) -> bool:

@@ -20,6 +20,7 @@ from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
 from paxos_engine.trace.recording.plain_ballots import BallotOrder
 from paxos_engine.trace.recording.plain_lines import (
     DECIDED,
+    KNOWN_EVENT,
     PROMISED,
     OtherLine,
     PlainLine,
@@ -28,7 +29,7 @@ from paxos_engine.trace.recording.plain_lines import (
     read_plain_line,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
-from paxos_engine.trace.recording.wrapped_lines import find_wrappers, unwrap
+from paxos_engine.trace.recording.wrapped_lines import count_events, find_wrappers, unwrap
 
 PROGRESS_EVERY: Final = 10_000
 """Lines between two reports of progress."""
@@ -123,11 +124,15 @@ class PlainLog:
         start = sum(self._lengths[earlier] for earlier in names[: names.index(name)])
         wrapper = self.wrappers.get(name)
         for number, line in enumerate(_lines(self._files[name]), 1):
-            text = unwrap(line, wrapper) if wrapper else line
+            place = PlainLocation(shown, number, start + number)
+            inner = unwrap(line, wrapper) if wrapper else line
+            # `read_plain_line` refuses a wrapped event only under its right name.
+            if not inner and count_events(line) and not KNOWN_EVENT.search(line):
+                self._note(place, "the event is wrapped in another object")
             self._lines_read += 1
             if self._lines_read % PROGRESS_EVERY == 0:
                 self._progress(self._lines_read)
-            yield PlainLocation(shown, number, start + number), text
+            yield place, inner or line
 
     def _fits(self, line: PlainLine) -> bool:
         """Return whether a line agrees with the others in its kind of ballot and instance."""

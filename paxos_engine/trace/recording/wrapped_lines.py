@@ -6,101 +6,80 @@ import json
 import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from paxos_engine.trace.recording.embedded_json import embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile
-from paxos_engine.trace.recording.plain_lines import KNOWN_EVENT, main_object
+from paxos_engine.trace.recording.plain_lines import is_own_event, main_object
 
+WRAPPERS: Final[dict[str, tuple[type, ...]]] = {
+    "fields": (dict,),  # Rust's tracing
+    "fields.message": (str,),
+    "record.extra": (dict,),  # loguru
+    "record.message": (str,),
+    "message": (dict, str),  # winston, and JSON formatters
+    "msg": (str,),
+}
+"""The loggers' fields and their types. Any other may hold a printed message, or half a line."""
 
-class Wrapper(NamedTuple):
-    """The keys that lead to a logger's field, and the types in which it holds an event."""
-
-    keys: tuple[str, ...]
-    types: tuple[type, ...]
-
-
-WRAPPERS: Final = (
-    Wrapper(("fields",), (dict,)),  # Rust's tracing
-    Wrapper(("fields", "message"), (str,)),
-    Wrapper(("record", "extra"), (dict,)),  # loguru
-    Wrapper(("record", "message"), (str,)),
-    Wrapper(("message",), (dict, str)),  # winston, and JSON formatters
-    Wrapper(("msg",), (str,)),
-)
-"""Any other field may hold a printed message, or a line that Docker or journald has cut."""
-
+_EVENT_NAME: Final = re.compile(rb"""(?i)["']event\\*["']\s*:\s*\\*["']([\w.]+)\\*["']""")
+_INSTANCE_KEY: Final = re.compile(r'(?i)"(from_)?instance\\?":(?! ?null)')
 _ADDRESS_KEY: Final = re.compile(
-    r"(from|to|src|source|dst|dest|destination|sender|receiver|recipient|peer)_?(id|node|addr)?",
-    re.IGNORECASE,
+    r'"(?i:from|to|src|source|dst|dest|destination|sender|receiver|recipient|peer|remote)'
+    r'([A-Z_.-]\w*)?": (?!\{"(file|function)")'  # a logger's `source` may be a place in the code
 )
-_INSTANCE_KEY: Final = re.compile(rb'"(?:from_)?instance\\?"\s*:(?!\s*null)', re.IGNORECASE)
 
 
-def find_wrappers(files: Mapping[str, Iterable[bytes]]) -> dict[str, Wrapper]:
+def find_wrappers(files: Mapping[str, Iterable[bytes]]) -> dict[str, str]:
     """Return the wrapper of each file by its name; nothing if the log has an unwrapped event."""
-    found: dict[str, Wrapper] = {}
+    found: dict[str, str] = {}
     for name, lines in files.items():
         with suppress(DamagedFile):  # the next pass reports it
             for line in lines:
                 if "event" in _fields(line):
                     return {}
-                if name not in found and (wrapper := _wrapper_of(line)):
+                fitting = (it for it in WRAPPERS if "event" in _fields(unwrap(line, it)))
+                if name not in found and count_events(line) and (wrapper := next(fitting, "")):
                     found[name] = wrapper
-    # A file without a known event may still have a misspelt one.
-    default = next(iter(found.values()), None)
-    return dict.fromkeys(files, default) | found if default else {}
+    # A file without events may still have lines that look like votes.
+    default = next(iter(found.values()), "")
+    return dict.fromkeys(files, default) | found if found else {}
 
 
-def unwrap(line: bytes, wrapper: Wrapper) -> bytes:
-    """Return the wrapper's field as a line. In doubt, return `line`, whose events are refused."""
-    with suppress(ValueError, RecursionError):
+def unwrap(line: bytes, wrapper: str) -> bytes:
+    """Return the field `wrapper` as a line; empty if there is none, or the rest matters too."""
+    parent, _, key = wrapper.rpartition(".")
+    try:
         record = json.loads(line.decode(errors="surrogateescape"))
-        content = _content(record, wrapper)
+        content = (record[parent] if parent else record).pop(key)
         text = content if type(content) is str else json.dumps(content, ensure_ascii=False)
-        if "{" not in text:
-            return line
         inner = text.encode(errors="surrogateescape") + b"\n"
         inside = [content]
-        if "record" in wrapper.keys:  # loguru repeats its fields in these two
-            inside += [record.get("text"), record["record"].get("template")]
-        if not _loses_anything(line, json.dumps(inside).encode(), inner):
-            return inner
-    return line
+        if parent == "record":  # loguru repeats its fields in these two
+            inside += [record.pop("text", ""), record[parent].pop("template", "")]
+        has_all_events = count_events(line) <= count_events(json.dumps(inside).encode())
+        is_whole = has_all_events and not _depends_on(record, _fields(inner))
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):  # no such record
+        return b""
+    return inner if is_whole and type(content) in WRAPPERS[wrapper] else b""
 
 
-def _wrapper_of(line: bytes) -> Wrapper | None:
-    if not KNOWN_EVENT.search(line):
-        return None
-    return next((it for it in WRAPPERS if "event" in _fields(unwrap(line, it))), None)
+def count_events(line: bytes) -> int:
+    """Count the promises, votes and decisions at any depth of a line, misspelt ones too."""
+    return sum(not is_own_event(name.decode()) for name in _EVENT_NAME.findall(line))
 
 
-def _content(record: Any, wrapper: Wrapper) -> Any:
-    """Return a record's field; None if it is missing, or stands beside a sender or receiver."""
-    for key in wrapper.keys:
-        if type(record) is not dict or _has_address(record):
-            return None
-        if key != "extra" and _has_address(record.get("extra")):
-            return None
-        record = record.get(key)
-    return record if type(record) in wrapper.types else None
-
-
-def _has_address(fields: Any) -> bool:
-    """Return whether an object names a peer. Loggers also call a place in the code `source`."""
-    keys = filter(_ADDRESS_KEY.fullmatch, fields) if type(fields) is dict else ()
-    return any(type(fields[key]) is not dict or "file" not in fields[key] for key in keys)
-
-
-def _loses_anything(line: bytes, inside: bytes, inner: bytes) -> bool:
-    """Return whether `line` has, apart from `inside`, an event or the instance of `inner`."""
-    if len(KNOWN_EVENT.findall(line)) > len(KNOWN_EVENT.findall(inside)):
+def _depends_on(record: dict[str, Any], event: dict[str, Any]) -> bool:
+    """Return whether the rest of a record has the event's instance, or makes it a message."""
+    if not event:  # other output, unless the record itself looks like a vote
+        return "node" in record and ("ballot" in record or "value" in record)
+    if "node" in record and str(record["node"]) != str(event.get("node")):
         return True
-    if len(_INSTANCE_KEY.findall(line)) <= len(_INSTANCE_KEY.findall(inside)):
-        return False
-    fields = _fields(inner)
-    has_instance = any(fields.get(key) is not None for key in ("instance", "from_instance"))
-    return bool(fields) and not has_instance
+    lacks_instance = event.get("instance") is None and event.get("from_instance") is None
+    if lacks_instance and _INSTANCE_KEY.search(json.dumps(record)):
+        return True
+    beside = json.dumps(record | {"span": None, "spans": None})  # a span may name any peer
+    return '"event": ' in beside or bool(_ADDRESS_KEY.search(beside))
 
 
 def _fields(line: bytes) -> dict[str, Any]:
