@@ -86,9 +86,7 @@ class PlainEvidence:
         self._lines: dict[int, tuple[PlainLocation, PlainLine]] = {}  # by position
         self._ballots: dict[Ballot, dict[tuple[str, str], _Cell]] = {}  # by event and node
         self._decisions: dict[str, _Cell] = {}
-        self._has_more_ballots = False
-        self._has_more_values = False
-        self._has_late_votes = False
+        self._remarks: set[str] = set()  # they stand below the table
         wanted = {position for finding in findings for position in finding.evidence}
         for place, line in log:
             if place.position in wanted:
@@ -139,12 +137,7 @@ class PlainEvidence:
         rows = [[title, *map(_node_text, nodes)]]
         for label, cells in self._rows():
             rows.append([label, *(_cell_text(cells.get(node, {}), short_names) for node in nodes)])
-        if self._has_late_votes and self._finding.kind == "learned early":
-            rows.append(["(a node's votes after its own decision do not count)"])
-        if self._has_more_values:
-            rows.append(["(other values are left out)"])
-        if self._has_more_ballots:
-            rows.append(["(other ballots are left out)"])
+        rows += [[remark] for remark in sorted(self._remarks)]
         if len(self._all_nodes()) > len(nodes):
             rows.append(["(other nodes are left out)"])
         return rows
@@ -161,12 +154,15 @@ class PlainEvidence:
         else:
             row = self._ballots.setdefault(line.ballot, {})
             cell = row.setdefault((line.event, line.node), {})
-            self._has_late_votes |= line.value in self._decisions.get(line.node, ())
+            is_late = line.value in self._decisions.get(line.node, ())
+            if is_late and self._finding.kind == "learned early":
+                self._remarks.add("(a node's votes after its own decision do not count)")
         if is_evidence or len(cell) < MAX_VALUES_SHOWN:
             cell[line.value] = line
-        self._has_more_values |= line.value not in cell
+        elif line.value not in cell:
+            self._remarks.add("(other values are left out)")
         if len(self._ballots) > max(MAX_BALLOTS_SHOWN, len(self._finding.vote_ballots)):
-            self._has_more_ballots = True
+            self._remarks.add("(other ballots are left out)")
             del self._ballots[self._least_relevant_ballot()]
 
     def _least_relevant_ballot(self) -> Ballot:

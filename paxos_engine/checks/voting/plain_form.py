@@ -1,8 +1,7 @@
 """Judges a plain log by the voting rules. Only the order of each node's own lines counts.
 
 The log is read up to three times: to count its acceptors, to apply the rules, and to collect the
-lines that the report shows. If its lines can be understood in several ways, each costs more passes.
-Events that a logger has wrapped cost one more.
+lines that the report shows. Wrapped events cost more passes, as does each other way to read them.
 """
 
 from __future__ import annotations
