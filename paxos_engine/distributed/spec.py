@@ -245,21 +245,21 @@ class ClusterSpec:
 
     def _load_error(self, error: BaseException) -> ConfigError:
         problem = f"the machine {self.machine} cannot be loaded: {error_text(error)}"
-        advice = self._name_advice()
-        if isinstance(error, ModuleNotFoundError) and not advice:
-            advice = f"; install it, or put it in {self.directory}"
-        return ConfigError(problem + advice)
+        if isinstance(error, ModuleNotFoundError) and not self._name_advice():
+            problem += f"; install it, or put it in {self.directory}"
+        return ConfigError(problem + self._name_advice())
 
     def _name_advice(self) -> str:
         """Return a clause on why the machine's name misses its file; empty if it does not."""
         module = self.machine.partition(":")[0]
-        if module.endswith(".py") and module not in sys.modules:
+        if module.endswith(".py") and os.path.isfile(self.directory / module):
             return f"; leave out .py in {self.directory / CLUSTER_FILE}"
         name = module.partition(".")[0]
         own = PathFinder.find_spec(name, [str(self.directory)])
         loaded = getattr(sys.modules.get(name), "__spec__", None)
         if own and own.origin and loaded and realpath(loaded.origin or "") != realpath(own.origin):
-            return f"; another module hides {own.origin}: rename yours, also in {CLUSTER_FILE}"
+            path = own.origin.removesuffix("/__init__.py")
+            return f"; another module hides {path}: rename yours, also in {CLUSTER_FILE}"
         return ""
 
     def _check_methods(self, machine: StateMachine) -> None:
