@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 SENTENCES: Final = {
+    "no longer leads": "{leader} no longer leads.",
+    "reaches too few": "{leader} reaches {count} of {total} acceptors, and needs {needed}.",
     "events missing": "This may be incomplete: {events} not seen.",
     "instance unseen": "What happened to #{instance} was not seen. A value may be chosen[ there].",
     "value unseen": "#{instance} is decided, but its value and its votes were not seen.",

@@ -97,7 +97,7 @@ class NetworkHandler(ClusterHandler):
     def fill_gaps(self) -> None:
         """Fill gaps now."""
         self.cluster.fill_gaps()
-        if self.main.why.has_reason("help: fill gaps"):
+        if any(reason.kind == "help: fill gaps" for reason in self.main.why.reasons):
             self.main.close_explanation()
         count = len(self.view.open_gaps) + self.view.unlisted_gap_count
         can_make = not refusal(self.timeline, "network.make_gap")
@@ -160,9 +160,10 @@ class NetworkHandler(ClusterHandler):
     def _step_keys(self) -> str:
         """Return the keys that step on. Down needs the message log, and a row to go to."""
         log = self.timeline.log
-        if self.main.query_one("#filter").has_focus:
+        if self.main.focused is not None and self.main.focused.id == "filter":
             return "enter, then right"
-        if self.main.active != "ladder" or log.filter_text or log.cleared_seq:
+        has_row = not log.filter_text or any(it.seq > log.seq for it in log.shown_lines())
+        if self.main.active != "ladder" or not has_row:
             return "right"
         return "escape, then down" if self.main.why.has_focus else "down"
 

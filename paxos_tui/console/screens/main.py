@@ -194,9 +194,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if self.is_explaining and self._timeline and self._timeline.reaches_no_quorum:
             self.why.drop_reassurances()
         if self.is_explaining and self.why.advice:
-            if advice := self._advice():
-                self.why.replace_advice(advice)
-            else:
+            self.why.replace_advice(self._advice())
+            if not self.why.advice:
                 self.close_explanation()
 
     @property

@@ -196,13 +196,14 @@ class StatusLine(Line):
 
 
 def _wrap_sentences(sentences: Sequence[Part], width: int) -> list[list[Part]]:
-    """Fill lines with whole sentences. Of more than three, return the first and the last two."""
+    """Fill lines with whole sentences. Beyond three lines, the first one overflows."""
     lines: list[list[Part]] = []
     for sentence in sentences:
         if not lines or _width([*lines[-1], sentence]) > width:
             lines.append([])
         lines[-1].append(sentence)
-    del lines[1:-2]
+    while len(lines) > 3:
+        lines[0] += lines.pop(1)
     return [_spaced(line) for line in lines]
 
 

@@ -47,10 +47,10 @@ class Paragraphs(Painter):
         self._wrapped: dict[tuple[int, Style], list[Strip]] = {}  # by index and base style
         self._wrapped_width = 0
 
-    def show(self, paragraphs: Sequence[Paragraph], selected: int = -1) -> None:
-        """Replace the text and the selection."""
+    def show(self, paragraphs: Sequence[Paragraph]) -> None:
+        """Replace the text, and select nothing."""
         self.paragraphs = paragraphs
-        self.selected = selected
+        self.selected = -1
         self._wrapped.clear()
         self.refresh(layout=True)
 

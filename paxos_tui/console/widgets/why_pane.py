@@ -27,8 +27,11 @@ MAX_GLOSSARY_TERMS: Final = 4
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
 
-REASSURANCES: Final = ("goes on", "leader gone", "leader cut off", "help: wait", "help: fail")
+REASSURANCES: Final = ("goes on", "help: wait", "help: fail")
 """The kinds of reason which say that a command will be answered without help."""
+
+WITHOUT_TAKEOVER: Final = {"leader gone": "no longer leads", "leader cut off": "reaches too few"}
+"""The kinds that promise a takeover before "help: wait", and those with only their facts."""
 
 Legend: TypeAlias = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
@@ -46,7 +49,8 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.border_title = "why?   up down: sentence   enter: its event   escape: close"
         self.body = Paragraphs()
         self.advice = ""
-        self._reasons: Sequence[Reason] = ()  # those of the first paragraphs
+        self.reasons: Sequence[Reason] = ()  # those of the first paragraphs
+        self._footnotes: Sequence[Paragraph] = ()
 
     def compose(self) -> ComposeResult:
         """Show the text."""
@@ -70,7 +74,7 @@ class WhyPane(VerticalScroll, can_focus=True):
     @property
     def sentences(self) -> list[str]:
         """The explanation itself, without the glossary and the legend."""
-        return [visible(reason.text, full=True) for reason in self._reasons]
+        return [visible(reason.text, full=True) for reason in self.reasons]
 
     def show_explanation(
         self,
@@ -88,52 +92,50 @@ class WhyPane(VerticalScroll, can_focus=True):
             advice: the keys to press, in a sentence, or "".
         """
         reasons = explanation.lines if explanation is not None else ()
-        self._reasons = reasons
+        self.reasons = reasons
         self.advice = advice
-        sentences = [_sentence(reason, is_title=not at) for at, reason in enumerate(reasons)]
-        keys = [Paragraph([Part(advice, "strong")], INDENT, is_quoted=False)] if advice else []
-        self.body.show([*sentences, *keys, *more, _definitions(reasons, legend)])
+        self._footnotes = [*more, _definitions(reasons, legend)]
+        self._draw(selected=-1)
         self.scroll_home(animate=False, immediate=True)
         if any(reason.events for reason in reasons):  # otherwise the move would hide the title
             self.action_move(1)
-
-    def has_reason(self, kind: str) -> bool:
-        """Return whether a sentence is of this kind."""
-        return any(reason.kind == kind for reason in self._reasons)
 
     def replace_advice(self, advice: str) -> None:
         """Show other keys below the sentences."""
         if advice != self.advice:
             self.advice = advice
-            paragraphs = list(self.body.paragraphs)
-            at = len(self._reasons)
-            paragraphs[at] = paragraphs[at]._replace(parts=[Part(advice, "strong")])
-            self.body.show(paragraphs, self.body.selected)
+            self._draw(self.body.selected)
 
     def drop_reassurances(self) -> None:
         """Remove the sentences which say that waiting is enough, and keep the selection."""
-        dropped = {at for at, reason in enumerate(self._reasons) if reason.kind in REASSURANCES}
+        dropped = {at for at, reason in enumerate(self.reasons) if reason.kind in REASSURANCES}
         if not dropped:
             return
         selected = self.body.selected
-        moved_by = sum(at < selected for at in dropped)
-        self._reasons = [it for at, it in enumerate(self._reasons) if at not in dropped]
-        self.body.show([it for at, it in enumerate(self.body.paragraphs) if at not in dropped])
-        self.body.select(-1 if selected in dropped else selected - moved_by)
+        kept = [it for at, it in enumerate(self.reasons) if at not in dropped]
+        self.reasons = [it._replace(kind=WITHOUT_TAKEOVER.get(it.kind, it.kind)) for it in kept]
+        self._draw(selected - sum(at < selected for at in dropped))
+
+    def _draw(self, selected: int) -> None:
+        texts = [_sentence(reason, is_title=not at) for at, reason in enumerate(self.reasons)]
+        if self.advice:
+            texts.append(Paragraph([Part(self.advice, "strong")], INDENT, is_quoted=False))
+        self.body.show([*texts, *self._footnotes])
+        self.body.select(selected)
 
     @property
     def event(self) -> int:
         """The `seq` of the selected sentence's latest event; 0 if there is none."""
         if self.body.selected < 0:
             return 0
-        return max(self._reasons[self.body.selected].events)
+        return max(self.reasons[self.body.selected].events)
 
     def action_move(self, step: int) -> None:
         """Choose the next sentence that has an event, or scroll where there is none."""
         at = self.body.selected + step
-        while 0 <= at < len(self._reasons) and not self._reasons[at].events:
+        while 0 <= at < len(self.reasons) and not self.reasons[at].events:
             at += step
-        if 0 <= at < len(self._reasons):
+        if 0 <= at < len(self.reasons):
             self.body.select(at)
             self.body.call_after_refresh(self._scroll_to_selected)
         else:
@@ -154,7 +156,7 @@ class WhyPane(VerticalScroll, can_focus=True):
         if not self.scrollable_content_region.contains_point(event.screen_offset):
             return
         clicked = event.screen_offset - self.body.region.offset
-        for reason, region in zip(self._reasons, self.body.regions(), strict=False):
+        for reason, region in zip(self.reasons, self.body.regions(), strict=False):
             if reason.events and region.contains_point(clicked):
                 self.post_message(Do("time.event", reason.events[-1]))
 

@@ -126,7 +126,7 @@ async def follow_gap_guide(console):
     return advice and advice[1]
 
 
-@pytest.mark.quick_one_in(6)
+@pytest.mark.quick_one_in(5)
 @pytest.mark.parametrize(
     ("keys", "advised"),
     [
@@ -136,6 +136,8 @@ async def follow_gap_guide(console):
         ("enter", "escape, then down"),
         ("/ z z", "enter, then right"),
         ("/ z z enter", "right"),
+        ("/ a c c enter", "down"),
+        ("c", "down"),
     ],
 )
 async def test_the_guide_of_a_gap_names_a_key_that_steps_on(keys, advised):

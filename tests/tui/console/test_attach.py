@@ -18,6 +18,7 @@ from paxos_engine import Explanation
 from paxos_engine.distributed.attach.attached import AttachedCluster
 from paxos_engine.roles.events import Sent
 from paxos_engine.roles.messages import Request
+from paxos_engine.why.cause import Cause
 from paxos_engine.why.reason import because
 from paxos_tui.commands.reports.check import check_file
 from paxos_tui.console.actions import ACTIONS, CHANGING_GROUPS, PALETTE_ACTIONS
@@ -184,17 +185,24 @@ async def test_no_explanation_reassures_while_no_quorum_is_reached(key, monkeypa
     assert set(shortened.splitlines()) < set(usual.splitlines())
 
 
-@pytest.mark.parametrize("kind", ["leader gone", "leader cut off", "help: fail"])
-async def test_without_a_quorum_no_takeover_or_winner_is_promised(kind, monkeypatch):
-    fields = {"leader": "L1", "nodes": ("L1",), "count": 1, "total": 3, "needed": 2}
-    promise = because(kind, **fields)._replace(events=(1,))
-    title = because("what broke", text="It waits")
+@pytest.mark.parametrize(
+    ("kind", "remedy", "fact"),
+    [
+        ("leader gone", (), "L1 no longer leads."),
+        ("leader cut off", (), "L1 reaches 1 of 3 acceptors, and needs 2."),
+        ("duel", ("fail", "L1"), "so nobody leads for long: rounds 1 to 5 in 2 s."),
+    ],
+)
+async def test_without_a_quorum_no_takeover_or_winner_is_promised(kind, remedy, fact, monkeypatch):
+    reach = {"leader": "L1", "count": 1, "total": 3, "needed": 2}
+    duel = {"leaders": ("L1", "L2"), "first": 1, "last": 5, "seconds": "2 s"}
+    title, *reasons = Cause(because(kind, **reach, **duel), remedy).lines
     async with open_console((80, 24)) as console:
         monkeypatch.setattr(Timeline, "reaches_no_quorum", True)
-        console.app.handlers.explain._show(Explanation(title, (promise,), ("fail", "L1")))
-        pane = console.app.main.why
-        assert pane.sentences == [title.text]
-        assert (pane.advice, pane.event) == ("", 0)
+        console.app.handlers.explain._show(Explanation(title, tuple(reasons), remedy))
+        [sentence] = console.app.main.why.sentences
+        assert sentence.endswith(fact)
+        assert "Press" not in console.app.main.why.text
 
 
 @pytest.mark.parametrize("silent", [2, 3, 9])
@@ -208,7 +216,8 @@ async def test_the_waiting_command_fits_beside_silent_acceptors(silent, monkeypa
         monkeypatch.setattr(type(console.app.timeline), "notes", notes)
         await console.wait_for_text("This console reaches no quorum.")
         assert re.search(r"'set y 2' has waited .* needed\.", console.screen())
-        assert notes[0] in console.screen()
+        first = next(line for line in console.screen().splitlines() if notes[0] in line)
+        assert ("…" in first) == (notes[-1] not in console.screen())
 
 
 @pytest.mark.parametrize(
