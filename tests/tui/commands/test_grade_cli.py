@@ -69,13 +69,13 @@ def test_a_counterexample_begins_with_what_the_first_init_prints(tmp_path):
     edits = {
         "self.node = node": "self.node = node; print('disk:', saved)",
         "self.begin(None)": "self.begin(None); print('second' if node.rank == 2 else '')",
-        "self.node.prepare(self.number)": "pass",  # so no acceptor has a step
+        "self.node.prepare(self.number)": "1 / 0",  # so no acceptor has a step
     }
     report = call("grade", str(write(tmp_path, edits))).stdout
     assert report.partition(" acceptors\n")[2].splitlines()[:4] == [
         "     The first __init__ of L2 prints:",
         "        | second",
-        "     The first __init__ of A1 and A2 prints:",
+        "     The first __init__ of A1, A2 and A3 prints:",
         "        | disk: None",
     ]
 
