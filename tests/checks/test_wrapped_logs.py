@@ -136,10 +136,11 @@ def test_a_span_may_repeat_the_instance():
 
 
 @each_logger
-def test_a_file_with_only_a_misspelt_vote_is_not_skipped(wrap):
-    misspelt = accepted("c", 2, "y")[0] | {"event": "acept"}
+@pytest.mark.parametrize("name", ["acept", 7])
+def test_a_file_with_only_a_misspelt_vote_is_not_skipped(wrap, name):
+    misspelt = accepted("c", 2, "y")[0] | {"event": name}
     judgement = judged_plain(map(wrap, chosen()), [wrap(misspelt)])
-    assert "'acept' has the fields of a vote" in judgement.why_unchecked
+    assert "has the fields of a vote" in judgement.why_unchecked
 
 
 @each_logger
