@@ -161,3 +161,14 @@ def test_the_search_for_a_wrapper_ends_at_the_first_unwrapped_event():
     lines = (json.dumps(it).encode() for it in chosen())
     assert wrapped_lines.find_wrappers({"log": lines}) == {}
     assert len(list(lines)) == len(chosen()) - 1
+
+
+@each_logger
+@pytest.mark.parametrize("key", ["from", "src", "sender", "to"])
+def test_a_message_with_its_peer_inside_the_field_is_no_vote(wrap, key):
+    def verdict(message):
+        return judged_plain(map(wrap, [*START, message])).verdict
+
+    late = accepted("c", 1)[0] | {key: "a"}
+    assert verdict(late) == "not checked"
+    assert verdict(late | {"event": "received"}) == "safe"

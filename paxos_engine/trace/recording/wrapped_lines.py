@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from paxos_engine.trace.recording.embedded_json import embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile
-from paxos_engine.trace.recording.plain_lines import is_own_event, main_object
+from paxos_engine.trace.recording.plain_lines import EVENTS, is_own_event, main_object
 
 WRAPPERS: Final[dict[str, tuple[type, ...]]] = {
     "fields": (dict,),  # Rust's tracing
@@ -24,6 +24,7 @@ WRAPPERS: Final[dict[str, tuple[type, ...]]] = {
 
 _EVENT_NAME: Final = re.compile(rb"""(?i)["']event\\*["']\s*:\s*\\*["']([\w.]+)\\*["']""")
 _INSTANCE_KEY: Final = re.compile(r'(?i)"(from_)?instance\\?":(?! ?null)')
+_MESSAGE_KEYS: Final = frozenset({"from", "to", "src", "dst", "dest", "sender", "receiver"})
 _ADDRESS_KEY: Final = re.compile(
     r'"(?i:from|to|src|source|dst|dest|destination|sender|receiver|recipient|peer|remote)'
     r'([A-Z_.-]\w*)?": (?!\{"(file|function)")'  # a logger's `source` may be a place in the code
@@ -58,7 +59,7 @@ def unwrap(line: bytes, wrapper: str) -> bytes:
         if parent == "record":  # loguru repeats its fields in these two
             inside += [record.pop("text", ""), record[parent].pop("template", "")]
         has_all_events = count_events(line) <= count_events(json.dumps(inside).encode())
-        is_whole = has_all_events and not _depends_on(record, _fields(inner))
+        is_whole = has_all_events and not _is_ambiguous(record, _fields(inner))
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):  # no such record
         return b""
     return inner if is_whole and type(content) in WRAPPERS[wrapper] else b""
@@ -69,11 +70,13 @@ def count_events(line: bytes) -> int:
     return sum(not is_own_event(name.decode()) for name in _EVENT_NAME.findall(line))
 
 
-def _depends_on(record: dict[str, Any], event: dict[str, Any]) -> bool:
-    """Return whether the rest of a record has the event's instance, or makes it a message."""
+def _is_ambiguous(record: dict[str, Any], event: dict[str, Any]) -> bool:
+    """Return whether an event may be a message, or has its instance in the rest of its record."""
     if not event:  # other output, unless the record itself looks like a vote
         return "node" in record and ("ballot" in record or "value" in record)
     if "node" in record and str(record["node"]) != str(event.get("node")):
+        return True
+    if "node" in event and str(event.get("event")).lower() in EVENTS and _MESSAGE_KEYS & {*event}:
         return True
     lacks_instance = event.get("instance") is None and event.get("from_instance") is None
     if lacks_instance and _INSTANCE_KEY.search(json.dumps(record)):
