@@ -247,8 +247,8 @@ def test_a_key_in_lower_case_wins_over_a_loggers_own():
 @pytest.mark.parametrize(
     ("cause", "data"),
     [
-        ("wrapped in another", text_of({"log": json.dumps(it)} for it in chosen()).encode()),
-        ("wrapped in another", text_of({"body": it} for it in chosen()).encode()),
+        ("inside a field that", text_of({"log": json.dumps(it)} for it in chosen()).encode()),
+        ("inside a field that", text_of({"body": it} for it in chosen()).encode()),
         ("several events", json.dumps(chosen()).encode()),
         ("spread over several lines", json.dumps(chosen()[0], indent=1).encode()),
         ("not JSON", repr(chosen()[0]).encode()),

@@ -97,7 +97,10 @@ NOT_CHECKED = [
     ("lacks 'node', which", [{"event": "accepted"}]),
     ("; accepted lacks 'value'", [{"event": "accepted"}]),
     ("line 6: this is not JSON: each event should be one", [*chosen(), b"{'event': 'accepted'}\n"]),
-    ("line 6: the event is wrapped in another", [*chosen(), {"fields": accepted("c", 2, "y")[0]}]),
+    (
+        "line 6: this event is wrapped in 'fields', but the one in line 1 is not",
+        [*chosen(), {"fields": accepted("c", 2, "y")[0]}],
+    ),
     ("line 6: this is the header", [*chosen(), *encoded([HEADER])]),
     ("line 6: this is no text in UTF-8", [*chosen(), json.dumps(chosen()[0]).encode("utf-16")]),
     ("damaged at line 6: it ends in the middle", [*chosen(), b'{"node": "c", "ev']),

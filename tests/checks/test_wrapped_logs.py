@@ -86,26 +86,90 @@ def test_damage_leads_to_no_false_verdict(seeds):
         assert judged_plain(lines).verdict in (verdict, "not checked"), seed
 
 
+UNREAD_FIELD = "the event is inside a field that `check` does not read"
+
+
 @pytest.mark.parametrize(
-    "wrap",
+    ("wrap", "cause"),
     [
-        lambda it: {"body": it},
-        lambda it: {"msg": it},
-        lambda it: {"message": it, "src": "n1"},
-        lambda it: {"message": it, "senderId": 1},
-        lambda it: {"message": it, "node": "the receiver"},
-        lambda it: {"message": it, "meta": {"from_peer": 1}},
-        lambda it: {"message": it, "meta": {"event": "received"}},
-        lambda it: {"message": it, "To": {"id": 1}},
-        lambda it: {"fields": {"message": json.dumps(it), "peer": 1}},
-        lambda it: loguru(json.dumps(it), {"from": 1}),
-        lambda it: {"log": json.dumps(it) + "\n", "stream": "stdout"},
-        lambda it: {"_PID": "7", "MESSAGE": json.dumps(it)},
+        (lambda it: {"body": it}, UNREAD_FIELD),
+        (lambda it: {"msg": it}, UNREAD_FIELD),
+        (lambda it: {"message": it, "src": "n1"}, "with 'src', this wrapped event may be a"),
+        (lambda it: {"message": it, "source": "app"}, "with 'source',"),
+        (lambda it: {"message": it, "senderId": 1}, "with 'senderId',"),
+        (lambda it: {"message": it | {"from": 1}}, "with 'from',"),
+        (lambda it: loguru("step", it | {"sender": 1}), "with 'sender',"),
+        (lambda it: {"message": it, "node": "the receiver"}, "with another 'node' outside"),
+        (lambda it: {"message": it, "meta": {"from_peer": 1}}, "with 'from_peer',"),
+        (lambda it: {"message": it, "meta": {"event": "received"}}, "a second event stands"),
+        (lambda it: {"fields": it, "span": it}, "a second event stands outside 'fields'"),
+        (lambda it: {"message": it, "To": {"id": 1}}, "with 'To',"),
+        (lambda it: {"fields": {"message": json.dumps(it), "peer": 1}}, "with 'peer',"),
+        (lambda it: loguru(json.dumps(it), {"from": 1}), "with 'from',"),
+        (lambda it: loguru("step", {"extra": it}), "the event in 'record.extra' is nested"),
+        (lambda it: {"message": str(it)}, "the event in 'message' is nested further, or not JSON"),
+        (lambda it: {"log": json.dumps(it) + "\n", "stream": "stdout"}, UNREAD_FIELD),
+        (lambda it: {"_PID": "7", "MESSAGE": json.dumps(it)}, UNREAD_FIELD),
     ],
 )
-def test_what_may_be_a_message_or_a_part_of_a_line_is_refused(wrap):
+def test_what_may_be_a_message_or_a_part_of_a_line_is_refused(wrap, cause):
     judgement = judged_plain(map(wrap, overruled()))
-    assert judgement.why_unchecked.startswith("line 1: the event is wrapped in another object")
+    assert judgement.why_unchecked.startswith(f"line 1: {cause}")
+
+
+@each_logger
+@pytest.mark.parametrize("key", ["node", "instance"])
+@pytest.mark.parametrize("is_in_span", [False, True])
+def test_a_refusal_names_the_field_outside_the_wrapper(wrap, key, is_in_span):
+    lines = []
+    for event in overruled():
+        outside = {key: event.pop(key)}
+        lines.append(wrap(event) | ({"span": outside} if is_in_span else outside))
+    assert judged_plain(lines).why_unchecked.startswith(f"line 1: {key!r} stands outside")
+
+
+def test_a_message_without_a_node_is_skipped_in_the_span_of_a_node():
+    events = [*chosen(), {"event": "accepted", "from": "b", "instance": 0}]
+    assert judged_plain({"fields": it, "span": {"node": "a"}} for it in events).verdict == "safe"
+
+
+@each_logger
+@pytest.mark.parametrize(
+    ("layout", "cause"),
+    [
+        ("node-1  | %s\n", "'node-1  | ' stands before"),
+        ("12:00:01 {main} %s\n", "'12:00:01 {main} ' stands before"),
+        ("\x1b[32m%s\n", r"'\x1b[32m' stands before"),
+        ("%s +2ms\n", "' +2ms' stands after"),
+    ],
+)
+def test_a_refusal_quotes_the_text_around_the_object(wrap, layout, cause):
+    judgement = judged_plain((layout % json.dumps(wrap(it))).encode() for it in overruled())
+    assert judgement.why_unchecked.startswith(f"line 1: {cause}")
+
+
+@each_logger
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_byte_order_mark_changes_nothing(wrap, encoding):
+    text = "".join(f"{json.dumps(wrap(it))}\r\n" for it in overruled())
+    assert judged_plain([text.encode(encoding)]) == judged_plain(overruled())
+
+
+@pytest.mark.parametrize("name", ["accepted", "acept"])
+def test_a_refusal_names_both_wrappers_of_a_file(name):
+    lines = [*({"message": it} for it in START), {"fields": BAD_VOTE | {"event": name}}]
+    cause = "line 8: this event is wrapped in 'fields', but others in 'message'"
+    assert judged_plain(lines).why_unchecked.startswith(cause)
+
+
+@seeds(50, 2_000)
+def test_a_refusal_cites_the_one_event_that_is_not_wrapped(seeds):
+    for seed in seeds:
+        rng = random.Random(seed)
+        lines = [*map(rng.choice([*LOGGERS.values()]), START)]
+        at = rng.randint(0, len(lines))
+        lines.insert(at, rng.choice([BAD_VOTE, {"event": "shutdown"}]))
+        assert f"but the one in line {at + 1} is not" in judged_plain(lines).why_unchecked, seed
 
 
 @pytest.mark.parametrize(
@@ -154,12 +218,12 @@ def test_without_any_instance_a_violation_is_not_checked(wrap):
 @pytest.mark.parametrize("event", [*promised("d", 1), {"event": "started"}])
 def test_one_unwrapped_event_in_any_file_leaves_all_others_wrapped(event):
     judgement = judged_plain(({"fields": it} for it in overruled()), [event])
-    assert "line 1: the event is wrapped" in judgement.why_unchecked
+    assert "in 'fields', but the one in node1.jsonl, line 1 is not" in judgement.why_unchecked
 
 
 def test_the_search_for_a_wrapper_ends_at_the_first_unwrapped_event():
     lines = (json.dumps(it).encode() for it in chosen())
-    assert wrapped_lines.find_wrappers({"log": lines}) == {}
+    assert wrapped_lines.find_wrapping({"log": lines}).wrappers == {}
     assert len(list(lines)) == len(chosen()) - 1
 
 

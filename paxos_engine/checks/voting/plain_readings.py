@@ -210,7 +210,7 @@ class Readings:
                 f"as a single decree, the log breaks a rule, but {quoted(key)} may be the instance."
                 ' If so, call it "instance". If not, write "instance": 0 in every line'
             )
-        if self._log.wrappers:
+        if self._log.wrapping.wrappers:
             return (
                 "as a single decree, the log breaks a rule, but the logger's own fields may hold"
                 ' the instance. Write "instance" beside every "event", with 0 for a single decree'

@@ -12,7 +12,7 @@ import msgspec
 UNREADABLE: Final = "\N{REPLACEMENT CHARACTER}"
 """What stands in an object for a byte that is not UTF-8."""
 
-_OBJECT_START: Final = re.compile(r'\{\s*"')
+OBJECT_START: Final = re.compile(r'\{\s*"')
 _DECODER: Final = json.JSONDecoder()
 
 
@@ -50,7 +50,7 @@ def _scan(text: str) -> Embedded:
     text = text.rstrip()
     objects: list[dict[str, Any]] = []
     end = 0
-    while start := _OBJECT_START.search(text, end):
+    while start := OBJECT_START.search(text, end):
         try:
             raw, end = _DECODER.raw_decode(text, start.start())
         except json.JSONDecodeError as error:

@@ -75,6 +75,8 @@ EXAMPLES: Final = {
     DECIDED: '{"node": 0, "event": "decided", "instance": 0, "value": "x"}',
 }
 
+LAYOUT_ADVICE: Final = f"each event should be one JSON object, such as {EXAMPLES[PROMISED]}"
+
 _EVENT_NAMES: Final = tuple(EVENTS)
 _USUAL_NAMES: Final = (*EVENTS, "promise", "accept", "decision", "commit", "committed")
 _FAINT_SIMILARITY: Final = 0.75  # a wrong letter in "chosen" leaves 0.83
@@ -154,6 +156,10 @@ class OtherLine(NamedTuple):
     resembles: str = ""
 
 
+class WrappedEventError(TraceFormatError):
+    """A promise, vote or decision is still inside another object. `Wrapping` knows why."""
+
+
 class _NotJson(ValueError):
     """A value holds NaN or Infinity."""
 
@@ -203,8 +209,7 @@ def read_plain_line(line: bytes) -> PlainLine | OtherLine:
     event = EVENTS.get(name.lower())
     is_usual = event and len(found.objects) == 1 and not found.fault
     if not is_usual and (fault := _layout_fault(line, found, name)):
-        advice = f"each event should be one JSON object, such as {EXAMPLES[PROMISED]}"
-        raise TraceFormatError(f"{fault}: {advice}")
+        raise TraceFormatError(f"{fault}: {LAYOUT_ADVICE}")
     if event is None:
         return _other_line(raw, name)
     if "node" not in raw and _is_addressed(raw):
@@ -223,7 +228,11 @@ def main_object(found: Embedded) -> dict[str, Any]:
 
 
 def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
-    """Return why a promise, vote or decision in a line cannot be read; empty if none is lost."""
+    """Return why a promise, vote or decision in a line cannot be read; empty if none is lost.
+
+    Raises:
+        WrappedEventError: it is inside another object.
+    """
     # Programs also cut the long messages that they print after some words.
     if found.is_cut and (line.startswith(b"{") or _EVENT_KEY.search(line)):
         return found.fault
@@ -237,7 +246,7 @@ def _layout_fault(line: bytes, found: Embedded, name: str) -> str:
     if name:
         return "the line has several events"
     if found.objects:
-        return "the event is wrapped in another object"
+        raise WrappedEventError("the event is inside another object")
     return "this is not JSON" if b"{" in line else "the object is spread over several lines"
 
 

@@ -25,11 +25,12 @@ from paxos_engine.trace.recording.plain_lines import (
     OtherLine,
     PlainLine,
     PlainLocation,
+    WrappedEventError,
     is_own_event,
     read_plain_line,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
-from paxos_engine.trace.recording.wrapped_lines import count_events, find_wrappers, unwrap
+from paxos_engine.trace.recording.wrapped_lines import count_events, find_wrapping, unwrap
 
 PROGRESS_EVERY: Final = 10_000
 """Lines between two reports of progress."""
@@ -52,7 +53,7 @@ class PlainLog:
         deciders: the same for decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
         has_instances: False for a single decree.
-        wrappers: the logger's field that holds the events, by file; empty if they are not wrapped.
+        wrapping: the logger's fields that hold the events, if they are wrapped.
         damage: the first file that ends early. The lines before that are intact.
         format_error: the first malformed line and its faults, in words. Such lines are skipped.
 
@@ -72,7 +73,7 @@ class PlainLog:
         self.ambiguous_promise: PlainLocation | None = None
         self.damage: Damage | None = None
         self.format_error = ""
-        self.wrappers = find_wrappers({name: _lines(file) for name, file in files.items()})
+        self.wrapping = find_wrapping({name: _lines(file) for name, file in files.items()})
         self._files = files
         self._progress = progress
         self._lines_read = 0
@@ -122,17 +123,18 @@ class PlainLog:
         shown = name if len(self._files) > 1 else ""
         names = list(self._files)
         start = sum(self._lengths[earlier] for earlier in names[: names.index(name)])
-        wrapper = self.wrappers.get(name)
+        wrapper = self.wrapping.wrappers.get(name)
         for number, line in enumerate(_lines(self._files[name]), 1):
             place = PlainLocation(shown, number, start + number)
-            inner = unwrap(line, wrapper) if wrapper else line
+            inner, refusal = unwrap(line, wrapper) if wrapper else (line, "")
+            is_refused = bool(refusal) or not inner
             # `read_plain_line` refuses a wrapped event only under its right name.
-            if not inner and count_events(line) and not KNOWN_EVENT.search(line):
-                self._note(place, "the event is wrapped in another object")
+            if is_refused and count_events(line) and not KNOWN_EVENT.search(line):
+                self._note_wrapped(name, place, line)
             self._lines_read += 1
             if self._lines_read % PROGRESS_EVERY == 0:
                 self._progress(self._lines_read)
-            yield place, inner or line
+            yield place, line if is_refused else inner
 
     def _fits(self, line: PlainLine) -> bool:
         """Return whether a line agrees with the others in its kind of ballot and instance."""
@@ -149,6 +151,8 @@ class PlainLog:
                     raise DamagedFile(TRUNCATED)
                 try:
                     line = read_plain_line(text)
+                except WrappedEventError:
+                    self._note_wrapped(name, place, text)
                 except TraceFormatError as error:
                     self._note(place, str(error))
                 else:
@@ -212,6 +216,10 @@ class PlainLog:
         if self.has_instances and self._without_instance:
             problem = "'instance' is missing, although other lines have one"
             self._note(self._without_instance, f"{problem}: only a promise may leave it out")
+
+    def _note_wrapped(self, name: str, place: PlainLocation, line: bytes) -> None:
+        if not self.format_error:  # only the first reason is shown, and each takes time
+            self._note(place, self.wrapping.why_refused(name, line))
 
     def _note(self, place: PlainLocation, problem: str) -> None:
         self.format_error = self.format_error or f"{place}: {problem}"
