@@ -65,6 +65,7 @@ _CAUSES_OF_LOWER_BALLOT: Final = (
     "\n- a promise that lacks its instance or from_instance"
     "\n- logging outside the acceptor's lock"
     "\n- logging votes that are copied from a peer or the disk"
+    "\n- logging a received message or a refusal as promised or accepted"
 )
 _CAUSES_OF_OTHER_VALUE: Final = (
     "A node changes its own value ({earlier} and {later}). Besides a bug, the possible causes are a"

@@ -4,6 +4,7 @@ A log is safe or violated only if these open questions make no difference:
 
 - In which order did a node write its files?
 - Is a skipped line with the right fields a promise, vote or decision under another name?
+- Is a promise or vote that repeats a line of its sender only a received message?
 - In a log without instances, does another field hold them?
 - Does a promise with both `instance` and `from_instance` cover one instance, or a range?
 """
@@ -191,6 +192,12 @@ class Readings:
         lines = self._log.with_lookalikes()
         place, line = max(((at, it) for at, it, is_known in lines if not is_known), key=relevance)
         name = line.raw.get("event")
+        if self._log.is_received(line):
+            return (
+                f"{place}: this {quoted(name)} repeats a line of its sender, and the verdict"
+                ' depends on whether it is a received message. If so, write "event": "received".'
+                " If not, leave out the sender"
+            )
         subject = quoted(name) if type(name) is str else 'this line without an "event"'
         return (
             f"{place}: {subject} has the fields of a {_NOUNS[line.event]}, and the verdict depends"

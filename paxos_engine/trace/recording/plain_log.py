@@ -30,6 +30,11 @@ from paxos_engine.trace.recording.plain_lines import (
     read_plain_line,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
+from paxos_engine.trace.recording.received_messages import (
+    SenderField,
+    marks_received_messages,
+    sender_fields,
+)
 from paxos_engine.trace.recording.wrapped_lines import count_events, find_wrapping, unwrap
 
 PROGRESS_EVERY: Final = 10_000
@@ -47,7 +52,7 @@ class PlainLog:
         counts: the number of lines of each known event.
         unknown_events: the same for the first `MAX_UNKNOWN_NAMES` unknown names.
         left_out: the number of lines with any unknown event.
-        other_lines: the number of lines without an event.
+        other_lines: the number of lines without an event, and of received messages.
         has_lookalikes: whether any skipped line has the fields of a promise, vote or decision.
         acceptors: the nodes that promise or vote, each with the files in which it does.
         deciders: the same for decisions.
@@ -82,8 +87,11 @@ class PlainLog:
         self._without_instance: PlainLocation | None = None  # the first such vote or decision
         # For each known event, the first name that resembles it.
         self._similar_names: dict[str, tuple[PlainLocation, str]] = {}
+        self._sender_fields: Counter[SenderField] = Counter()
+        self._message_fields: set[SenderField] = set()  # those that mark a received message
         for name in files:
             self._survey(name)
+        self._set_messages_aside()
         if not self.counts and not self.format_error:
             self.format_error = self._first_advice()
         self._check_names()
@@ -103,7 +111,13 @@ class PlainLog:
                     read = read_plain_line(text)
                     line = read if isinstance(read, PlainLine) else self._lookalike(read)
                     if line and self._fits(line):
-                        yield place, line, line is read
+                        yield place, line, line is read and not self.is_received(line)
+
+    def is_received(self, line: PlainLine) -> bool:
+        """Return whether a line is skipped despite its name, because it seems to be a message."""
+        if not self._message_fields or str(line.raw.get("event")).lower() != line.event:
+            return False
+        return not self._message_fields.isdisjoint(sender_fields(line))
 
     def span(self, line: PlainLine) -> tuple[float, float]:
         """Return the first and the last instance that a line is about. Either may be infinite."""
@@ -160,6 +174,7 @@ class PlainLog:
                         self._count_other(place, line, text)
                     else:
                         self._count(place, line)
+                        self._survey_fields(place, line)
                         has_prefix = not text.startswith(b"{")
                 length = place.line
         except DamagedFile as error:
@@ -173,6 +188,10 @@ class PlainLog:
         files = writers.setdefault(line.node, [place.file])
         if files[-1] != place.file:
             files.append(place.file)
+
+    def _survey_fields(self, place: PlainLocation, line: PlainLine) -> None:
+        for field in sender_fields(line):
+            self._sender_fields[field] += 1
         if line.ballot and (problem := self._ballots.add(line, place)):
             self._note(place, problem)
         if line.rival_from_instance is not None:
@@ -197,6 +216,25 @@ class PlainLog:
             self._note(place, "this is no text in UTF-8")
         elif not text.isspace():
             self.other_lines += 1
+
+    def _set_messages_aside(self) -> None:
+        """Make lookalikes of the received messages, and count the log again without them."""
+        self._message_fields = {
+            field
+            for field, count in self._sender_fields.items()
+            if count < self.counts[field.event]  # otherwise there is no line to repeat
+            and marks_received_messages(field, (line for _, line in self))
+        }
+        if not self._message_fields:
+            return
+        self.has_lookalikes = True
+        count_with_messages = self.counts.total()
+        self.counts.clear()
+        self.acceptors.clear()
+        self.deciders.clear()
+        for place, line in self:
+            self._count(place, line)
+        self.other_lines += count_with_messages - self.counts.total()
 
     def _first_advice(self) -> str:
         """Return what a log without any known event lacks; empty if it has no line."""
