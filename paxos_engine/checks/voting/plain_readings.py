@@ -28,6 +28,7 @@ from paxos_engine.trace.recording.plain_lines import (
     PROMISED,
     PlainLine,
     PlainLocation,
+    is_integer,
 )
 from paxos_engine.trace.recording.plain_log import PlainLog
 
@@ -230,13 +231,9 @@ def _varying_integers(lines: list[PlainLine]) -> list[str]:
     contents = defaultdict(set)
     for line in lines:
         for key, content in line.raw.items():
-            if key not in ("node", "ballot", "value") and _is_integer(content):
+            if key not in ("node", "ballot", "value") and is_integer(content):
                 contents[key].add(content)
     return [key for key, seen in contents.items() if len(seen) > 1]
-
-
-def _is_integer(content: object) -> bool:
-    return type(content) is int or (type(content) is str and content.isdecimal())
 
 
 def _instance_keys(lines: Iterable[PlainLine], keys: list[str]) -> list[str]:
@@ -256,7 +253,7 @@ def _instance_keys(lines: Iterable[PlainLine], keys: list[str]) -> list[str]:
             break
         if line.event == PROMISED:
             continue
-        remaining = {key for key in remaining if _is_integer(line.raw.get(key))}
+        remaining = {key for key in remaining if is_integer(line.raw.get(key))}
         value = hash(line.value)
         for key in remaining:
             content = line.raw[key]

@@ -93,6 +93,7 @@ _BARE_EVENT: Final = re.compile(
 )
 _BARE_CONTENT: Final = re.compile(rb"\b(ballot|value)\s*[:=]", re.IGNORECASE)
 
+_LIKE_INSTANCE: Final = re.compile(r"slot|instance|index|(inst|idx)$")
 _INTEGER: Final = re.compile(r"-?[0-9]{1,100}")
 _TEXT_BALLOT: Final = re.compile(r"[\s(\[{<]*(-?[0-9]{1,100})((?:\W+\w+)*)\W*")
 _MAX_BALLOT_LENGTH: Final = 1_000
@@ -218,6 +219,22 @@ def read_plain_line(line: bytes) -> PlainLine | OtherLine:
     if found.encoding_fault and UNREADABLE in f"{read.node}{read.written_ballot}{read.value}":
         raise TraceFormatError(f"{found.encoding_fault}: write the log in UTF-8")
     return read
+
+
+def unread_instance_key(line: PlainLine, text: bytes) -> str:
+    """Return a key that may be meant to limit a promise for all instances, as `text` spells it."""
+    if line.event != PROMISED or line.instance is not None or line.from_instance is not None:
+        return ""
+    for key, content in line.raw.items():
+        if _LIKE_INSTANCE.search(key) and is_integer(content):
+            written_keys = text.decode(errors="replace").split('"')
+            return next((written for written in written_keys if written.lower() == key), key)
+    return ""
+
+
+def is_integer(content: object) -> bool:
+    """Return whether a field holds an integer, or the digits of one."""
+    return type(content) is int or (type(content) is str and content.isdecimal())
 
 
 def main_object(found: Embedded) -> dict[str, Any]:

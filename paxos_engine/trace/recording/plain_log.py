@@ -28,6 +28,7 @@ from paxos_engine.trace.recording.plain_lines import (
     WrappedEventError,
     is_own_event,
     read_plain_line,
+    unread_instance_key,
 )
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
 from paxos_engine.trace.recording.received_messages import (
@@ -57,6 +58,7 @@ class PlainLog:
         acceptors: the nodes that promise or vote, each with the files in which it does.
         deciders: the same for decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
+        unread_instance: the first promise with an `unread_instance_key`, and that key.
         has_instances: False for a single decree.
         wrapping: the logger's fields that hold the events, if they are wrapped.
         damage: the first file that ends early. The lines before that are intact.
@@ -76,6 +78,7 @@ class PlainLog:
         self.deciders: dict[str, list[str]] = {}
         self.has_instances = False
         self.ambiguous_promise: PlainLocation | None = None
+        self.unread_instance: tuple[PlainLocation, str] | None = None
         self.damage: Damage | None = None
         self.format_error = ""
         self.wrapping = find_wrapping({name: _lines(file) for name, file in files.items()})
@@ -174,7 +177,7 @@ class PlainLog:
                         self._count_other(place, line, text)
                     else:
                         self._count(place, line)
-                        self._survey_fields(place, line)
+                        self._survey_fields(place, line, text)
                         has_prefix = not text.startswith(b"{")
                 length = place.line
         except DamagedFile as error:
@@ -189,11 +192,13 @@ class PlainLog:
         if files[-1] != place.file:
             files.append(place.file)
 
-    def _survey_fields(self, place: PlainLocation, line: PlainLine) -> None:
+    def _survey_fields(self, place: PlainLocation, line: PlainLine, text: bytes) -> None:
         for field in sender_fields(line):
             self._sender_fields[field] += 1
         if line.ballot and (problem := self._ballots.add(line, place)):
             self._note(place, problem)
+        if not self.unread_instance and (key := unread_instance_key(line, text)):
+            self.unread_instance = (place, key)
         if line.rival_from_instance is not None:
             self.ambiguous_promise = self.ambiguous_promise or place
         if line.instance is not None:
