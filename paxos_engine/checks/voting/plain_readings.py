@@ -5,6 +5,7 @@ A log is safe or violated only if these open questions make no difference:
 - In which order did a node write its files?
 - Is a skipped line with the right fields a promise, vote or decision under another name?
 - Is a promise or vote that repeats a line of its sender only a received message?
+- Are values that differ only in the address of an object copies of one value?
 - In a log without instances, does another field hold them?
 - Does a promise with both `instance` and `from_instance` cover one instance, or a range?
 """
@@ -21,6 +22,7 @@ from paxos_engine.checks.voting.plain_evidence import SINGLE_DECREE
 from paxos_engine.checks.voting.records import DISAGREEMENT_KINDS, Finding, Record
 from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.trace.recording.forms import quoted
+from paxos_engine.trace.recording.object_values import shares_objects, without_addresses
 from paxos_engine.trace.recording.plain_lines import (
     ACCEPTED,
     DECIDED,
@@ -66,6 +68,7 @@ class Readings:
         self._log = log
         self._acceptors = acceptors
         self._phase2 = phase2
+        self._ignores_addresses = False
         self._split_nodes: dict[str, list[str]] = {}  # the acceptors with several files
         for node, files in log.acceptors.items():
             all_files = sorted({*files, *log.deciders.get(node, ())})
@@ -75,6 +78,9 @@ class Readings:
     def certain(self) -> tuple[Reading, str]:
         """Return a reading with only certain violations, and why the log cannot be safe, or ""."""
         reading = self._read()
+        if reading.violations and self._may_have_copies():
+            self._ignores_addresses = True
+            reading = self._read()
         doubt = self._doubt_about_order(reading)
         if self._split_nodes and reading.violations:
             reading = replace(self._read(is_lenient=True), rules=reading.rules)
@@ -82,12 +88,21 @@ class Readings:
             doubt = self._doubt_about_instances(reading) or self._doubt_about_lookalikes(reading)
             if doubt:
                 reading.violations.clear()
+        if self._ignores_addresses and not reading.violations:
+            doubt = (
+                f"{self._log.first_address}: the value holds the address of an object, which"
+                " differs between its copies. Log the object's fields instead"
+            )
         if not (doubt or reading.violations) and (place := self._log.ambiguous_promise):
             doubt = (
                 f"{place}: promised has both 'instance' and 'from_instance'. Leave out 'instance'"
                 " if it covers all instances from there on, or else 'from_instance'"
             )
         return reading, doubt
+
+    def _may_have_copies(self) -> bool:
+        """Return whether one value may be logged with several addresses."""
+        return bool(self._log.first_address) and not shares_objects(line for _, line in self._log)
 
     def _read(self, *, is_lenient: bool = False, with_lookalikes: bool = False) -> Reading:
         """Feed the log to new rules.
@@ -111,7 +126,8 @@ class Readings:
                 elif not is_lenient and line.event == DECIDED:
                     is_with_votes = place.file in self._log.acceptors[node]
                     node = node if is_with_votes else _NOBODY
-            self._feed(rules, line, Record(node, place.position, line.ballot, hash(line.value)))
+            value = without_addresses(line.value) if self._ignores_addresses else line.value
+            self._feed(rules, line, Record(node, place.position, line.ballot, hash(value)))
             if rules.findings:
                 self._collect(reading)
         return reading

@@ -15,6 +15,7 @@ from paxos_engine.trace.recording.embedded_json import embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.json_codec import TraceFormatError
+from paxos_engine.trace.recording.object_values import has_address
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
 from paxos_engine.trace.recording.plain_ballots import BallotOrder
@@ -59,6 +60,7 @@ class PlainLog:
         deciders: the same for decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
         unread_instance: the first promise with an `unread_instance_key`, and that key.
+        first_address: the first line whose value holds the address of an object.
         has_instances: False for a single decree.
         wrapping: the logger's fields that hold the events, if they are wrapped.
         damage: the first file that ends early. The lines before that are intact.
@@ -79,6 +81,7 @@ class PlainLog:
         self.has_instances = False
         self.ambiguous_promise: PlainLocation | None = None
         self.unread_instance: tuple[PlainLocation, str] | None = None
+        self.first_address: PlainLocation | None = None
         self.damage: Damage | None = None
         self.format_error = ""
         self.wrapping = find_wrapping({name: _lines(file) for name, file in files.items()})
@@ -199,6 +202,8 @@ class PlainLog:
             self._note(place, problem)
         if not self.unread_instance and (key := unread_instance_key(line, text)):
             self.unread_instance = (place, key)
+        if not self.first_address and has_address(line.value):
+            self.first_address = place
         if line.rival_from_instance is not None:
             self.ambiguous_promise = self.ambiguous_promise or place
         if line.instance is not None:
