@@ -194,6 +194,18 @@ def test_a_line_that_would_lose_something_is_refused(line):
     assert judgement.why_unchecked.startswith("line 8: ")
 
 
+@pytest.mark.parametrize(
+    ("spans", "verdict"),
+    [
+        ({"span": {"instance": 0}}, "not checked"),
+        ({"spans": [{"instance": 0}, {"name": "step"}]}, "not checked"),
+        ({"span": {"name": "step"}, "spans": 2}, "violated"),
+    ],
+)
+def test_flat_events_with_their_instance_in_a_span_are_no_single_decree(spans, verdict):
+    assert judged_plain(without_instance(it) | spans for it in overruled()).verdict == verdict
+
+
 def test_a_span_may_repeat_the_instance():
     lines = [{"fields": it, "span": {"instance": 0}} for it in overruled()]
     assert judged_plain(lines).verdict == "violated"

@@ -234,12 +234,20 @@ class Readings:
                 f"as a single decree, the log breaks a rule, but {quoted(key)} may be the instance."
                 ' If so, call it "instance". If not, write "instance": 0 in every line'
             )
-        if self._log.wrapping.wrappers:
+        if self._log.wrapping.wrappers or any(map(_has_instance_in_span, cited)):
             return (
                 "as a single decree, the log breaks a rule, but the logger's own fields may hold"
                 ' the instance. Write "instance" beside every "event", with 0 for a single decree'
             )
         return ""
+
+
+def _has_instance_in_span(line: PlainLine) -> bool:
+    """Return whether a span of Rust's `tracing` has an instance. Flat events keep their spans."""
+    spans = [line.raw.get("span")]
+    if type(line.raw.get("spans")) is list:
+        spans += line.raw["spans"]
+    return any(type(span) is dict and "instance" in span for span in spans)
 
 
 def _varying_integers(lines: list[PlainLine]) -> list[str]:
