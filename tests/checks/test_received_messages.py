@@ -62,6 +62,12 @@ def test_a_decision_with_a_sender_counts():
     assert judged_plain(lines).plain.decisions == 4
 
 
+def test_a_misspelt_vote_is_not_called_a_copy_of_its_senders_line():
+    misspelt = accepted("c", 2, "y")[0] | {"event": "acepted", "from": "a"}
+    judgement = judged_plain([*chosen(), misspelt, *received(accepted("ab", 1), by="a")])
+    assert judgement.why_unchecked.startswith("line 6: 'acepted' has the fields of a vote")
+
+
 def with_its_leader(line):
     is_asked = "ballot" in line and line["ballot"][1] != line["node"]
     return line | {"from": line["ballot"][1]} if is_asked else line

@@ -206,6 +206,11 @@ def test_flat_events_with_their_instance_in_a_span_are_no_single_decree(spans, v
     assert judged_plain(without_instance(it) | spans for it in overruled()).verdict == verdict
 
 
+def test_a_refused_line_does_not_set_the_wrapper_of_its_file():
+    lines = [{"fields": BAD_VOTE, "from": "a"}, *({"message": it} for it in START)]
+    assert judged_plain(lines).entries == len(START)
+
+
 def test_a_span_may_repeat_the_instance():
     lines = [{"fields": it, "span": {"instance": 0}} for it in overruled()]
     assert judged_plain(lines).verdict == "violated"
