@@ -8,6 +8,7 @@ from typing import Final
 from paxos_engine.roles import events as ev
 from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ZERO
+from paxos_engine.trace import wording
 from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.reachability import Reachability, required_quorum
@@ -141,7 +142,9 @@ def _few_acceptors(view: ClusterView, node: NodeView, primary: NodeView | None) 
     if primary is not None and (cut := tuple(n.name for n in up if n not in answering)):
         details.append(because("out of its reach", leader=primary.name, nodes=cut))
     remedy = ("heal",) if len(up) >= needed else recovery_remedy(missing, needed - len(up))
-    reason = because("admit: few acceptors", node=node.name, count=len(answering), needed=needed)
+    count = len(answering)
+    sizes = {"count": count, "acceptors": wording.counted(count, "acceptor"), "needed": needed}
+    reason = because("admit: few acceptors", node=node.name, **sizes)
     return Cause(reason, remedy or (), tuple(details))
 
 

@@ -35,6 +35,8 @@ class Cause(NamedTuple):
         """All sentences: the cause, the details, then the remedy."""
         if self.remedy is None:
             return (self.reason, *self.details, because("no help"))
+        if self.reason.kind == "cause unseen":  # so waiting may not be enough
+            return (self.reason, *self.details)
         kind, *nodes = self.remedy or ("wait",)
         return (self.reason, *self.details, because(f"help: {kind}", nodes=tuple(nodes)))
 

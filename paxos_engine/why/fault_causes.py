@@ -45,8 +45,12 @@ def _no_quorum(wait: WaitContext) -> Cause:
     sizes = {"count": count, "total": len(view.acceptors), "needed": needed}
     reason = because("few acceptors", status_entries(unavailable), **sizes)
     details = list(status_reasons(unavailable))
-    if _nodes_of(wait.faults) != {node.name for node in unavailable}:
+    listed = {node.name for node in unavailable}
+    blamed = _nodes_of(wait.faults)
+    if blamed > listed:
         details.append(_whole_cause(wait))
+    else:  # "the cause" is a smallest set, and would seem to clear the other acceptors
+        details += status_reasons(view.nodes[name] for name in sorted(blamed - listed))
     for leader in primaries[:1]:
         reached = tuple(node.name for node in wait.reachability.acceptors(leader))
         details.append(because("reaches", leader=leader.name, acceptors=reached))

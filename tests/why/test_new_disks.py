@@ -85,6 +85,11 @@ def test_a_joining_node_names_what_it_waits_for_and_the_remedy_admits_it(
     assert f"The new disk of {node} was admitted" in text_of(explained(cluster, node))
 
 
+def test_the_status_line_counts_one_acceptor_in_the_singular() -> None:
+    sentences = status_sentences(replaced("A1", ("fail", "A2")).view)
+    assert "A1 is joining: 1 acceptor can answer, 2 needed." in [it.text for it in sentences]
+
+
 def test_with_two_leaders_the_write_off_is_named_and_helps() -> None:
     cluster = replaced("A1", ("fail", "L1"))
     assert "written off (F in the console)" in text_of(explained(cluster, "A1"))

@@ -268,17 +268,33 @@ def test_two_leaders_that_outbid_each_other_stop_when_one_of_them_fails() -> Non
             "L2 reaches 2 of 5 acceptors, 3 needed, with A3 down and L2 A1 A2 cut off",
             "A3 is down and L2 A1 A2 are cut off",
         ),
-        (
-            [("fail", "A1", "A2", "A3", "A4")],
-            "1 of 5 acceptors up, 3 needed",
-            "A1 A2 A3 are down",
-        ),
     ],
 )
 def test_a_wait_is_explained_by_the_whole_cause_and_no_later_fault(trouble, in_short, whole):
     cluster = Case("", (), acts(*trouble)).begin()
     assert why_pending(cluster.view) == in_short
     assert f"The cause: {whole}." in [reason.text for reason in cluster.explain_wait().reasons]
+
+
+@pytest.mark.parametrize(
+    ("acceptors", "sentence"),
+    [("A1 A2", "The cause: L2 A1 A2 are down."), ("A1 A2 A3", "L2 cannot answer (failed).")],
+)
+def test_a_primary_is_named_if_its_failure_raises_the_quorum(acceptors, sentence):
+    flexible = ProtocolConfig(phase1=4, phase2=2)
+    cluster = Case("", (), acts(("fail", "L2", *acceptors.split())), flexible).begin()
+    assert sentence in [reason.text for reason in cluster.explain_wait().reasons]
+
+
+def test_some_of_the_failed_acceptors_are_not_called_the_cause():
+    cluster = Case("", (), acts(("fail", "A1", "A2", "A3", "A4", "A5"))).begin()
+    assert why_pending(cluster.view) == "0 of 5 acceptors up, 3 needed"
+    assert [reason.text for reason in cluster.explain_wait().reasons] == [
+        "0 of 5 acceptors can answer, and a leader needs 3.",
+        "A1, A2, A3, A4 and A5 cannot answer (failed).",
+        "L2 reaches nobody.",
+        "Bring A1, A2 and A3 back.",
+    ]
 
 
 def test_a_slow_disk_is_named_with_the_failure_that_made_it_matter() -> None:

@@ -26,8 +26,8 @@ SENTENCES: Final = {
     ),
     "admit: history": "{node} must first fetch the history, up to #{last} or further.",
     "admit: no acceptors": (
-        "{node} can never be admitted: that takes {needed} acceptors, and all but {count} have lost"
-        " their disks."
+        "{node} can never be admitted: that takes {needed} acceptors, and the lost disks leave"
+        " {count}."
     ),
     "admit: no leaders": (
         "{node} can never be admitted: that takes a primary, and every leader has lost its disk."
@@ -75,7 +75,7 @@ SENTENCES: Final = {
 IN_SHORT: Final = {
     "admit: no primary": "it waits for a primary",
     "admit: cut off": "it is cut off from {leader}",
-    "admit: few acceptors": "{count} acceptors answer, {needed} needed",
+    "admit: few acceptors": "{acceptors} can answer, {needed} needed",
     "admit: snapshots": "it waits for a snapshot of {leaders}",
     "admit: history": "it fetches the history",
     "admit: no acceptors": "it can never be admitted",

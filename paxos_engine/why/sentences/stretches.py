@@ -46,7 +46,7 @@ SENTENCES: Final = {
         " primary needs promises from {promises}, so it hears from a voter, and keeps the value."
     ),
     "too few disks": (
-        "Only {count} of {acceptors} acceptors have a disk that counts, and a new primary needs"
+        "The disks of {count} of {acceptors} acceptors count, and a new primary needs"
         " promises from {promises}. So no leader can take over and find these values."
     ),
     "no voter left": "No acceptor has a vote for them any more.",

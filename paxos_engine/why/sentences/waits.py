@@ -7,7 +7,7 @@ from typing import Final
 CAUSES: Final = {
     # --- unavailable nodes ---------------------------------------------------------------
     "few acceptors": (
-        "Only {count} of {total} acceptors can answer, and a leader needs {needed}.",
+        "{count} of {total} acceptors can answer, and a leader needs {needed}.",
         "{count} of {total} acceptors up, {needed} needed",
     ),
     "no leader": ("No leader is up, so nobody can propose anything.", "no leader is up"),

@@ -120,7 +120,7 @@ SENTENCES: Final = {
     "outgrown": "{nodes} {are} bound to {promised} by now, and $under_rules must refuse {number}.",
     # --- a pending command ---------------------------------------------------------------
     "few acceptors": (
-        "Only {count} of {total} acceptors can answer. $Under_rules a leader needs {needed}."
+        "{count} of {total} acceptors can answer. $Under_rules a leader needs {needed}."
     ),
     "open gap": (
         "Nothing is chosen[ for #{instance}] yet. $Under_rules {leader} applies commands in order,"
