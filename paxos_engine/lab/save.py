@@ -199,9 +199,9 @@ def suggested_name(origin: Origin, stem: str) -> str:
     """Return `stem`.toml, with a number added if the lab continues a file of that name."""
     try:
         inputs = list(_files_continued(origin))
-    except (LabError, ScenarioError):
-        inputs = []  # saving says what is wrong with them
-    path = Path(f"{stem}.toml")
+        path = Path(f"{stem}.toml").absolute()
+    except (LabError, ScenarioError, FileNotFoundError):
+        return f"{stem}.toml"  # saving says what is wrong with the files or the working directory
     number = 1
     while any(overwritten_input(it, inputs) for it in (path, path.with_suffix(RECORDING_SUFFIX))):
         number += 1
@@ -214,8 +214,9 @@ def _refuse_changed_source(origin: Origin, start: Setup, progress: Progress | No
     if origin.scenario is None or _is_built_in(start.source):
         return
     problem = f"the file {Path(start.source).name} no longer plays the run that this lab continues"
+    branch = replace(origin.scenario, file=start.source, start=start)  # needs no working directory
     try:
-        found = source_origin(replace(origin.scenario, start=start), progress=progress)
+        found = source_origin(branch, progress=progress)
     except ScenarioError as error:
         raise LabError(f"{problem}: {error.__cause__}") from error
     if found.entries[1:] != origin.entries[1:]:  # the header has the path as it was typed

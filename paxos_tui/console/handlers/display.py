@@ -21,6 +21,7 @@ from paxos_tui.console.screens.lists import ListsScreen
 from paxos_tui.console.screens.prompt import QuitScreen
 from paxos_tui.console.settings import FILE_NAME, Settings
 from paxos_tui.console.widgets.do import Do
+from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folder
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.picture.folds import dated_fold_text, fold_text
 from paxos_tui.picture.notes import OPENING, Notes, attach_notes
@@ -238,12 +239,12 @@ class DisplayHandler(Handler):
     def _write_rows(self, name: str, text: str, drawn: str) -> None:
         from paxos_tui.picture.mermaid import length_warning
 
-        stem = _unused_stem(name)
         try:
+            stem = _unused_stem(name).absolute()
             stem.with_suffix(".txt").write_text(text, encoding="utf-8")
             stem.with_suffix(".mmd").write_text(drawn, encoding="utf-8")
         except OSError as error:
-            self.dialogs.warn(f"The rows cannot be saved: {error.strerror}.")
+            self.dialogs.warn(f"The rows cannot be saved: {_why_unsaved(error)}.")
             return
         self.main.app.copy_to_clipboard(text)
         saved = f"Saved {stem.resolve()}.txt and .mmd, and asked your terminal to copy the text."
@@ -258,9 +259,9 @@ class DisplayHandler(Handler):
 
         path = _folder() / f"paxos-tui_{datetime.now():%Y-%m-%dT%H_%M_%S_%f}.svg"
         try:
-            path.write_text(screenshot(self.main.app), encoding="utf-8")
+            path.absolute().write_text(screenshot(self.main.app), encoding="utf-8")
         except OSError as error:
-            self.dialogs.warn(f"The screenshot cannot be saved: {error.strerror}.")
+            self.dialogs.warn(f"The screenshot cannot be saved: {_why_unsaved(error)}.")
             return
         self.dialogs.show_status(f"Saved {path.resolve()}")
 
@@ -335,6 +336,10 @@ def _unused_stem(name: str) -> Path:
         number += 1
         stem = stem.with_name(f"{name}_{number}")
     return stem
+
+
+def _why_unsaved(error: OSError) -> str:
+    return FOLDER_DELETED if is_in_deleted_folder(_folder()) else str(error.strerror)
 
 
 def _folder() -> Path:

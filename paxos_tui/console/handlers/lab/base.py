@@ -10,6 +10,7 @@ from paxos_engine.lab import Lab, LabError
 from paxos_engine.scenarios import ScenarioError
 from paxos_tui.console.handlers.base import Handler
 from paxos_tui.console.screens.work import Job, WorkScreen
+from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folder
 from paxos_tui.text import sentence, visible
 from paxos_tui.timeline.lab import LabTimeline, as_lab
 
@@ -27,6 +28,10 @@ class JobHandler(Handler):
                 result = job.future.result()
             except (LabError, ScenarioError) as error:
                 self.refuse(sentence(error))
+            except FileNotFoundError:
+                if not is_in_deleted_folder():
+                    raise
+                self.refuse(f"A file is out of reach: {FOLDER_DELETED}.")
             except CancelledError:
                 self.dialogs.show_status("Cancelled.")
             else:

@@ -19,6 +19,7 @@ from paxos_tui.console.handlers.lab.base import LabHandler
 from paxos_tui.console.screens.rules import RulesScreen
 from paxos_tui.console.screens.work import Job
 from paxos_tui.console.viewer import SavedMoves
+from paxos_tui.console.working_folder import FOLDER_DELETED, is_in_deleted_folder
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import FIXED_RULES
 
@@ -157,7 +158,7 @@ class BranchHandler(LabHandler):
                 how += f" --code {shlex.quote(str(code.path))}"
             if variant := lab.variant_needed:
                 how += f" --rule {shlex.quote(variant)}"
-            if needed := [os.path.relpath(file) for file in files_needed(origin_of(lab))]:
+            if needed := [_short_path(file) for file in files_needed(origin_of(lab))]:
                 how = f"It holds only the new moves, so keep {listed(needed)}. {how}"
             if path not in result:
                 how = "The start of the run is gone, so this is a recording and not a scenario."
@@ -175,8 +176,14 @@ def _path(text: str) -> Path:
     return Path(name if name.lower().endswith(".toml") else f"{name}.toml")
 
 
+def _short_path(file: Path) -> str:
+    return str(file) if is_in_deleted_folder() else os.path.relpath(file)
+
+
 def _validate_path(text: str) -> str:
     if not os.path.basename(text.strip()) or not text.isprintable():
         return "Type the name of a file."
     folder = _path(text).parent
+    if is_in_deleted_folder(folder):
+        return f"Type a full path: {FOLDER_DELETED}."
     return "" if os.path.isdir(folder) else f"There is no directory {visible(str(folder), 50)}."
