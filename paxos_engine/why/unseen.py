@@ -7,6 +7,7 @@ from functools import wraps
 from typing import ParamSpec
 
 from paxos_engine.roles import events as ev
+from paxos_engine.trace.view.cluster import ClusterView
 from paxos_engine.trace.view.matrix import CellState
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.trace.view.resync import UNSEEN
@@ -24,16 +25,21 @@ def qualified(explain: Callable[P, Explanation]) -> Callable[P, Explanation]:
         found = explain(*args, **kwargs)
         evidence = args[0] if args else kwargs["evidence"]
         assert isinstance(evidence, Evidence)
-        found = worded(found, evidence.wording)
-        count = evidence.view.skipped
-        if not count or found.lines[-1].kind == "events missing":
-            return found
-        events = "1 event was" if count == 1 else f"{count:,} events were"
-        if not evidence.view.is_skipped_exact:
-            events = "some events were"
-        return found._replace(reasons=(*found.reasons, because("events missing", events=events)))
+        return with_missing_events(worded(found, evidence.wording), evidence.view)
 
     return wrapper
+
+
+def with_missing_events(explanation: Explanation, view: ClusterView) -> Explanation:
+    """Return `explanation` with a warning at its end, if `view` has missed events."""
+    count = view.skipped
+    if not count or explanation.lines[-1].kind == "events missing":
+        return explanation
+    events = "1 event was" if count == 1 else f"{count:,} events were"
+    if not view.is_skipped_exact:
+        events = "some events were"
+    warning = because("events missing", events=events)
+    return explanation._replace(reasons=(*explanation.reasons, warning))
 
 
 def unseen_instance(evidence: Evidence, instance: int) -> Reason:

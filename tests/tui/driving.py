@@ -336,6 +336,13 @@ async def open_trace(
         yield console
 
 
+async def play(console: ConsoleDriver, keys: str) -> None:
+    """Press keys that are separated by spaces, at a user's pace. "yes" answers a prompt."""
+    for key in keys.split():
+        await (console.type(key) if key == "yes" else console.press(key))
+        await asyncio.sleep(0.3)
+
+
 def finish(steps):
     """Return the result of work that the console does between its frames."""
     while True:

@@ -83,6 +83,11 @@ def _waits(moment: TracePrefix, given: SentenceFields) -> bool:
     return given["t"] in asked and not command_events(moment, given, ev.Answered)
 
 
+@confirms("waits no more")
+def _waits_no_more(moment: TracePrefix, given: SentenceFields) -> bool:
+    return bool(command_events(moment, given, ev.Answered))
+
+
 @confirms("not seen")
 def _not_seen(moment: TracePrefix, given: SentenceFields) -> bool:
     asked = any(command_events(moment, given, kind) for kind in (ev.Submitted, ev.Answered))

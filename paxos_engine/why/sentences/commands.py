@@ -21,6 +21,7 @@ SENTENCES: Final = {
     "has session": "{client} has had its session since #{instance}.",
     "wants session": "{client} has asked for a session and is waiting for it.",
     "waits": "{client} has waited for its answer to {value}[ since {t}].",
+    "waits no more": "{client} no longer waits for its answer to {value}.",
     "not seen": "No command {sequence} of {client} was seen here.",
     "only chosen": (
         "{client} asked for {value}, which is chosen[ in #{instance}]. The request and its answer"

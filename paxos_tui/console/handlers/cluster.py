@@ -20,10 +20,11 @@ class ClusterHandler(Handler):
     def show_present(self) -> None:
         """Go to where a change is visible. A prompt that may yet be cancelled must not do so."""
         if self.timeline.is_seeking or not self.timeline.is_now:
-            self.seek.now()
+            self.seek.now(keep_explanation=self.main.explains_blocked_command)
 
     def show_change(self, text: str, *, seconds: float = MESSAGE_SECONDS) -> None:
-        """Go to the present, and say in the status line what has changed."""
+        """Go to the present, and say in the status line which fault the user has changed."""
+        self.main.has_changed_fault = True
         self.show_present()
         self.dialogs.show_status(text, seconds=seconds)
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from paxos_engine import (
@@ -20,6 +19,7 @@ from paxos_engine import (
 from paxos_engine.ladder.rows import Row
 from paxos_engine.trace.view.gap_ranges import GapRange
 from paxos_engine.trace.view.holdings import Run
+from paxos_engine.trace.wording import listed
 from paxos_engine.why.event import (
     explain_event_row,
     explain_held,
@@ -29,6 +29,7 @@ from paxos_engine.why.event import (
     opening_of,
     without_opening,
 )
+from paxos_engine.why.followed_wait import follow_wait
 from paxos_engine.why.opening.gaps import open_with_gap
 from paxos_engine.why.stretch import explain_stretch
 from paxos_tui.console.actions import ACTIONS, ON_SELECTED_NODE
@@ -245,12 +246,17 @@ class ExplainHandler(Handler):
 
     def _show(self, explanation: Explanation, *more: Paragraph, headings: str = "") -> None:
         """Show an explanation with the legend of pane `headings` (default: the active pane)."""
-        advice = partial(self._advice, self._outstanding(explanation.remedy))
-        self.main.explain(explanation, more, advice, headings or self.main.active)
+        wait = follow_wait(explanation, self.timeline.view) if self.timeline.is_live else None
+
+        def advice() -> str:
+            return self._advice((wait.explanation if wait else explanation).remedy)
+
+        self.main.explain(explanation, more, advice, headings or self.main.active, wait)
 
     def _advice(self, remedy: Sequence[str]) -> str:
-        """Return the sentence with the keys for `remedy`; empty once they would not apply it."""
-        keys = keys_for(remedy) if self._outstanding(remedy) else ""
+        """Return the sentence with the keys that `remedy` still needs; empty if there are none."""
+        remedy = self._outstanding(remedy)
+        keys = keys_for(remedy)
         if not keys or self.timeline.is_recorded or not self.main.spec.suggests_moves:
             return ""
         verb, *nodes = remedy
@@ -312,7 +318,7 @@ def keys_for(remedy: Sequence[str]) -> str:
         return next(action.key_label for action in ACTIONS if "wipe" in action.args)
     node_keys = [a.key_label for a in ACTIONS if a.name == "nodes.toggle" and a.args[0] in nodes]
     if verb in ("recover", "fail") and len(node_keys) == len(nodes):
-        return " and ".join(node_keys)
+        return listed(node_keys)
     return next((action.key_label for action in ACTIONS if action.name == REMEDIES.get(verb)), "")
 
 

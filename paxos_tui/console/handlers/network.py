@@ -102,7 +102,8 @@ class NetworkHandler(ClusterHandler):
         count = len(self.view.open_gaps) + self.view.unlisted_gap_count
         can_make = not refusal(self.timeline, "network.make_gap")
         hint = " To see one, press G." if can_make else ""
-        self.show_change(
+        self.show_present()
+        self.dialogs.show_status(
             f"Filling {counted(count, 'gap')}." if count else f"There is no gap.{hint}"
         )
 

@@ -120,11 +120,11 @@ class SeekHandler(Handler):
         with self._moving_cursor():
             self.timeline.go_to_start()
 
-    def now(self) -> None:
+    def now(self, *, keep_explanation: bool = False) -> None:
         """Go to the present, or to the end of what is recorded."""
         with self._moving_cursor():
             self.timeline.go_to_now()
-            if self.timeline.is_live:
+            if self.timeline.is_live and not keep_explanation:
                 self.main.close_explanation()  # its row is about to scroll away
             self.main.follow()
 

@@ -41,6 +41,7 @@ from paxos_tui.timeline.lab import LabTimeline, as_lab
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
+    from paxos_engine.why.followed_wait import FollowedWait
     from paxos_tui.course.session import LessonTimeline
 
 MIN_SIZE: Final = (60, 16)
@@ -91,6 +92,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self._notes: list[str] = []
         self._seen: object = None
         self._advice: Callable[[], str] = str
+        self._wait: FollowedWait | None = None
+        self.has_changed_fault = False  # the user has, since the explanation was opened
         # Keep references: querying for a widget every frame costs more than painting it.
         self._top = TopLine()
         self.ladder = LadderPane(id="ladder")
@@ -139,6 +142,11 @@ class MainScreen(UsesLatestSize, Screen[None]):
     def is_ladder_active(self) -> bool:
         """Whether the arrow keys belong to the ladder, and in the lab to the choices below it."""
         return self.active == "ladder" and not self.why.has_focus
+
+    @property
+    def explains_blocked_command(self) -> bool:
+        """Whether the open explanation follows the run."""
+        return self.is_explaining and self._wait is not None and self._wait.was_blocked
 
     def table(self) -> LineTable | None:
         """Return the active table, or None if the ladder or the nodes' panes are active."""
@@ -190,13 +198,21 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))
 
     def _correct_explanation(self) -> None:
-        """Keep the advice true. Waiting needs a quorum, and the trace hides silent acceptors."""
-        if self.is_explaining and self._timeline and self._timeline.reaches_no_quorum:
+        """Keep the explanation true, and close it once the user's keys have done their work."""
+        timeline = self._timeline
+        wait = self._wait
+        if not self.is_explaining or timeline is None:
+            return
+        if wait and timeline.follows and wait.update(timeline.latest):
+            self.why.replace_reasons(wait.explanation.lines)
+        if timeline.reaches_no_quorum:  # the trace hides silent acceptors
             self.why.drop_reassurances()
-        if self.is_explaining and self.why.advice:
-            self.why.replace_advice(self._advice())
-            if not self.why.advice:
-                self.close_explanation()
+        advice = self._advice()
+        is_applied = bool(self.why.advice) and not advice
+        self.why.replace_advice(advice)
+        is_done = wait.is_over if wait and wait.was_blocked else is_applied
+        if is_done and self.has_changed_fault:
+            self.close_explanation()
 
     @property
     def _marked_node(self) -> str:
@@ -424,14 +440,16 @@ class MainScreen(UsesLatestSize, Screen[None]):
         more: Sequence[Paragraph] = (),
         advice: Callable[[], str] = str,
         headings: str = "",
+        wait: FollowedWait | None = None,
     ) -> None:
         """Open the explanation pane next to the ladder.
 
         Args:
             explanation: the sentences, or None to show only the legend.
             more: extra paragraphs to show below the sentences.
-            advice: returns the keys to press, in a sentence. The pane closes when that turns empty.
+            advice: returns the keys to press, in a sentence.
             headings: the key in `HEADINGS` of the pane whose columns to explain.
+            wait: renews the sentences, if they are about a waiting command.
         """
         picture = self.picture
         drawn = picture.heads.text if headings == "heads" else picture.drawn_at_cursor(self.table())
@@ -444,6 +462,8 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.set_class(has_load and self.active == "instances", "-why-table")
         self._set_explaining(is_open=True)
         self._advice = advice
+        self._wait = wait
+        self.has_changed_fault = False
         self.why.show_explanation(explanation, more, glyphs, advice())
         self._correct_explanation()
         self.why.focus()

@@ -39,8 +39,8 @@ class Paragraphs(Painter):
 
     virtual_size = virtual_size_without_layout()
 
-    def __init__(self) -> None:
-        super().__init__()
+    def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
+        super().__init__(id=id)
         self.auto_links = False
         self.paragraphs: Sequence[Paragraph] = ()
         self.selected = -1  # the index of the selected paragraph, or -1

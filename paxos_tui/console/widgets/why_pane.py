@@ -50,11 +50,15 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.body = Paragraphs()
         self.advice = ""
         self.reasons: Sequence[Reason] = ()  # those of the first paragraphs
-        self._footnotes: Sequence[Paragraph] = ()
+        self._advice_line = Paragraphs(id="advice")  # the stylesheet keeps it in view
+        self._footnotes = Paragraphs()
+        self._blocks = (self.body, self._advice_line, self._footnotes)
+        self._more: Sequence[Paragraph] = ()
+        self._legend: Legend = ()
 
     def compose(self) -> ComposeResult:
         """Show the text."""
-        yield self.body
+        yield from self._blocks
 
     def on_mount(self) -> None:
         """Add the scroll bar. It is always there, since its coming would need further layouts."""
@@ -64,12 +68,12 @@ class WhyPane(VerticalScroll, can_focus=True):
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the lines of the text beside the scroll bar, for which Textual leaves no room."""
         text_width = width - self.styles.scrollbar_size_vertical
-        return self.body.get_content_height(container, viewport, text_width)
+        return sum(it.get_content_height(container, viewport, text_width) for it in self._blocks)
 
     @property
     def text(self) -> str:
         """The pane as plain text."""
-        return "\n".join(text_of(paragraph.parts) for paragraph in self.body.paragraphs)
+        return "\n".join(text_of(it.parts) for block in self._blocks for it in block.paragraphs)
 
     @property
     def sentences(self) -> list[str]:
@@ -93,8 +97,9 @@ class WhyPane(VerticalScroll, can_focus=True):
         """
         reasons = explanation.lines if explanation is not None else ()
         self.reasons = reasons
-        self.advice = advice
-        self._footnotes = [*more, _definitions(reasons, legend)]
+        self._more = more
+        self._legend = legend
+        self.replace_advice(advice)
         self._draw(selected=-1)
         self.scroll_home(animate=False, immediate=True)
         if any(reason.events for reason in reasons):  # otherwise the move would hide the title
@@ -104,7 +109,21 @@ class WhyPane(VerticalScroll, can_focus=True):
         """Show other keys below the sentences."""
         if advice != self.advice:
             self.advice = advice
-            self._draw(self.body.selected)
+            line = Paragraph([Part(advice, "strong")], INDENT, is_quoted=False)
+            self._advice_line.show([line] if advice else [])
+
+    def replace_reasons(self, reasons: Sequence[Reason]) -> None:
+        """Show other sentences, and select the one that is most like the selected one."""
+        old = self.reasons[max(0, self.body.selected)]
+        likeness = {
+            at: (new.kind == old.kind, len({*new.events} & {*old.events}))
+            for at, new in enumerate(reasons)
+            if new.events
+        }
+        if reasons[0].kind != self.reasons[0].kind:  # a new title must not go unseen
+            self.scroll_home(animate=False, immediate=True)
+        self.reasons = reasons
+        self._draw(max(likeness, key=lambda at: likeness[at], default=-1))
 
     def drop_reassurances(self) -> None:
         """Remove the sentences which say that waiting is enough, and keep the selection."""
@@ -118,9 +137,8 @@ class WhyPane(VerticalScroll, can_focus=True):
 
     def _draw(self, selected: int) -> None:
         texts = [_sentence(reason, is_title=not at) for at, reason in enumerate(self.reasons)]
-        if self.advice:
-            texts.append(Paragraph([Part(self.advice, "strong")], INDENT, is_quoted=False))
-        self.body.show([*texts, *self._footnotes])
+        self.body.show([*texts, *self._more])
+        self._footnotes.show([_definitions(self.reasons, self._legend)])
         self.body.select(selected)
 
     @property
@@ -148,12 +166,14 @@ class WhyPane(VerticalScroll, can_focus=True):
 
     def action_page(self, pages: int) -> None:
         """Scroll by screens."""
-        self.scroll_relative(y=pages * max(1, self.size.height - 1), animate=False)
+        height = self.size.height - self.dock_gutter.height
+        self.scroll_relative(y=pages * max(1, height - 1), animate=False)
 
     def on_click(self, event: events.Click) -> None:
         """Focus the pane, and seek to the last supporting event of the clicked sentence."""
         self.focus()
-        if not self.scrollable_content_region.contains_point(event.screen_offset):
+        scrolled = self.scrollable_content_region.shrink(self.dock_gutter)
+        if not scrolled.contains_point(event.screen_offset):
             return
         clicked = event.screen_offset - self.body.region.offset
         for reason, region in zip(self.reasons, self.body.regions(), strict=False):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import random
 import re
 
@@ -10,14 +9,8 @@ import pytest
 
 from paxos_engine import Explanation
 from paxos_engine.why.reason import because
-from tests.tui.driving import open_console, painted
+from tests.tui.driving import open_console, painted, play
 from tests.work_budget import seeds
-
-
-async def play(console, keys):
-    for key in keys.split():
-        await (console.type(key) if key == "yes" else console.press(key))
-        await asyncio.sleep(0.3)
 
 
 async def advise(console, verb, *nodes):
@@ -31,12 +24,13 @@ async def test_advice_stays_until_all_its_keys_are_pressed():
         await play(console, "1 2 3 4")
         await console.submit("set x 1")
         await console.wait_for_status("has waited")
-        for key in ["E", "h", "1"]:
+        for key, left in [("E", "1 and 2"), ("h", "1 and 2"), ("1", "2")]:
             await play(console, key)
-            assert "Press 1 and 2." in painted(console)
+            assert f"Press {left}." in painted(console)
         await play(console, "2")
-        assert not console.app.main.is_explaining
         await console.wait_for_answers(1)
+        await console.next_frame()
+        assert not console.app.main.is_explaining
 
 
 @pytest.mark.quick_one_in(6)
@@ -45,7 +39,7 @@ async def test_advice_stays_until_all_its_keys_are_pressed():
     [
         ("a", ["calm"], "Press a.", "a"),
         ("1 2", ["recover", "A1", "A2"], "Press 1 and 2.", "r"),
-        ("1 2", ["recover", "A1", "A2"], "Press 1 and 2.", "1 1 2 1"),
+        ("1 2 3", ["recover", "A1", "A2", "A3"], "Press 1, 2 and 3.", "r"),
         ("2", ["recover", "A1", "A2"], "Press 2.", "2"),
         ("[", ["recover", "L1"], "Press [.", "f"),
         ("v", ["resume", "L1"], "Press r.", "r"),
@@ -68,6 +62,19 @@ async def test_each_remedy_is_advised_until_it_is_applied(fault, remedy, advice,
             assert advice in main.why.text
             await play(console, key)
         assert not main.is_explaining
+
+
+async def test_any_advice_names_only_the_keys_left_and_closes_only_after_a_key():
+    async with open_console((80, 24)) as console:
+        await play(console, "1 2")
+        await advise(console, "recover", "A1", "A2")
+        for key, left in [("1", "2"), ("1", "1 and 2"), ("2", "1")]:
+            await play(console, key)
+            assert f"Press {left}." in painted(console)
+        await advise(console, "recover", "A1")
+        console.cluster.recover("A1")
+        await console.until(lambda: "Press 1." not in painted(console))
+        assert console.app.main.is_explaining
 
 
 async def test_advice_follows_the_selected_node():
@@ -104,8 +111,8 @@ async def test_advised_keys_bring_nodes_back_after_random_keys(seeds):
                 await console.submit("incr n")
                 others = rng.choices([*"12345rhngE", "left", "tab"], k=rng.randrange(4))
                 await play(console, " ".join(["E", *others]))
-                if advice := re.search(r"Press (\d(?: and \d)*)\.", painted(console)):
-                    keys = advice[1].split(" and ")
+                if advice := re.search(r"Press (\d(?:(?:,| and) \d)*)\.", painted(console)):
+                    keys = re.findall(r"\d", advice[1])
                     left = [key for key in keys if console.cluster.is_failed(f"A{key}")]
                     assert left, seed
                     await play(console, " ".join(left))

@@ -1,0 +1,113 @@
+"""Keeps the explanation of a blocked command true while the run goes on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from itertools import takewhile
+from typing import Final
+
+from paxos_engine.trace.pending import PendingCommand
+from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.why.cause import Cause
+from paxos_engine.why.reason import Explanation, Reason, because, worded
+from paxos_engine.why.sentences import IN_SHORT
+from paxos_engine.why.unseen import with_missing_events
+from paxos_engine.why.waits import command_label, first_cause
+
+_UNBLOCKING: Final = ("recover", "resume", "heal", "new disk", "write off")
+"""The remedies without which a command is never answered."""
+
+_IN_FLIGHT: Final = (
+    "not arrived", "still delayed", "will arrive", "will arrive late", "will be lost",
+)  # fmt: skip
+
+
+class FollowedWait:
+    """The explanation of a wait. It is left as it is unless the command is blocked at some time.
+
+    Args:
+        explanation: names the cause for which `command` waits in `view`.
+        command: the pending command.
+        view: the cluster at the moment that is explained.
+    """
+
+    def __init__(
+        self, explanation: Explanation, command: PendingCommand, view: ClusterView
+    ) -> None:
+        self.explanation = explanation
+        self.was_blocked = _blocks(first_cause(view, command))
+        self.is_over = False
+        self._command = command
+        self._history = tuple(_history(explanation.lines))
+        self._first_faults = _faults(view)
+        self._have_faults_changed = False
+        self._skipped = view.skipped  # when the command was last seen to wait
+
+    def update(self, view: ClusterView) -> bool:
+        """Bring `explanation` up to a later `view`, and return whether it has changed."""
+        before = self.explanation
+        if not self.is_over and (present := self._explain(view)) and self.was_blocked:
+            self.explanation = with_missing_events(worded(present, before.title.wording), view)
+        return self.explanation != before
+
+    def _explain(self, view: ClusterView) -> Explanation | None:
+        """Return the present explanation; None while the first one holds."""
+        command = self._command
+        key = (command.client, command.sequence)
+        value = command_label(command)
+        fields = {"client": command.client, "sequence": command.sequence, "value": value}
+        if key in view.pending:
+            self._skipped = view.skipped
+        elif view.skipped == self._skipped or _is_answered(view, command):
+            self.is_over = True
+            return Explanation(because("waits no more", **fields))
+        self._have_faults_changed |= _faults(view) != self._first_faults
+        if not self._have_faults_changed:
+            return None
+        cause = first_cause(view, command)
+        self.was_blocked |= _blocks(cause)
+        if key not in view.pending and not _blocks(cause):  # missing events may hide its answer
+            return Explanation(because("no answer seen", **fields))
+        steady = [line for line in cause.lines if line.kind != "network totals"]
+        title, *reasons = (*self._history, *steady)
+        return Explanation(title, tuple(reasons), cause.remedy or ())
+
+
+def follow_wait(explanation: Explanation, view: ClusterView) -> FollowedWait | None:
+    """Return what follows `explanation`; None unless that says why a command waits in `view`."""
+    wait = next((it for it in explanation.lines if it.kind in ("waits", "wants session")), None)
+    if wait is None or not any(map(_is_cause, explanation.lines)):
+        return None
+    for command in view.pending.values():
+        is_meant = wait.kind == "wants session" or command.sequence == wait.given["sequence"]
+        if is_meant and command.client == wait.given["client"]:
+            return FollowedWait(explanation, command, view)
+    return None
+
+
+def _history(lines: Iterable[Reason]) -> Iterator[Reason]:
+    """Yield the sentences before the cause, as far as they stay true."""
+    for line in takewhile(lambda line: not _is_cause(line), lines):
+        if line.kind == "asked again":
+            yield line._replace(given={**line.given, "times": f"at least {line.given['times']}"})
+        elif line.kind not in _IN_FLIGHT:
+            yield line
+
+
+def _is_cause(line: Reason) -> bool:
+    return line.kind in IN_SHORT
+
+
+def _blocks(cause: Cause) -> bool:
+    return cause.remedy is None or any(verb in cause.remedy for verb in _UNBLOCKING)
+
+
+def _faults(view: ClusterView) -> object:
+    """Return a value that changes when a fault begins or ends."""
+    standings = [(node.standing, node.is_joining) for node in view.nodes.values()]
+    return view.fault_rules, standings, set(view.written_off)
+
+
+def _is_answered(view: ClusterView, command: PendingCommand) -> bool:
+    answered = ((answer.client, answer.sequence) for answer in view.answers)
+    return (command.client, command.sequence) in answered

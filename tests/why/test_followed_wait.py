@@ -1,0 +1,67 @@
+"""The explanation of a blocked command stays true while the cluster goes on."""
+
+from __future__ import annotations
+
+from paxos_engine import Entry, Evidence, explain_command
+from paxos_engine.roles.assembly.config import ProtocolConfig
+from paxos_engine.roles.events import Skipped
+from paxos_engine.why.followed_wait import follow_wait
+from tests.why.oracle import unconfirmed
+from tests.why.simulated import SimulatedCluster
+from tests.why.trace_prefix import TracePrefix
+
+
+def followed(*failed, seconds=3.0):
+    cluster = SimulatedCluster(ProtocolConfig())
+    cluster.submit("first")
+    assert cluster.is_answered(10)
+    cluster.inject("fail", *failed)
+    cluster.submit("second")
+    cluster.run(seconds)
+    explanation = explain_command(Evidence(cluster.view, cluster.entries), "C1", 2)
+    return cluster, follow_wait(explanation, cluster.view)
+
+
+def text_of(wait):
+    return " ".join(line.text for line in wait.explanation.lines)
+
+
+def test_it_changes_with_each_fault_and_ends_with_the_answer():
+    cluster, wait = followed("A1", "A2", "A3", "A4")
+    cluster.run(1)
+    assert not wait.update(cluster.view)
+    cluster.apply_remedy(("recover", "A1"))
+    cluster.run(1)
+    assert wait.update(cluster.view)
+    assert not wait.update(cluster.view)
+    assert wait.explanation.remedy == ("recover", "A2")
+    assert "retried at least" in text_of(wait)
+    cluster.apply_remedy(wait.explanation.remedy)
+    assert cluster.is_answered(10)
+    assert wait.update(cluster.view)
+    assert wait.is_over
+    assert not list(unconfirmed(TracePrefix(cluster.entries), wait.explanation))
+
+
+def test_a_slow_command_keeps_its_explanation_until_it_is_blocked():
+    cluster, wait = followed("L2", seconds=0.01)
+    for node in ("A1", "A2", "A3"):
+        assert "You only have to wait." in text_of(wait)
+        cluster.inject("fail", node)
+        cluster.run(0.01)
+        assert wait.update(cluster.view) == (node == "A3")
+    assert text_of(wait).endswith("Bring A1 back.")
+
+
+def test_missing_events_are_taken_neither_for_an_answer_nor_for_a_reason_to_wait():
+    cluster, wait = followed("A1", "A2", "A3")
+    cluster.inject("fail", "A4")
+    cluster.run(0.1)
+    cluster.view.apply(Entry(cluster.entries[-1].seq, cluster.view.now, "trace", Skipped(1)))
+    for sentence in ["No answer to 'second' was seen", "has waited for its answer"]:
+        assert wait.update(cluster.view)
+        assert not wait.is_over
+        assert sentence in text_of(wait)
+        assert "only have to wait" not in text_of(wait)
+        assert text_of(wait).endswith("1 event was not seen.")
+        cluster.run(10)
