@@ -39,7 +39,7 @@ def protect_streams() -> None:
             setattr(sys, name, open(descriptor, mode, encoding="utf-8", closefd=False))  # noqa: SIM115
     if isinstance(sys.stderr, io.TextIOWrapper):
         sys.stderr.reconfigure(line_buffering=True)  # it is off under PYTHONUNBUFFERED
-        sys.stderr = _wrap(sys.stderr, _LossyOutput)
+        sys.stderr = _wrap(sys.stderr, LossyOutput)
 
 
 @contextlib.contextmanager
@@ -102,7 +102,7 @@ class _Output(io.FileIO):
         return written
 
 
-class _LossyOutput(_Output):
+class LossyOutput(_Output):
     """A raw stream that discards what it cannot write."""
 
     def write(self, data: Any) -> int:

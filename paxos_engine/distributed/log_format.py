@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import logging
+import sys
+from typing import TextIO
 
 
 def printable(text: str) -> str:
@@ -23,8 +25,16 @@ class LogFormatter(logging.Formatter):
         return "\n  ".join(map(printable, super().format(record).split("\n")))
 
 
+class _StderrHandler(logging.StreamHandler[TextIO]):
+    """Writes to the present `sys.stderr`, which `up` redirects while its nodes run."""
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.stream = sys.stderr
+        super().emit(record)
+
+
 def log_to_stderr(level: int = logging.WARNING) -> None:
     """Send this process's log to standard error."""
-    handler = logging.StreamHandler()
+    handler = _StderrHandler()
     handler.setFormatter(LogFormatter())
     logging.basicConfig(level=level, handlers=[handler])

@@ -40,11 +40,12 @@ def up(
     from paxos_engine.distributed.log_format import log_to_stderr
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
+    from paxos_tui.log_relay import relayed_log
 
     log_to_stderr(logging.INFO)
-    with one_line_errors(NodeFailure):
+    with one_line_errors(NodeFailure), relayed_log() as output:
         spec = load_spec(directory)
-        supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen)
+        supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen, output)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
         with handle_signals(lambda number: supervisor.stop(), *signals):
             supervisor.run(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import io
 import logging
 import math
 import os
@@ -438,6 +439,8 @@ def main(name: str, descriptor: int) -> int:
     """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
     os.set_inheritable(descriptor, False)
     log_to_stderr()
+    if isinstance(sys.stdout, io.TextIOWrapper) and os.path.sameopenfile(1, 2):
+        sys.stdout.reconfigure(line_buffering=True)  # the log's pipe may lead to a terminal
     relax_collector()
     channel = Connection(descriptor)
     try:

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import sys
 import time
-from typing import Final
+from typing import Final, NamedTuple
 
 from paxos_engine.distributed.supervisor import fork_server
 from paxos_engine.distributed.supervisor.fork_server import NOTICE, Notice
@@ -24,6 +24,16 @@ ANSWER_SECONDS: Final = 60.0
 _log = logging.getLogger(__name__)
 
 
+class NodeOutput(NamedTuple):
+    """The descriptors to which nodes write; None for those of this process."""
+
+    stdout: int | None
+    stderr: int | None
+
+
+INHERITED: Final = NodeOutput(stdout=None, stderr=None)
+
+
 class Launcher:
     """Starts node processes through a fork server, which it starts when it needs one.
 
@@ -31,14 +41,15 @@ class Launcher:
     supervisor. So they are killed, and their restarts use a new server.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, output: NodeOutput = INHERITED) -> None:
+        self._output = output
         self._server: tuple[subprocess.Popen[bytes], socket.socket] | None = None
         self._running: dict[int, LaunchedProcess] = {}
 
     def launch(self, name: str, channel: int) -> LaunchedProcess:
         """Start the node `name` with the descriptor `channel`; OSError if that fails."""
         self.poll()
-        self._server = self._server or _start_server()
+        self._server = self._server or _start_server(self._output)
         _, connection = self._server
         self.wake_server()
         with contextlib.suppress(ConnectionError):  # the missing answer will show it
@@ -143,7 +154,7 @@ class LaunchedProcess:
         self._launcher.wait(self, timeout)
 
 
-def _start_server() -> tuple[subprocess.Popen[bytes], socket.socket]:
+def _start_server(output: NodeOutput) -> tuple[subprocess.Popen[bytes], socket.socket]:
     ours, theirs = socket.socketpair()
     mode = "--preload" if CAN_PRELOAD else "--exec"
     with theirs, contextlib.ExitStack() as on_error:
@@ -151,6 +162,8 @@ def _start_server() -> tuple[subprocess.Popen[bytes], socket.socket]:
         server = subprocess.Popen(
             [sys.executable, "-Pm", fork_server.__name__, str(theirs.fileno()), mode],
             stdin=subprocess.DEVNULL,
+            stdout=output.stdout,
+            stderr=output.stderr,
             pass_fds=[theirs.fileno()],
             process_group=0,  # Ctrl-C is for the supervisor alone
         )

@@ -41,7 +41,7 @@ from paxos_engine.distributed.supervisor import preflight
 from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
 from paxos_engine.distributed.supervisor.ip_versions import VersionMismatchWarner
-from paxos_engine.distributed.supervisor.launcher import Launcher
+from paxos_engine.distributed.supervisor.launcher import INHERITED, Launcher, NodeOutput
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.twins import check_no_twins
 from paxos_engine.distributed.transport import READABLE, Listeners
@@ -79,10 +79,16 @@ class Supervisor:
     """Runs the nodes `names`, or by default all whose addresses belong to this machine.
 
     They listen on the IP address `listen`, or by default on their addresses in the cluster file.
+    Their log, and what they print, goes to `output`.
     """
 
     def __init__(
-        self, spec: ClusterSpec, key: ClusterKey, names: Sequence[str] = (), listen: str = ""
+        self,
+        spec: ClusterSpec,
+        key: ClusterKey,
+        names: Sequence[str] = (),
+        listen: str = "",
+        output: NodeOutput = INHERITED,
     ) -> None:
         self.names = preflight.select_nodes(spec, names, listen)
         self._spec = spec.with_listen(self.names, listen)
@@ -92,7 +98,7 @@ class Supervisor:
         self._ip_versions = VersionMismatchWarner(spec, self.names, listen)
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
-        self._launcher = Launcher()
+        self._launcher = Launcher(output)
         self._stop = StopRequest()
         self._listeners: Listeners | None = None
 

@@ -1,0 +1,136 @@
+"""Passes the log of `up` and its nodes on to a reader that may stall, as after Ctrl-S.
+
+All write to one pipe, which a thread keeps empty. A queue in each node would die with that node,
+and would miss what a state machine prints.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import logging
+import os
+import re
+import stat
+import sys
+import threading
+from collections.abc import Iterator
+from multiprocessing.connection import wait
+from typing import Final, TextIO
+
+from paxos_engine.distributed.log_format import LogFormatter
+from paxos_engine.distributed.supervisor.launcher import INHERITED, NodeOutput
+from paxos_engine.trace.wording import counted
+from paxos_tui.output import LossyOutput
+
+MAX_BACKLOG_BYTES: Final = 8 << 20
+
+_MAX_PIPE_BYTES: Final = 1 << 20
+
+_RECORD_END: Final = re.compile(rb"\n(?!  )")
+"""`LogFormatter` indents the further lines of a record."""
+
+
+class Backlog:
+    """The newest records that are not written yet, up to `max_bytes`. Threads may share it."""
+
+    def __init__(self, max_bytes: int = MAX_BACKLOG_BYTES) -> None:
+        self._max_bytes = max_bytes
+        self._text = bytearray()
+        self._dropped = 0
+        self._is_closed = False
+        self._changed = threading.Condition()
+
+    def add(self, text: bytes) -> None:
+        """Append `text`, and drop the oldest records if there is no room."""
+        with self._changed:
+            self._text += text
+            while len(self._text) > self._max_bytes:
+                oldest = _RECORD_END.search(self._text)
+                del self._text[: oldest.end() if oldest else None]
+                self._dropped += 1
+            self._changed.notify()
+
+    def close(self) -> None:
+        """Say that nothing more is added."""
+        with self._changed:
+            self._is_closed = True
+            self._changed.notify()
+
+    def take(self) -> bytes:
+        """Wait for text and return it, with a notice of what was dropped; empty at the end."""
+        with self._changed:
+            self._changed.wait_for(lambda: self._text or self._dropped or self._is_closed)
+            text = bytes(self._text)
+            if self._dropped:
+                text = text.removesuffix(b"\n") + b"\n" + _notice(self._dropped)
+            self._text.clear()
+            self._dropped = 0
+            return text
+
+
+@contextlib.contextmanager
+def relayed_log() -> Iterator[NodeOutput]:
+    """Keep `sys.stderr` from blocking, and `sys.stdout` if it has the same reader.
+
+    Yields where the nodes should write. The end waits until the backlog is written, or for Ctrl-C.
+    """
+    log = _status(sys.stderr)
+    if log is None or stat.S_ISREG(log.st_mode):  # no reader can hold these up
+        yield INHERITED
+        return
+    output = _status(sys.stdout)
+    is_shared = output is not None and os.path.samestat(output, log)
+    with (
+        _relay(sys.stderr) as pipe,
+        contextlib.redirect_stderr(pipe),
+        contextlib.redirect_stdout(pipe if is_shared else sys.stdout),
+    ):
+        yield NodeOutput(stdout=pipe.fileno() if is_shared else None, stderr=pipe.fileno())
+
+
+@contextlib.contextmanager
+def _relay(target: TextIO) -> Iterator[TextIO]:
+    """Yield a pipe that leads to `target` through a backlog."""
+    backlog = Backlog()
+    source, pipe = os.pipe()
+    stopped, stop = os.pipe()  # a process that cannot be killed would keep `pipe` open
+    threading.Thread(target=_collect, args=(source, stopped, backlog), daemon=True).start()
+    writer = threading.Thread(target=_write, args=(backlog, target.fileno()), daemon=True)
+    writer.start()
+    try:
+        with open(pipe, "w", buffering=1, encoding=target.encoding, errors=target.errors) as stream:
+            yield stream
+    finally:
+        os.close(stop)
+        with contextlib.suppress(KeyboardInterrupt):
+            writer.join()
+
+
+def _collect(source: int, stopped: int, backlog: Backlog) -> None:
+    with contextlib.closing(backlog), io.FileIO(source) as pipe, io.FileIO(stopped):
+        os.set_blocking(source, False)
+        is_last = False
+        while not is_last:
+            is_last = stopped in wait([source, stopped])
+            backlog.add(pipe.read(_MAX_PIPE_BYTES) or b"")
+
+
+def _write(backlog: Backlog, target: int) -> None:
+    output = LossyOutput(target, "w", closefd=False)
+    while left := memoryview(backlog.take()):
+        while left:
+            left = left[output.write(left) :]
+
+
+def _notice(dropped: int) -> bytes:
+    text = f"the log was not read in time: {counted(dropped, 'earlier record')} did not fit"
+    record = logging.makeLogRecord({"msg": text, "levelname": "WARNING"})
+    return f"{LogFormatter().format(record)}\n".encode()
+
+
+def _status(stream: TextIO) -> os.stat_result | None:
+    try:
+        return os.fstat(stream.fileno())
+    except OSError:  # a stream in memory
+        return None

@@ -1,0 +1,114 @@
+"""Neither `up` nor a node waits for the reader of the log, which still gets every line."""
+
+from __future__ import annotations
+
+import os
+import random
+import re
+import select
+import signal
+import subprocess
+import sys
+import termios
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, redirect_stderr
+
+import pytest
+
+from paxos_engine import connect
+from paxos_tui.log_relay import MAX_BACKLOG_BYTES, Backlog, relayed_log
+from tests.distributed.harness import TIMEOUT, LocalCluster, wait_for
+
+pytestmark = pytest.mark.real_time
+
+NOTICE = re.compile(rb"(?m)^.* WARNING .*: ([\d,]+) earlier records? did not fit\n")
+
+MACHINE = """
+import logging
+from paxos_engine.roles.history.machine import KeyValueStore
+
+class Loud(KeyValueStore):
+    def apply(self, value):
+        logging.warning("x" * 100_000)
+        print("applied", value)
+        return super().apply(value)
+"""
+
+
+def count_dropped(log):
+    return sum(int(count.replace(b",", b"")) for count in NOTICE.findall(log))
+
+
+def test_the_backlog_keeps_the_newest_whole_records_and_counts_the_others():
+    rng = random.Random(0)
+    backlog = Backlog(max_bytes=200)
+    for _ in range(300):
+        count = rng.randint(1, 20)
+        records = [b"%d\n" % n + b"  traceback\n" * rng.randrange(4) for n in range(count)]
+        text = b"".join(records)
+        step = rng.randint(1, 300)
+        for start in range(0, len(text), step):
+            backlog.add(text[start : start + step])
+        log = backlog.take()
+        dropped = next(n for n in range(count) if len(b"".join(records[n:])) <= 200)
+        kept = b"".join(records[dropped:])
+        assert log.startswith(kept)
+        assert (NOTICE.sub(b"", log), count_dropped(log)) == (kept, dropped)
+
+
+@pytest.mark.parametrize("is_blocking", [True, False])
+@pytest.mark.parametrize("size", [MAX_BACKLOG_BYTES // 8, 3 * MAX_BACKLOG_BYTES])
+def test_a_late_reader_gets_or_is_told_of_every_record_before_a_crash(size, is_blocking):
+    count = size // 4000
+    ours, theirs = os.pipe()
+    os.set_blocking(theirs, is_blocking)
+    reads = []
+
+    def crash():
+        with open(theirs, "w") as stderr, redirect_stderr(stderr), relayed_log():
+            for number in range(count):
+                print(f"{number:<4000}", file=sys.stderr)
+            reads.append(pool.submit(reader.read))
+            raise ZeroDivisionError
+
+    with (
+        open(ours, "rb") as reader,
+        ThreadPoolExecutor(1) as pool,
+        pytest.raises(ZeroDivisionError),
+    ):
+        crash()
+    log = reads[0].result()
+    numbers = [int(line) for line in NOTICE.sub(b"", log).splitlines()]
+    assert numbers == sorted(set(numbers))
+    assert numbers[-1] == count - 1
+    assert len(numbers) + count_dropped(log) == count
+    assert (len(numbers) == count) == (size < MAX_BACKLOG_BYTES)
+
+
+def test_a_cluster_goes_on_in_a_stopped_terminal_and_its_log_follows(tmp_path, monkeypatch):
+    monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
+    cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, machine="loud:Loud")
+    (cluster.directory / "loud.py").write_text(MACHINE)
+    ours, theirs = os.openpty()
+    termios.tcflow(theirs, termios.TCOOFF)
+    command = [sys.executable, *cluster.program, "up", cluster.directory, "--new"]
+    with ExitStack() as stack:
+        stack.callback(os.close, ours)
+        stack.callback(os.close, theirs)
+        up = stack.enter_context(subprocess.Popen(command, stdout=theirs, stderr=theirs))
+        stack.callback(up.kill)
+        cluster.wait_until_ready()
+        with connect(cluster.directory) as program:
+            assert program.submit("incr n").result(TIMEOUT).result == "1"
+        killed = cluster.status("L1").pid
+        os.kill(killed, signal.SIGKILL)
+        wait_for(lambda: cluster.status("L1").pid not in (None, killed))
+        up.terminate()
+        termios.tcflow(theirs, termios.TCOON)
+        log = b""
+        while b"INFO stopped" not in log:
+            assert select.select([ours], [], [], TIMEOUT)[0], log[-500:]
+            log += os.read(ours, 1 << 16)
+        assert up.wait(TIMEOUT) == 0
+    assert b"ready:" in log
+    assert log.index(b"x" * 1000) < log.index(b"applied incr n") < log.index(b"SIGKILL")
