@@ -24,6 +24,7 @@ COMMITS = {
     "1.3.0": "9434e54",
     "1.3.1": "132a1c6",
     "1.3.2": "09ed423",
+    "1.4.0": "54e34e5",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
