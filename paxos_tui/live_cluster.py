@@ -30,7 +30,7 @@ class ObservedCluster(Protocol):
         """The present time on the trace's clock."""
 
     @property
-    def checked(self) -> str:
+    def why_unchecked(self) -> str:
         """Why the checker cannot confirm safety; empty while it sees every event."""
 
     @property

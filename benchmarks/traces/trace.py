@@ -81,7 +81,7 @@ class EventLimit:
     def wants_more(self) -> bool:
         """Return whether to submit another command."""
         cluster = self._cluster
-        stopped = cluster.violation is not None or bool(cluster.checked)
+        stopped = cluster.violation is not None or bool(cluster.why_unchecked)
         return not stopped and cluster.checked_events < self._events
 
     def on_reply(self, seconds: float) -> None:

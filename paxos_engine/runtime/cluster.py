@@ -178,6 +178,11 @@ class Cluster:
     ) -> Subscription:
         """Return the chosen commands in order, from `from_instance` on; see `Subscription`.
 
+        With batching, commands share an instance. To resume without loss or repetition, store your
+        last instance and how many of its commands you have handled. Subscribe from that instance,
+        and skip that many of its commands. Never skip a `StateReached`, and resume after one at
+        its instance plus one.
+
         Args:
             callback: called with each command. It runs on a thread of its own, so it may block.
                 What it raises is logged, and the next command follows.
@@ -237,7 +242,7 @@ class Cluster:
         Args:
             node: which one.
             kind: "crash" loses its memory, "power cut" also what is not synced, "wipe" the disk.
-                Any disk can be wiped, so ask `may_wipe` first if a leader may be behind.
+                Any disk can be wiped, so ask `check_wipe` first if a leader may be behind.
 
         Raises:
             ValueError: there is no such kind.
@@ -262,10 +267,12 @@ class Cluster:
         """Return whether `node` was wiped, and has not come back since."""
         return self._node(node).is_wiped
 
-    def may_wipe(self, node: str) -> None:
+    def check_wipe(self, node: str) -> None:
         """Raise ValueError if `node` has the last copy of the history; `crash` does not ask."""
         self._node(node)
         self._parts.new_disks.check_wipe(node)
+
+    may_wipe = check_wipe  # a released name
 
     def new_disk(self, node: str) -> Future[None]:
         """Start a leader or an acceptor that has lost its disk with a new, empty one.
@@ -302,13 +309,15 @@ class Cluster:
         Raises:
             ValueError: it is not a leader, or is up, or is the last one whose snapshots count.
         """
-        self.may_write_off(leader)
+        self.check_write_off(leader)
         self._parts.write_offs.add(leader, f"{leader} is gone for good")
 
-    def may_write_off(self, leader: str) -> None:
+    def check_write_off(self, leader: str) -> None:
         """Raise ValueError, with the reason in one line, if `leader` cannot be written off."""
         up = leader in self.leaders and not self.is_failed(leader)
         self._parts.write_offs.check_add(leader, up)
+
+    may_write_off = check_write_off  # a released name
 
     @property
     def written_off(self) -> tuple[str, ...]:
@@ -376,9 +385,11 @@ class Cluster:
         return self._parts.observers.watch.agreed
 
     @property
-    def checked(self) -> str:
+    def why_unchecked(self) -> str:
         """Why the checker cannot confirm safety; empty while it sees every event."""
         return self._parts.observers.watch.unchecked
+
+    checked = why_unchecked  # a released name
 
     @property
     def checked_rules(self) -> tuple[Invariant, ...]:
@@ -417,7 +428,7 @@ class Cluster:
 
         Each is also logged with its traceback, under the logger `paxos_engine`. An exception in a
         node breaks that node. If the checker, the recorder or the journal fails, the cluster
-        continues without it; see `checked`, `recording_error` and `Past.error`.
+        continues without it; see `why_unchecked`, `recording_error` and `Past.error`.
 
         A failed disk is logged as a warning, and counts here only once too few nodes are left;
         see `why_down`.

@@ -56,7 +56,7 @@ class AttachedTimeline(LiveTimeline):
             is_hidden = node.role == "client" or not node.status_seen
             if is_hidden and status in ("failed", "paused", "crashed"):
                 notes.append(f"{name} is {'paused' if status == 'paused' else 'down'}")
-            elif cluster.is_joining(name) and cluster.checked and not node.is_joining:
+            elif cluster.is_joining(name) and cluster.why_unchecked and not node.is_joining:
                 notes.append(f"{name} is joining")  # its new disk is among the missing events
         if cluster.lag < NOTICEABLE_LAG:
             return notes + super().notes

@@ -371,7 +371,7 @@ class LiveIndex(TraceIndex):
     @property
     def unchecked(self) -> str:
         """The reason why the cluster's safety check is incomplete; empty if it is complete."""
-        return self._cluster.checked
+        return self._cluster.why_unchecked
 
     @property
     def rules(self) -> int:

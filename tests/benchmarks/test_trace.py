@@ -39,7 +39,7 @@ class Asked:
     """What the recording knows of a cluster."""
 
     checked_events: int = 0
-    checked: str = ""
+    why_unchecked: str = ""
     violation: object = None
 
 
@@ -49,7 +49,7 @@ class Asked:
         (Asked(checked_events=99), True),
         (Asked(checked_events=100), False),
         (Asked(checked_events=99, violation="an invariant was violated"), False),
-        (Asked(checked_events=99, checked="the checker stopped"), False),
+        (Asked(checked_events=99, why_unchecked="the checker stopped"), False),
     ],
 )
 def test_commands_are_asked_until_enough_was_said_or_nothing_is_looked_at(

@@ -42,12 +42,12 @@ def test_a_stuck_or_late_console_skips_but_learns_the_faults_and_finds_a_violati
             for _ in range(40):
                 connection.submit("x" * (MIN_EVENT_BYTES // 40)).result(TIMEOUT)
         wait_for(lambda: stuck.lag > 1.5)
-        wait_for(lambda: stuck_view().skipped and stuck.checked and stuck.lag < 0.5)
+        wait_for(lambda: stuck_view().skipped and stuck.why_unchecked and stuck.lag < 0.5)
 
         monkeypatch.undo()
         late = stack.push(AttachedCluster(nodes.directory, record=tmp_path / "late.jsonl"))
         view = follow(late)
-        wait_for(lambda: view().primaries and view().faults["disk_delay"] and late.checked)
+        wait_for(lambda: view().primaries and view().faults["disk_delay"] and late.why_unchecked)
         assert (late.has_foreign_faults, stuck.has_foreign_faults) == (True, False)
         stuck.stop()
         wait_for(lambda: not view().faults["disk_delay"])
@@ -79,8 +79,8 @@ def test_a_silent_machine_is_unreachable_not_crashed_and_comes_back(tmp_path: Pa
         stack.callback(there.process.send_signal, signal.SIGCONT)
         there.process.send_signal(signal.SIGSTOP)  # only the supervisor: A1 keeps voting
         assert cluster.submit("incr x").result(TIMEOUT).result == "1"
-        wait_for(lambda: view().answered > answered and cluster.checked)
-        assert cluster.checked == "contact with A1 was lost"
+        wait_for(lambda: view().answered > answered and cluster.why_unchecked)
+        assert cluster.why_unchecked == "contact with A1 was lost"
         assert cluster.problems == ["A1 is unreachable"]
         assert not view().nodes["A1"].status_seen
         with pytest.raises(ValueError, match="A1 is unreachable"):
@@ -145,7 +145,7 @@ def test_random_kills_under_load_give_a_complete_and_safe_recording(tmp_path: Pa
             cluster.crash(node)
             load(rng.random())
             cluster.recover(node)
-    assert (cluster.explanation, cluster.checked) == ([], "")
+    assert (cluster.explanation, cluster.why_unchecked) == ([], "")
     assert check_file(record).verdict == "safe"
 
 

@@ -153,7 +153,7 @@ def test_consoles_follow_a_replacement(tmp_path: Path, node: str, kinds: list[st
     is_complete = "events" not in kinds
     for number, console in enumerate(consoles):
         assert (console.explanation, console.failures) == ([], ())
-        assert (not console.checked) == is_complete, (number, console.checked)
+        assert (not console.why_unchecked) == is_complete, (number, console.why_unchecked)
         verdict = check_file(tmp_path / f"{number}.jsonl").verdict
         assert verdict == ("safe" if is_complete else "not checked")
 

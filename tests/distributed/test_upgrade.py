@@ -124,7 +124,7 @@ def test_a_cluster_of_0_3_0_is_upgraded_one_machine_at_a_time(tmp_path: Path) ->
             connection = stack.enter_context(connect(directory, TIMEOUT))
             assert run("restart", directory, "A1", "L3").exit_code == 0
             wait_for(lambda: view().primaries and console.lag < 1)
-            assert not console.checked, "it has read every event of the old nodes"
+            assert not console.why_unchecked, "it has read every event of the old nodes"
         program = stack.enter_context(closing(Program(connection)))
 
         for number, machine in enumerate(machines):

@@ -24,4 +24,4 @@ def replace(cluster: Cluster, node: str) -> None:
 
 
 def assert_sound(cluster: Cluster) -> None:
-    assert (cluster.violation, cluster.checked, cluster.failures) == (None, "", ())
+    assert (cluster.violation, cluster.why_unchecked, cluster.failures) == (None, "", ())

@@ -130,7 +130,7 @@ def test_leaders_agree_under_every_fault_profile(mode: str, profile: str) -> Non
     assert sorted({v for _, v in history if v is not None}, key=str) == sorted(values)
     assert cluster.agreed >= 40
     assert cluster.violation is None
-    assert cluster.checked == ""
+    assert cluster.why_unchecked == ""
 
 
 def test_port_election_returns_leadership_to_the_recovered_higher_port() -> None:
@@ -171,7 +171,7 @@ def test_batched_commands_are_answered_applied_and_published_individually() -> N
         assert len({reply.instance for reply in replies}) < len(values) / 2
         assert [value for _, value in converged_history(cluster)] == values
     assert [command.value for command in received] == values
-    assert (cluster.checked, cluster.violation) == ("", None)
+    assert (cluster.why_unchecked, cluster.violation) == ("", None)
 
 
 def test_distinguished_learner_sends_decisions_and_survives_failover() -> None:
@@ -436,3 +436,14 @@ def test_subscription_get_times_out_despite_heartbeat_traffic(cluster: Cluster) 
     waiting = threading.Thread(target=subscription.get, args=(0.5,))
     waiting.start()
     until(lambda: not waiting.is_alive())  # heartbeats are news every 200 ms
+
+
+@pytest.mark.parametrize("name", ["check_write_off", "may_write_off"])
+def test_a_write_off_can_be_checked_without_making_it(name: str) -> None:
+    with new_cluster(ClusterConfig()) as cluster:
+        check = getattr(cluster, name)
+        with pytest.raises(ValueError, match="L1"):
+            check("L1")
+        cluster.fail("L1")
+        assert check("L1") is None
+        assert cluster.written_off == ()

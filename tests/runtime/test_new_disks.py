@@ -128,7 +128,7 @@ def test_the_next_leaders_disk_may_go_as_soon_as_the_last_is_up() -> None:
         incr(cluster)
         compact(cluster)
         for leader in cluster.leaders:
-            cluster.may_wipe(leader)
+            cluster.check_wipe(leader)
             replace(cluster, leader)
             cluster.crash(leader, "power cut")
             cluster.recover(leader)
@@ -146,10 +146,11 @@ def test_a_history_that_is_lost_before_a_new_leader_has_it_fails_the_cluster() -
         until(lambda: cluster._parts.running["L1"].role._admissions._by_node.get("L2"))
         assert incr(cluster) == 2
         assert cluster.status("L2") == "joining"
-        with pytest.raises(ValueError, match="L1 has the only copy of the history up to #2"):
-            cluster.may_wipe("L1")
-        for spare in ("L2", "A2"):
-            cluster.may_wipe(spare)
+        for check in (cluster.check_wipe, cluster.may_wipe):
+            with pytest.raises(ValueError, match="L1 has the only copy of the history up to #2"):
+                check("L1")
+            for spare in ("L2", "A2"):
+                assert check(spare) is None
         cluster.crash("L1", "wipe")
         with pytest.raises(RuntimeError, match="no leader is left to admit it"):
             admitted.result(0)
@@ -184,7 +185,7 @@ def test_a_crashed_leader_still_has_its_copy_of_the_history() -> None:
         compact(cluster)
         cluster.crash("L1", "power cut")
         until(lambda: cluster.applied("L1")[0] == 0)
-        cluster.may_wipe("L2")
+        cluster.check_wipe("L2")
         cluster.crash("L2", "wipe")
         admitted = cluster.new_disk("L2")
         cluster.recover("L1")

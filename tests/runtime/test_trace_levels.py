@@ -80,7 +80,7 @@ def test_level_everything_traces_messages_and_checks_every_invariant(demos: Demo
     cluster, entries = demos(TraceLevel.EVERYTHING)
     assert kinds(entries) >= {*PROTOCOL, "sent", "delivered"}
     assert cluster.checked_rules == SafetyChecker.INVARIANTS
-    assert (cluster.checked, cluster.violation) == ("", None)
+    assert (cluster.why_unchecked, cluster.violation) == ("", None)
     assert cluster.agreed >= COMMANDS
 
 
@@ -89,7 +89,7 @@ def test_level_protocol_omits_messages_and_checks_fewer_invariants(demos: Demos)
     assert kinds(entries) >= PROTOCOL
     assert not kinds(entries) & MESSAGES
     assert 0 < len(cluster.checked_rules) < len(SafetyChecker.INVARIANTS)
-    assert (cluster.checked, cluster.violation) == ("", None)
+    assert (cluster.why_unchecked, cluster.violation) == ("", None)
     assert cluster.agreed >= COMMANDS
 
 
@@ -97,7 +97,7 @@ def test_level_counters_only_counts_events_and_checks_nothing(demos: Demos) -> N
     cluster, entries = demos(TraceLevel.COUNTERS)
     assert kinds(entries) == {"header"}
     assert (cluster.checked_rules, cluster.checked_events, cluster.agreed) == ((), 0, 0)
-    assert cluster.checked == "counters only"
+    assert cluster.why_unchecked == cluster.checked == "counters only"
     client = cluster.counters["C1"]
     leader = cluster.counters["L1"]
     assert client["answered"] == COMMANDS

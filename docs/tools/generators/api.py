@@ -44,8 +44,9 @@ BUILDING_BLOCKS: Final = {
 
 MEMBERS: Final = {
     "Cluster": """start stop submit submit_then unanswered subscribe history applied is_primary
-        faults fail pause crash may_wipe new_disk write_off recover why_down status fill_gaps
-        give_up checked violation explanation recording_error failures counters past""",
+        faults fail pause crash check_wipe new_disk check_write_off write_off recover why_down
+        status fill_gaps give_up why_unchecked violation explanation recording_error failures
+        counters past""",
     "ClusterConfig": "",
     "EntryReader": "with_skips",
     "FaultPlan": (

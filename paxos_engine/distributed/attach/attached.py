@@ -255,7 +255,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
         return lines + [f"{node.name} is {node.status}: {node.reason}" for node in stuck]
 
     @property
-    def checked(self) -> str:
+    def why_unchecked(self) -> str:
         """Why the checker cannot confirm safety; empty while it sees every event."""
         # The checker names its first hole, whose size would soon be out of date.
         return self._error or self._watch.error or (self._watch.unchecked and self._hole)
@@ -366,7 +366,7 @@ class AttachedCluster(contextlib.AbstractContextManager["AttachedCluster"]):
             self.now = max(self.now, min(now, self._merge.frontier) - origin)
             self.lag = now - origin - self.now
         # A trace with a hole cannot be declared safe anyway, so skip sooner.
-        max_lag = 1.0 if self.checked else self._catch_up
+        max_lag = 1.0 if self.why_unchecked else self._catch_up
         if self.lag <= MAX_LAG_SECONDS:
             self._caught_up_at = now
         elif now - self._caught_up_at > max_lag:

@@ -239,7 +239,7 @@ def run_demo(
         events=cluster.checked_events,
         level=cluster.config.trace_level.value,
         rules=len(cluster.checked_rules),
-        unchecked=cluster.checked,
+        unchecked=cluster.why_unchecked,
         violation=cluster.violation.text if cluster.violation else "",
         explanation=cluster.explanation,
         recording_error=cluster.recording_error,
