@@ -53,6 +53,22 @@ def test_a_slow_command_keeps_its_explanation_until_it_is_blocked():
     assert text_of(wait).endswith("Bring A1 back.")
 
 
+def test_a_command_that_was_only_slow_keeps_its_explanation_after_the_answer():
+    cluster, wait = followed("L2", seconds=0.01)
+    assert cluster.is_answered(10)
+    assert not wait.update(cluster.view)
+
+
+def test_the_text_has_no_counters_that_would_change_in_every_frame():
+    cluster, wait = followed("A1", "A2", "A3", seconds=0.1)
+    cluster.network(loss=0.9)
+    cluster.apply_remedy(("recover", "A1"))
+    cluster.run(1.5)
+    assert wait.update(cluster.view)
+    assert wait.explanation.remedy == ("calm",)
+    assert "So far" not in text_of(wait)
+
+
 def test_missing_events_are_taken_neither_for_an_answer_nor_for_a_reason_to_wait():
     cluster, wait = followed("A1", "A2", "A3")
     cluster.inject("fail", "A4")

@@ -162,17 +162,18 @@ class WhyPane(VerticalScroll, can_focus=True):
     def _scroll_to_selected(self) -> None:
         if self.body.selected >= 0 and self.body.size:
             region = self.body.regions()[self.body.selected]
-            self.scroll_to_region(region, animate=False, immediate=True)
+            with_advice = region.grow(self.body.dock_gutter)  # which would cover its last line
+            self.scroll_to_region(with_advice, animate=False, immediate=True)
 
     def action_page(self, pages: int) -> None:
         """Scroll by screens."""
-        height = self.size.height - self.dock_gutter.height
+        height = self.size.height - self.body.dock_gutter.height
         self.scroll_relative(y=pages * max(1, height - 1), animate=False)
 
     def on_click(self, event: events.Click) -> None:
         """Focus the pane, and seek to the last supporting event of the clicked sentence."""
         self.focus()
-        scrolled = self.scrollable_content_region.shrink(self.dock_gutter)
+        scrolled = self.scrollable_content_region.shrink(self.body.dock_gutter)
         if not scrolled.contains_point(event.screen_offset):
             return
         clicked = event.screen_offset - self.body.region.offset

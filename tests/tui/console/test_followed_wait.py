@@ -67,6 +67,17 @@ async def test_the_keys_stay_in_view_below_a_long_explanation():
             assert "Press 1, 2 and 3." in pane(console)
 
 
+async def test_the_keys_cover_no_selected_sentence_and_a_click_on_them_goes_nowhere():
+    async with waiting(MIXED_FAULTS) as console:
+        why = console.app.main.why
+        await console.pilot.click("#advice")
+        await console.next_frame()
+        assert console.app.timeline.follows
+        while "(paused)" not in why.sentences[why.body.selected]:
+            await console.press("down")
+        assert "(paused)" in pane(console)
+
+
 async def test_the_explanation_of_a_request_follows_too():
     async with waiting("1 2 3 4", "up") as console:
         await console.go_up_to("request")
