@@ -7,10 +7,12 @@ and would miss what a state machine prints.
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import io
 import logging
 import os
 import re
+import signal
 import stat
 import sys
 import threading
@@ -22,6 +24,7 @@ from paxos_engine.distributed.log_format import LogFormatter
 from paxos_engine.distributed.supervisor.launcher import INHERITED, NodeOutput
 from paxos_engine.trace.wording import counted
 from paxos_tui.output import LossyOutput
+from paxos_tui.signals import handle_signals
 
 MAX_BACKLOG_BYTES: Final = 8 << 20
 
@@ -73,7 +76,7 @@ class Backlog:
 def relayed_log() -> Iterator[NodeOutput]:
     """Keep `sys.stderr` from blocking, and `sys.stdout` if it has the same reader.
 
-    Yields where the nodes should write. The end waits until the backlog is written, or for Ctrl-C.
+    Yields where the nodes should write. The end waits for the backlog, or for a signal.
     """
     log = _status(sys.stderr)
     if log is None or stat.S_ISREG(log.st_mode):  # no reader can hold these up
@@ -94,6 +97,8 @@ def _relay(target: TextIO) -> Iterator[TextIO]:
     """Yield a pipe that leads to `target` through a backlog."""
     backlog = Backlog()
     source, pipe = os.pipe()
+    with contextlib.suppress(AttributeError, OSError):  # only Linux can, within a quota
+        fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, _MAX_PIPE_BYTES)  # nobody reads it after Ctrl-Z
     stopped, stop = os.pipe()  # a process that cannot be killed would keep `pipe` open
     threading.Thread(target=_collect, args=(source, stopped, backlog), daemon=True).start()
     writer = threading.Thread(target=_write, args=(backlog, target.fileno()), daemon=True)
@@ -103,8 +108,13 @@ def _relay(target: TextIO) -> Iterator[TextIO]:
             yield stream
     finally:
         os.close(stop)
-        with contextlib.suppress(KeyboardInterrupt):
+        signals = (signal.SIGTERM, signal.SIGHUP)
+        with contextlib.suppress(KeyboardInterrupt), handle_signals(_interrupt, *signals):
             writer.join()
+
+
+def _interrupt(number: int) -> None:
+    raise KeyboardInterrupt
 
 
 def _collect(source: int, stopped: int, backlog: Backlog) -> None:

@@ -112,3 +112,19 @@ def test_a_cluster_goes_on_in_a_stopped_terminal_and_its_log_follows(tmp_path, m
         assert up.wait(TIMEOUT) == 0
     assert b"ready:" in log
     assert log.index(b"x" * 1000) < log.index(b"applied incr n") < log.index(b"SIGKILL")
+
+
+@pytest.mark.slow
+def test_a_signal_ends_the_wait_for_a_reader_that_never_comes_back():
+    program = """
+import signal, sys
+from paxos_tui.log_relay import relayed_log
+signal.signal(signal.SIGTERM, lambda *_: None)
+with relayed_log():
+    print("x" * 2_000_000, file=sys.stderr)
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
+"""
+    with subprocess.Popen([sys.executable, "-c", program], stderr=subprocess.PIPE) as process:
+        assert process.stderr.read(1) == b"x"
+        wait_for(lambda: process.terminate() or process.poll() is not None)
+        assert process.returncode == 0
