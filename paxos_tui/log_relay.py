@@ -12,6 +12,7 @@ import io
 import logging
 import os
 import re
+import select
 import signal
 import stat
 import sys
@@ -78,12 +79,11 @@ def relayed_log() -> Iterator[NodeOutput]:
 
     Yields where the nodes should write. The end waits for the backlog, or for a signal.
     """
-    log = _status(sys.stderr)
-    if log is None or stat.S_ISREG(log.st_mode):  # no reader can hold these up
+    if not _has_reader(sys.stderr):
         yield INHERITED
         return
-    output = _status(sys.stdout)
-    is_shared = output is not None and os.path.samestat(output, log)
+    log = sys.stderr.fileno()
+    is_shared = _has_reader(sys.stdout) and os.path.sameopenfile(sys.stdout.fileno(), log)
     with (
         _relay(sys.stderr) as pipe,
         contextlib.redirect_stderr(pipe),
@@ -139,8 +139,14 @@ def _notice(dropped: int) -> bytes:
     return f"{LogFormatter().format(record)}\n".encode()
 
 
-def _status(stream: TextIO) -> os.stat_result | None:
+def _has_reader(stream: TextIO) -> bool:
+    """Return whether a reader can hold `stream` up, unlike with a file or a closed pipe."""
     try:
-        return os.fstat(stream.fileno())
+        mode = os.fstat(stream.fileno()).st_mode
     except OSError:  # a stream in memory
-        return None
+        return False
+    if not (stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)):
+        return stream.isatty()
+    errors = select.poll()
+    errors.register(stream, select.POLLERR | select.POLLHUP)
+    return not errors.poll(0)

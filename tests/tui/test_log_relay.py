@@ -128,3 +128,17 @@ signal.signal(signal.SIGTERM, signal.SIG_IGN)
         assert process.stderr.read(1) == b"x"
         wait_for(lambda: process.terminate() or process.poll() is not None)
         assert process.returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
+@pytest.mark.parametrize("is_pipe", [True, False])
+def test_up_ends_if_its_ready_line_cannot_be_written(tmp_path, is_pipe):
+    cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1)
+    command = [sys.executable, *cluster.program, "up", cluster.directory, "--new"]
+    ours, theirs = os.pipe()
+    os.close(ours)
+    with open(theirs, "wb") as closed, open("/dev/full", "wb") as full:
+        output = closed if is_pipe else full
+        code = subprocess.call(command, stdout=output, stderr=output, timeout=TIMEOUT)
+    assert code == (141 if is_pipe else 2)
