@@ -339,7 +339,9 @@ class _ScenarioRunner:
             raise LabError(f"{scenario.id} has no event {at:,}: the last is {self._world.count:,}")
         assert self._checker is not None, "a trace begins with its header"
         file = Path(scenario.file)
-        source = str(file.parent.resolve() / file.name) if file.suffix else scenario.file
+        if ".." in file.parts:  # it would lead through the working directory, which may be deleted
+            file = file.parent.resolve() / file.name
+        source = str(file.absolute()) if file.suffix else scenario.file
         return Origin(
             self._world.cut(self._checker),
             Setup(source=source, at=at, after=after, wrong=self._wrong, edition=scenario.edition),

@@ -55,3 +55,12 @@ async def test_exports_name_the_cause(folder, monkeypatch, target):
         for key, what in [("y", "rows"), ("P", "screenshot")]:
             await console.press(key)
             await console.wait_for_status(f"{what} cannot be saved: the working folder was deleted")
+
+
+async def test_a_linked_folder_keeps_the_name_that_the_user_gave(folder, tmp_path):
+    (folder / "link").symlink_to(tmp_path)
+    Lab().save("link/first.toml")
+    async with open_lab(Lab.from_scenario(read_scenario("link/first.toml"))) as console:
+        await console.press("S")
+        await console.type("second")
+        await console.until(lambda: "keep link/first.toml." in console.app.timeline.remark)
