@@ -1,11 +1,14 @@
 """What the causes of a wait have in common: their type, their remedy, and who is unavailable."""
 
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from paxos_engine.roles.events import Entry
 from paxos_engine.trace.view.nodeview import NodeView
 from paxos_engine.why.reason import Reason, because
+
+_UNBLOCKING: Final = ("recover", "resume", "heal", "new disk", "write off")
+"""The remedies without which a command is never answered."""
 
 
 class Cause(NamedTuple):
@@ -22,6 +25,11 @@ class Cause(NamedTuple):
     remedy: tuple[str, ...] | None = ()
     details: tuple[Reason, ...] = ()
     others: str = ""
+
+    @property
+    def is_blocking(self) -> bool:
+        """Whether waiting alone never ends it."""
+        return self.remedy is None or any(verb in self.remedy for verb in _UNBLOCKING)
 
     @property
     def in_short(self) -> str:

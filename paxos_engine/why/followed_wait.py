@@ -8,14 +8,10 @@ from typing import Final
 
 from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.trace.view.cluster import ClusterView
-from paxos_engine.why.cause import Cause
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.sentences import IN_SHORT
 from paxos_engine.why.unseen import with_missing_events
-from paxos_engine.why.waits import command_label, first_cause
-
-_UNBLOCKING: Final = ("recover", "resume", "heal", "new disk", "write off")
-"""The remedies without which a command is never answered."""
+from paxos_engine.why.waits import command_label, first_cause, oldest_blocked, wait_title
 
 _IN_FLIGHT: Final = (
     "not arrived", "still delayed", "will arrive", "will arrive late", "will be lost",
@@ -23,7 +19,9 @@ _IN_FLIGHT: Final = (
 
 
 class FollowedWait:
-    """The explanation of a wait. It is left as it is unless the command is blocked at some time.
+    """The explanation of a wait. It is left as it is unless a command is blocked at some time.
+
+    Once its command is over, it turns to the oldest blocked one.
 
     Args:
         explanation: names the cause for which `command` waits in `view`.
@@ -35,38 +33,54 @@ class FollowedWait:
         self, explanation: Explanation, command: PendingCommand, view: ClusterView
     ) -> None:
         self.explanation = explanation
-        self.was_blocked = _blocks(first_cause(view, command))
+        self.was_blocked = first_cause(view, command).is_blocking
         self.is_over = False
         self._command = command
         self._history = tuple(_history(explanation.lines))
         self._first_faults = _faults(view)
-        self._have_faults_changed = False
+        self._is_first_outdated = False
         self._skipped = view.skipped  # when the command was last seen to wait
+
+    def goes_on(self, view: ClusterView) -> bool:
+        """Return whether a later `view` has a command to follow that is or was blocked."""
+        return (self.was_blocked and self._is_pending(view)) or oldest_blocked(view) is not None
 
     def update(self, view: ClusterView) -> bool:
         """Bring `explanation` up to a later `view`, and return whether it has changed."""
         before = self.explanation
+        if not self._is_pending(view) and (blocked := oldest_blocked(view)):
+            self._turn_to(blocked)
         if not self.is_over and (present := self._explain(view)) and self.was_blocked:
             self.explanation = with_missing_events(worded(present, before.title.wording), view)
         return self.explanation != before
 
+    def _is_pending(self, view: ClusterView) -> bool:
+        return (self._command.client, self._command.sequence) in view.pending
+
+    def _turn_to(self, command: PendingCommand) -> None:
+        self.is_over = False
+        self._command = command
+        self._history = (wait_title(command),)
+        self._is_first_outdated = True
+
     def _explain(self, view: ClusterView) -> Explanation | None:
         """Return the present explanation; None while the first one holds."""
         command = self._command
-        key = (command.client, command.sequence)
+        is_pending = self._is_pending(view)
         value = command_label(command)
         fields = {"client": command.client, "sequence": command.sequence, "value": value}
-        if key in view.pending:
+        if is_pending:
             self._skipped = view.skipped
         elif view.skipped == self._skipped or _is_answered(view, command):
             self.is_over = True
             return Explanation(because("waits no more", **fields))
-        self._have_faults_changed |= _faults(view) != self._first_faults
-        if not self._have_faults_changed:
-            return None
         cause = first_cause(view, command)
-        self.was_blocked |= _blocks(cause)
-        if key not in view.pending and not _blocks(cause):  # missing events may hide its answer
+        is_newly_blocked = cause.is_blocking and not self.was_blocked  # as when the logs fill up
+        self._is_first_outdated |= is_newly_blocked or _faults(view) != self._first_faults
+        if not self._is_first_outdated:
+            return None
+        self.was_blocked |= cause.is_blocking
+        if not (is_pending or cause.is_blocking):  # missing events may hide its answer
             return Explanation(because("no answer seen", **fields))
         steady = [line for line in cause.lines if line.kind != "network totals"]
         title, *reasons = (*self._history, *steady)
@@ -76,7 +90,8 @@ class FollowedWait:
 def follow_wait(explanation: Explanation, view: ClusterView) -> FollowedWait | None:
     """Return what follows `explanation`; None unless that says why a command waits in `view`."""
     wait = next((it for it in explanation.lines if it.kind in ("waits", "wants session")), None)
-    if wait is None or not any(map(_is_cause, explanation.lines)):
+    says_why = any(_is_cause(it) or it.kind == "answer is missing" for it in explanation.lines)
+    if wait is None or not says_why:
         return None
     for command in view.pending.values():
         is_meant = wait.kind == "wants session" or command.sequence == wait.given["sequence"]
@@ -90,16 +105,12 @@ def _history(lines: Iterable[Reason]) -> Iterator[Reason]:
     for line in takewhile(lambda line: not _is_cause(line), lines):
         if line.kind == "asked again":
             yield line._replace(given={**line.given, "times": f"at least {line.given['times']}"})
-        elif line.kind not in _IN_FLIGHT:
+        elif line.kind not in (*_IN_FLIGHT, "events missing"):
             yield line
 
 
 def _is_cause(line: Reason) -> bool:
     return line.kind in IN_SHORT
-
-
-def _blocks(cause: Cause) -> bool:
-    return cause.remedy is None or any(verb in cause.remedy for verb in _UNBLOCKING)
 
 
 def _faults(view: ClusterView) -> object:

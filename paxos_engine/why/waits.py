@@ -45,10 +45,25 @@ def explain_wait(view: ClusterView) -> Explanation | None:
         return None
     command = next(iter(view.pending.values()))
     cause = first_cause(view, command)
-    fields = {"client": command.client, "sequence": command.sequence, "t": command.since}
-    title = Reason("waits", {**fields, "value": command_label(command)}, (command.seq,))
     wording = Wording(has_wrong_rule=departs_from_rules(view))
-    return worded(Explanation(title, cause.lines, cause.remedy or ()), wording)
+    return worded(Explanation(wait_title(command), cause.lines, cause.remedy or ()), wording)
+
+
+def wait_title(command: PendingCommand) -> Reason:
+    """Return the sentence that says since when `command` waits."""
+    fields = {"client": command.client, "sequence": command.sequence, "t": command.since}
+    return Reason("waits", {**fields, "value": command_label(command)}, (command.seq,))
+
+
+def oldest_blocked(view: ClusterView) -> PendingCommand | None:
+    """Return the oldest command for which waiting is not enough; None if there is none."""
+    unblocked_clients = set()
+    for command in view.pending.values():
+        if command.node not in unblocked_clients:
+            if first_cause(view, command).is_blocking:
+                return command
+            unblocked_clients.add(command.node)
+    return None
 
 
 def command_label(command: PendingCommand | AnswerLine) -> Command | str:

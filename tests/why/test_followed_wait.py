@@ -81,3 +81,36 @@ def test_missing_events_are_taken_neither_for_an_answer_nor_for_a_reason_to_wait
         assert "only have to wait" not in text_of(wait)
         assert text_of(wait).endswith("1 event was not seen.")
         cluster.run(10)
+
+
+def test_it_turns_to_the_oldest_command_of_each_later_outage():
+    cluster, wait = followed("L2", seconds=0.01)
+    for value in ("third", "fourth"):
+        assert cluster.is_answered(10)
+        wait.update(cluster.view)
+        assert not wait.goes_on(cluster.view)
+        cluster.inject("fail", "A1", "A2", "A3")
+        cluster.submit(value)
+        cluster.submit("later")
+        cluster.run(1)
+        assert wait.goes_on(cluster.view)
+        assert wait.update(cluster.view)
+        assert not wait.is_over
+        assert value in wait.explanation.title.text
+        assert wait.explanation.remedy == ("recover", "A1")
+        assert not list(unconfirmed(TracePrefix(cluster.entries), wait.explanation))
+        cluster.apply_remedy(("recover", "A1", "A2", "A3"))
+
+
+def test_an_answer_on_its_way_does_not_outlast_a_later_outage():
+    cluster, wait = followed(seconds=0.0001)
+    while "has not reached C1" not in text_of(wait):
+        cluster.run(0.0001)
+        explanation = explain_command(Evidence(cluster.view, cluster.entries), "C1", 2)
+        wait = follow_wait(explanation, cluster.view)
+    cluster.inject("fail", "A1", "A2", "A3")
+    cluster.submit("third")
+    cluster.run(1)
+    assert wait.update(cluster.view)
+    assert "has not reached C1" not in text_of(wait)
+    assert text_of(wait).endswith("Bring A1 back.")

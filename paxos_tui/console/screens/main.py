@@ -145,8 +145,10 @@ class MainScreen(UsesLatestSize, Screen[None]):
 
     @property
     def explains_blocked_command(self) -> bool:
-        """Whether the open explanation follows the run."""
-        return self.is_explaining and self._wait is not None and self._wait.was_blocked
+        """Whether the open explanation has a command to follow in the present."""
+        if not self.is_explaining or self._wait is None or self._timeline is None:
+            return False
+        return self._wait.goes_on(self._timeline.latest)
 
     def table(self) -> LineTable | None:
         """Return the active table, or None if the ladder or the nodes' panes are active."""

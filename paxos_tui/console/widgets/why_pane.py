@@ -120,7 +120,7 @@ class WhyPane(VerticalScroll, can_focus=True):
             for at, new in enumerate(reasons)
             if new.events
         }
-        if reasons[0].kind != self.reasons[0].kind:  # a new title must not go unseen
+        if reasons[0].text != self.reasons[0].text:  # a new title must not go unseen
             self.scroll_home(animate=False, immediate=True)
         self.reasons = reasons
         self._draw(max(likeness, key=lambda at: likeness[at], default=-1))
