@@ -50,7 +50,7 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.body = Paragraphs()
         self.advice = ""
         self.reasons: Sequence[Reason] = ()  # those of the first paragraphs
-        self._advice_line = Paragraphs(id="advice")  # the stylesheet keeps it in view
+        self._advice_line = Paragraphs(id="advice")
         self._footnotes = Paragraphs()
         self._blocks = (self.body, self._advice_line, self._footnotes)
         self._more: Sequence[Paragraph] = ()
@@ -64,6 +64,19 @@ class WhyPane(VerticalScroll, can_focus=True):
         """Add the scroll bar. It is always there, since its coming would need further layouts."""
         scrollbar = SteadyScrollBar(name="vertical", thickness=self.styles.scrollbar_size_vertical)
         install_vertical_scrollbar(self, scrollbar)
+
+    def on_resize(self) -> None:
+        """Place the keys anew."""
+        self._place_advice()
+
+    def _place_advice(self) -> None:
+        """Pin the keys to the last row, unless they fit below the sentences."""
+        size = self.size
+        width = size.width - self.styles.scrollbar_size_vertical
+        blocks = (self.body, self._advice_line)
+        heights = (block.get_content_height(size, size, width) for block in blocks)
+        if self.advice:
+            self._advice_line.set_class(width <= 0 or sum(heights) > size.height, "-pinned")
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the lines of the text beside the scroll bar, for which Textual leaves no room."""
@@ -111,6 +124,7 @@ class WhyPane(VerticalScroll, can_focus=True):
             self.advice = advice
             line = Paragraph([Part(advice, "strong")], INDENT, is_quoted=False)
             self._advice_line.show([line] if advice else [])
+            self._place_advice()
 
     def replace_reasons(self, reasons: Sequence[Reason]) -> None:
         """Show other sentences, and select the one that is most like the selected one."""
@@ -140,6 +154,7 @@ class WhyPane(VerticalScroll, can_focus=True):
         self.body.show([*texts, *self._more])
         self._footnotes.show([_definitions(self.reasons, self._legend)])
         self.body.select(selected)
+        self._place_advice()
 
     @property
     def event(self) -> int:
