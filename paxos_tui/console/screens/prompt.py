@@ -128,9 +128,11 @@ class PromptScreen(DialogScreen[str | None]):
         await self.query_one(Input).action_submit()
 
     def action_recall(self, step: int) -> None:
-        """Put an earlier or later answer into the input."""
-        self._history_index = max(0, min(len(self._history) - 1, self._history_index + step))
+        """Put an earlier or later answer into the input, and keep what was typed."""
         field = self.query_one(Input)
+        if self._history_index == len(self._history) - 1:
+            self._history[-1] = field.value
+        self._history_index = max(0, min(len(self._history) - 1, self._history_index + step))
         field.value = self._history[self._history_index]
         field.cursor_position = len(field.value)
 

@@ -192,3 +192,12 @@ async def test_an_answer_that_comes_late_takes_away_no_screen_that_covers_its_pr
         await console.pilot.pause()
         assert isinstance(console.app.screen, HelpScreen)
         assert console.position == 0
+
+
+async def test_a_prompt_keeps_what_was_typed_and_recalls_what_was_submitted():
+    async with open_console() as console:
+        await console.submit("old")
+        await console.press("s", *"new")
+        for keys, value in [("down", "new"), ("up x", "oldx"), ("down", "new"), ("up", "old")]:
+            await console.press(*keys.split())
+            assert console.app.screen.query_one(Input).value == value
