@@ -8,17 +8,22 @@ from typing import TYPE_CHECKING, Final
 from rich.cells import cell_len
 from rich.text import Text
 
-from paxos_engine import Header, words
+from paxos_engine import ClusterView, Header, words
+from paxos_engine.why.waits import oldest_blocked
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
+    GRACE_SECONDS,
+    HELP_HINT,
+    SHORT_HELP_HINT,
     LoadNote,
     active_faults,
     cluster_summaries,
     current_outage,
     is_routine,
+    longest_wait,
     names,
     recovery_hint,
     status_sentences,
@@ -136,8 +141,7 @@ class StatusLine(Line):
             self.styles.height = len(lines) or 1
         self._wrapped = lines
 
-    def _show_message(self, message: Part, timeline: Timeline, spec: ViewSpec, width: int) -> None:
-        """Show a message, and the cluster's state: after a result, in an outage, or if it fits."""
+    def _message_lines(self, message: Part, width: int) -> list[list[Part]]:
         texts = [message.text]
         if 0 < width < cell_len(message.text):
             texts = [
@@ -145,18 +149,17 @@ class StatusLine(Line):
             ]
         if len(texts) > MAX_MESSAGE_LINES:
             texts[MAX_MESSAGE_LINES - 1 :] = [" ".join(texts[MAX_MESSAGE_LINES - 1 :])]
-        lines = [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
-        if timeline.has_clock and spec.has_elections:
-            ways = [_spaced(sentences) for sentences in cluster_summaries(timeline.view)]
-            room = width - cell_len(texts[-1]) - 1
-            if fitting := next((way for way in ways if width_of(way) <= room), None):
-                lines[-1] += [Part(" "), *fitting]
-            elif message.paint == "result" or current_outage(timeline.view):
-                lines.append(ways[0])
-        self._set_wrapped(lines if len(lines) > 1 else ())
-        self.set_parts(lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)])
+        return [[Part(" "), Part(Quoted(text), message.paint)] for text in texts]
 
-    def show(self, timeline: Timeline, spec: ViewSpec, notes: Sequence[str], message: Part) -> None:
+    def show(
+        self,
+        timeline: Timeline,
+        spec: ViewSpec,
+        notes: Sequence[str],
+        message: Part,
+        *,
+        is_wait_explained: bool,
+    ) -> None:
         """Update the line.
 
         Args:
@@ -164,45 +167,102 @@ class StatusLine(Line):
             spec: what its view has.
             notes: background activity, such as a workload or a failed recording.
             message: a transient message that replaces the notes, unless it is empty.
+            is_wait_explained: whether the explanation that `E` would open is open.
         """
         width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
-        advice = [Part(timeline.advice, "strong")] if timeline.advice else []
-        self.set_class(not (spec.has_status or message.text or notes or advice), "-blank")
+        self.set_class(not (spec.has_status or message.text or notes or timeline.advice), "-blank")
+        status = _status(timeline, spec, notes, width)
+        needs_hint = not is_wait_explained and _is_blocked(timeline)
+        if needs_hint:
+            status = _with_help_hint(status, notes, width)
+        lines = [_spaced(status)]
+        if timeline.reaches_no_quorum:
+            lines = _wrap_sentences([*status, NO_QUORUM_REACHED], width, max_lines=3)
+            status = [NO_QUORUM_REACHED, *status]
+        elif needs_hint and not _shows_help_hint(status, width):
+            lines = _wrap_sentences(status, width, max_lines=2)
+        parts = _spaced(status)
         if message.text:
-            self._show_message(message, timeline, spec, width)
-            return
-        is_over = timeline.is_recorded and timeline.is_now and not timeline.is_growing
-        leading, *others = status_sentences(
-            timeline.view, is_over=is_over, is_cause_noted=timeline.reaches_no_quorum
-        )
-        redundant = [leading]
-        if timeline.is_live and not timeline.is_now:
-            past = Part("This is the past; the cluster keeps running.", "doubt")
-            redundant = [past, leading]
-        if spec.has_one_instance:
-            redundant = []
-            others = [_single_status(timeline)]
-        if not spec.has_status:
-            redundant = []
-            others = []
-        is_present = timeline.is_live and timeline.is_now
-        can_recover = is_present and not refusal(timeline, "nodes.recover_all")
-        hint = recovery_hint(timeline.view) if can_recover else []
-        status = fit_status(notes, redundant, others, width, advice, hint)
-        warning = [NO_QUORUM_REACHED] if timeline.reaches_no_quorum else []
-        lines = _wrap_sentences([*status, *warning], width) if warning else []
+            min_lines = len(lines) if needs_hint else 1  # or the layout would jump at each key
+            lines = self._message_lines(message, width)
+            if timeline.has_clock and spec.has_elections:
+                hint = [SHORT_HELP_HINT] if needs_hint else []
+                _add_summary(lines, timeline.view, hint, width, min_lines)
+            parts = lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)]
         self._set_wrapped(lines if len(lines) > 1 else ())
-        self.set_parts(_spaced([*warning, *status]))
+        self.set_parts(parts)
 
 
-def _wrap_sentences(sentences: Sequence[Part], width: int) -> list[list[Part]]:
-    """Fill lines with whole sentences. Beyond three lines, the first one overflows."""
+def _status(timeline: Timeline, spec: ViewSpec, notes: Sequence[str], width: int) -> list[Part]:
+    """Return the notes and the sentences about the cluster, as far as they fit in one line."""
+    is_over = timeline.is_recorded and timeline.is_now and not timeline.is_growing
+    leading, *others = status_sentences(
+        timeline.view, is_over=is_over, is_cause_noted=timeline.reaches_no_quorum
+    )
+    redundant = [leading]
+    if timeline.is_live and not timeline.is_now:
+        past = Part("This is the past; the cluster keeps running.", "doubt")
+        redundant = [past, leading]
+    if spec.has_one_instance:
+        redundant = []
+        others = [_single_status(timeline)]
+    if not spec.has_status:
+        redundant = []
+        others = []
+    advice = [Part(timeline.advice, "strong")] if timeline.advice else []
+    is_present = timeline.is_live and timeline.is_now
+    can_recover = is_present and not refusal(timeline, "nodes.recover_all")
+    hint = recovery_hint(timeline.view) if can_recover else []
+    return fit_status(notes, redundant, others, width, advice, hint)
+
+
+def _is_blocked(timeline: Timeline) -> bool:
+    """Return whether a live command is blocked, both at the cursor and at present."""
+    if not timeline.is_live or longest_wait(timeline.view) < GRACE_SECONDS:
+        return False
+    return all(map(oldest_blocked, (timeline.view, timeline.latest)))
+
+
+def _with_help_hint(status: list[Part], notes: Sequence[str], width: int) -> list[Part]:
+    """Return `status` with the hint to press `E`, which comes last if one line cannot show it."""
+    if _shows_help_hint(status, width):
+        return status
+    sentences = [part for part in status if part != HELP_HINT]
+    sentences.append(SHORT_HELP_HINT)
+    load = [_note(note) for note in notes if isinstance(note, LoadNote)]
+    without_load = [part for part in sentences if part not in load]
+    return without_load if _width(without_load) <= width < _width(sentences) else sentences
+
+
+def _shows_help_hint(status: list[Part], width: int) -> bool:
+    if _width(status) > width:
+        width -= 1  # for the ellipsis
+    ends = (at for at, part in enumerate(status, 1) if part in (HELP_HINT, SHORT_HELP_HINT))
+    return any(_width(status[:end]) <= width for end in ends)
+
+
+def _add_summary(
+    lines: list[list[Part]], view: ClusterView, hint: list[Part], width: int, min_lines: int
+) -> None:
+    """Add the cluster's state to a message: with a hint, a result or an outage, or if it fits."""
+    ways = [_spaced([*sentences, *hint]) for sentences in cluster_summaries(view)]
+    room = width - width_of(lines[-1]) if len(lines) >= min_lines else 0
+    if fitting := next((way for way in ways if width_of(way) <= room), None):
+        lines[-1] += [Part(" "), *fitting]
+    elif hint:
+        lines.append(next((way for way in ways if width_of(way) <= width), _spaced(hint)))
+    elif lines[-1][-1].paint == "result" or current_outage(view):
+        lines.append(ways[0])
+
+
+def _wrap_sentences(sentences: Sequence[Part], width: int, max_lines: int) -> list[list[Part]]:
+    """Fill lines with whole sentences. Beyond `max_lines`, the first one overflows."""
     lines: list[list[Part]] = []
     for sentence in sentences:
         if not lines or _width([*lines[-1], sentence]) > width:
             lines.append([])
         lines[-1].append(sentence)
-    while len(lines) > 3:
+    while len(lines) > max_lines:
         lines[0] += lines.pop(1)
     return [_spaced(line) for line in lines]
 

@@ -1,4 +1,4 @@
-"""The explanation of a blocked command follows the run, as it is painted at 80x24."""
+"""The explanation of a blocked command follows the run; the tests read the painted screen."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from contextlib import asynccontextmanager
 
 import pytest
 
+from paxos_engine.why.waits import explain_wait
+from paxos_tui.picture.status import current_outage, longest_wait
 from tests.tui.driving import open_console, painted, play
 from tests.work_budget import seeds
 
@@ -17,8 +19,8 @@ MIXED_FAULTS = "a 1 2 n n n n C enter n K enter n v"
 
 
 @asynccontextmanager
-async def waiting(faults, keys="E"):
-    async with open_console((80, 24)) as console:
+async def waiting(faults, keys="E", size=(80, 24)):
+    async with open_console(size) as console:
         await console.submit("set x 1")
         await console.wait_for_answers(1)
         await play(console, faults)
@@ -31,6 +33,11 @@ async def waiting(faults, keys="E"):
 def pane(console):
     region = console.app.main.why.region
     return "\n".join(painted(console).splitlines()[region.y : region.bottom])
+
+
+def status(console):
+    region = console.app.main._status.region
+    return painted(console).splitlines()[region.y : region.bottom]
 
 
 def first_key(console):
@@ -105,6 +112,100 @@ async def test_the_selection_the_scroll_position_and_a_visited_text_stay():
         await console.until(lambda: not console.app.timeline.latest.pending)
         await play(console, "down")
         assert why.sentences == visited
+
+
+async def test_the_pane_turns_to_a_value_that_waits_again():
+    async with waiting("1 2 3", "E u") as console:
+        assert "no longer waits" in pane(console)
+        await console.submit("incr x")
+        await asyncio.sleep(1)
+        assert "has waited for its answer to 'incr x'" in pane(console)
+        assert first_key(console) == "1"
+
+
+async def test_a_new_value_closes_the_explanation_of_a_wait_that_is_over():
+    async with waiting("1 2 3", "r") as console:
+        await console.wait_for_answers(2)
+        await console.go_up_to("request incr x")
+        await play(console, "enter")
+        assert "has waited" in pane(console)
+        await console.submit("set y 2")
+        assert not console.app.main.is_explaining
+
+
+@pytest.mark.parametrize(("width", "height"), [(80, 1), (64, 2)])
+async def test_the_status_names_a_key_and_keeps_its_height(width, height):
+    async with waiting("1 2 3", "w", (width, 24)) as console:
+        await asyncio.sleep(2)
+        for key, text in [("", "have waited"), ("h", "no partition"), ("4", "A4 failed")]:
+            await play(console, key)
+            lines = status(console)
+            assert text in lines[0]
+            assert "Press E." in lines[-1]
+            assert len(lines) == height
+        await play(console, "E")
+        assert len(status(console)) == 1
+
+
+async def test_the_keys_are_pinned_only_if_they_do_not_fit_below_their_sentence():
+    async with waiting("1 2 3", size=(120, 36)) as console:
+        assert re.search(r"Bring A1 back\..*\n +Press 1\.", pane(console))
+        await console.resize(60, 16)
+        assert "Bring" not in pane(console)
+        assert "Press 1." in pane(console).splitlines()[-1]
+
+
+def assert_way_out_is_painted(console):
+    view = console.view
+    if not current_outage(view) or longest_wait(view) < 0.5:
+        return
+    if not console.app.main.is_explaining:
+        assert "Press E" in " ".join(status(console)), painted(console)
+        return
+    text = pane(console)
+    present = explain_wait(view)
+    assert present.reasons[0].text in console.app.main.why.sentences, text
+    assert not re.search(r"only have to wait|no longer waits|Press a\.", text), text
+    assert first_key(console), text
+    if remedy := re.search(rf"{re.escape(present.reasons[-1].text)}.*\n(.*)", text):
+        assert "Press" in remedy[1], text
+
+
+async def take_step(console, step):
+    was_explaining = console.app.main.is_explaining
+    blocked = set(console.view.pending) if current_outage(console.view) else set()
+    await (console.submit(step) if " " in step else play(console, step))
+    await asyncio.sleep(0.4)
+    assert_way_out_is_painted(console)
+    if was_explaining and current_outage(console.view) and blocked & set(console.view.pending):
+        assert console.app.main.is_explaining, painted(console)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [(80, 24), (120, 36)])
+@seeds(3, 30)
+async def test_the_painted_advice_alone_leads_out_of_two_random_outages(seeds, size):
+    others = [*"EEwwaup[]xd", "incr x", "set colour " + "dark-blue-" * 9]
+    for seed in seeds:
+        print("seed", seed)
+        rng = random.Random(seed)
+        async with open_console(size) as console:
+            for _ in range(2):
+                up = [key for key in "12345" if not console.cluster.is_failed(f"A{key}")]
+                walk = [*rng.sample(up, len(up) - rng.randrange(3)), *rng.choices(others, k=6)]
+                rng.shuffle(walk)
+                for step in [*walk, "set colour blue", ""]:
+                    await take_step(console, step)
+                blocked = set(console.view.pending)
+                unknown = console.view.unknown
+                assert blocked
+                for _ in range(60):
+                    if blocked.isdisjoint(console.view.pending):
+                        break
+                    advice = re.search(r"Press (\S)(?! again)", painted(console))
+                    await take_step(console, advice[1] if advice else "")
+                assert blocked.isdisjoint(console.view.pending), painted(console)
+                assert console.view.unknown == unknown
 
 
 @pytest.mark.slow
