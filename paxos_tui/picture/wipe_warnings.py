@@ -1,9 +1,12 @@
-"""What the wipe dialog says about the way back."""
+"""What the console says about the way back after the loss of a disk."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from paxos_engine import ClusterView, NodeView
 from paxos_engine.trace.view.reachability import required_quorum
+from paxos_tui.picture.status import names
 from paxos_tui.text import counted
 
 
@@ -14,6 +17,21 @@ def wipe_outlook(view: ClusterView, name: str) -> str:
     if view.skipped or view.header is None or view.header.level == "counters":
         return "D then gives it a new disk, if enough other nodes have theirs."
     return "D then gives it a new disk."
+
+
+def wiped_text(view: ClusterView, nodes: Sequence[str], standing: str) -> str:
+    """Return why nodes without a usable disk do not recover, and which key helps, if any."""
+    are, which = ("is", "it") if len(nodes) == 1 else ("are", "each")
+    advice = why_no_new_disk(view, nodes[0]) or f"Select {which} and press D to give it a new disk"
+    return f"{names(nodes)} {are} {standing}. {advice}"
+
+
+def why_no_new_disk(view: ClusterView, name: str) -> str:
+    """Return why `D` cannot bring a node back, without a full stop; "" unless that is certain."""
+    if view.skipped or view.has_wrong_rule:
+        return ""
+    obstacle = _obstacle(view, view.nodes[name])
+    return obstacle and f"A new disk could not be admitted: {obstacle}"
 
 
 def _obstacle(view: ClusterView, node: NodeView) -> str:

@@ -51,6 +51,7 @@ from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.picture.nodes.instances import describe_run
 from paxos_tui.picture.parts import Part
+from paxos_tui.picture.wipe_warnings import why_no_new_disk
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import as_lab
 from paxos_tui.timeline.rereading import Steps
@@ -280,7 +281,7 @@ class ExplainHandler(Handler):
         is_needed = {
             "fail": all(it.status == "up" for it in nodes) and not self.timeline.reaches_no_quorum,
             "write off": not any(it.takes_part or it.name in view.written_off for it in nodes),
-            "new disk": all(it.needs_disk for it in nodes),
+            "new disk": all(it.needs_disk and not why_no_new_disk(view, it.name) for it in nodes),
             "heal": view.fault_rules.is_partitioned,
             "calm": view.fault_rules.has_adversary,
             "fast disks": view.fault_rules.disk_delay > 0,

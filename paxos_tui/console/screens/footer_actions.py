@@ -13,6 +13,7 @@ from paxos_tui.console.view_spec import Mode, view_spec
 from paxos_tui.console.widgets.footer import FooterEntry
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.status import failed_primary
+from paxos_tui.picture.wipe_warnings import why_no_new_disk
 from paxos_tui.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
@@ -109,7 +110,8 @@ def footer_actions(
     labels, actions = _TABLES[spec.mode] if lesson is None else _lesson_tables(lesson.session)
     node = timeline.latest.nodes.get(selected_node)
     can_change = spec.mode is not Mode.RECORDING and lesson is None
-    if node is not None and node.needs_disk and can_change:
+    needs_disk = node is not None and node.needs_disk
+    if needs_disk and can_change and not why_no_new_disk(timeline.latest, selected_node):
         labels = {"D": "new disk", **labels}
         actions = {**actions, "D": _USUAL_ACTIONS["D"]}
     last = {"?": "help", "q": "quit"}

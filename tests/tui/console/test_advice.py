@@ -85,6 +85,18 @@ async def test_advice_follows_the_selected_node():
         assert "Select L1 with n, and press D." in painted(console)
 
 
+async def test_a_new_disk_that_would_be_refused_is_advised_nowhere():
+    async with open_console((80, 24)) as console:
+        await play(console, "n n D yes n D yes r e")
+        assert "press D" in console.last_message()
+        assert "D new disk" in painted(console)
+        for keys in ["n D yes", "r", "f", "1", "I r", "f"]:
+            await play(console, keys)
+            assert "that takes 3 acceptors with their disks, and 2" in console.last_message(), keys
+            assert not re.search(r"\bD\b", painted(console)), keys
+        assert console.app.timeline.takes_moves
+
+
 @pytest.mark.slow
 async def test_the_past_is_explained_without_a_key_that_would_undo_its_remedy():
     async with open_console((80, 24)) as console:

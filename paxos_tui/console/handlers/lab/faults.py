@@ -30,7 +30,8 @@ from paxos_tui.console.handlers.submit import (
     validate_lines,
 )
 from paxos_tui.console.view_spec import view_spec
-from paxos_tui.picture.status import failed_primary, wiped_text
+from paxos_tui.picture.status import failed_primary
+from paxos_tui.picture.wipe_warnings import wiped_text
 from paxos_tui.text import sentence
 
 MAX_VALUES: Final = 100
@@ -110,7 +111,16 @@ class FaultHandler(LabHandler):
 
     def toggle(self, node: str) -> None:
         """Fail a node, or let it recover."""
-        self._do_for(lambda lab: f"fail {node}" if lab.status(node) == "up" else _revive(lab, node))
+        self._do_for(
+            lambda lab: f"fail {node}" if lab.status(node) == "up" else self._revive(lab, node)
+        )
+
+    def _revive(self, lab: Lab, node: str) -> str:
+        if lab.needs_disk(node):
+            standing = "broken" if lab.status(node) == "broken" else "wiped"
+            raise LabError(wiped_text(self.timeline.view, [node], standing))
+        verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
+        return f"{verb} {node}"
 
     def toggle_focus(self) -> None:
         """Fail or recover the selected node."""
@@ -138,10 +148,11 @@ class FaultHandler(LabHandler):
         """Recover every node that can come back."""
         nodes = self.timeline.view.nodes.values()
         if down := [node.name for node in nodes if node.standing not in ("up", "wiped", "broken")]:
-            self._do_for(lambda lab: "\n".join(_revive(lab, node) for node in down))
+            self._do_for(lambda lab: "\n".join(self._revive(lab, node) for node in down))
         elif lost := [node for node in nodes if node.needs_disk]:
             standing = " or ".join(sorted({node.standing for node in lost}))
-            self.refuse(sentence(wiped_text([node.name for node in lost], standing)))
+            names = [node.name for node in lost]
+            self.refuse(sentence(wiped_text(self.timeline.view, names, standing)))
         else:
             self.refuse("There is no node to recover.")
 
@@ -235,14 +246,6 @@ class FaultHandler(LabHandler):
             self.change(lambda lab: lab.do(f"fill-gaps {self._primary(lab)}"), self.select_newest)
         else:
             self._advise("There is no gap.", HOW_TO_MAKE_A_GAP)
-
-
-def _revive(lab: Lab, node: str) -> str:
-    if lab.needs_disk(node):
-        standing = "broken" if lab.status(node) == "broken" else "wiped"
-        raise LabError(wiped_text([node], standing))
-    verb = {"paused": "resume", "crashed": "restart"}.get(lab.status(node), "recover")
-    return f"{verb} {node}"
 
 
 def _validate_text(text: str) -> str:
