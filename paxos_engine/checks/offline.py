@@ -22,7 +22,7 @@ from paxos_engine.roles.events import Answered, Sent, Violation
 from paxos_engine.trace.event_text import tell
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.recording.plain.lines import is_plain_log
 from paxos_engine.trace.recording.reader import SEQ_RULE, Recording
 
 __all__ = ["Judgement", "Proof", "judge_recording", "judge_trace"]

@@ -11,7 +11,7 @@ import pytest
 from paxos_engine import judge_trace
 from paxos_engine.checks.voting import instances, plain_form
 from paxos_engine.checks.voting.plain_form import ClusterSizeError
-from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.recording.plain.lines import is_plain_log
 from tests.checks.foreign_logs import judged_plain, outcome
 from tests.checks.plain_logs import accepted, chosen, decided, overruled, promised, promised_from
 from tests.checks.voting_runs import Run, plain_files

@@ -8,7 +8,7 @@ import random
 import pytest
 
 from paxos_engine import judge_trace
-from paxos_engine.trace.recording import wrapped_lines
+from paxos_engine.trace.recording.plain import wrapped_lines
 from tests.checks.foreign_logs import judged_plain
 from tests.checks.plain_logs import accepted, chosen, overruled, promised
 from tests.checks.voting_runs import Run, plain_files

@@ -107,7 +107,7 @@ LOGS: Final = Scope(
         "paxos_engine/trace/recording/caveats",
         "paxos_engine/trace/recording/line_decoder",
         "paxos_engine/trace/recording/loggers",
-        "paxos_engine/trace/recording/plain_*",
+        "paxos_engine/trace/recording/plain/*",
     ),
     tests=(
         "checks/test_design_choices.py",

@@ -38,7 +38,7 @@ SMALL_LIMITS = {
     "paxos_engine.simulation.past_cut.CHUNK": 50,
     "paxos_engine.trace.recording.files.MAX_UNVERIFIED_BYTES": 2_048,
     "paxos_engine.trace.recording.files.READ_BYTES": 2_048,
-    "paxos_engine.trace.recording.plain_log.PROGRESS_EVERY": 50,
+    "paxos_engine.trace.recording.plain.log.PROGRESS_EVERY": 50,
     "paxos_tui.commands.reports.explain.FATE_ENTRIES": 100,
     "paxos_tui.commands.reports.explain.FIRST_TURNS_LINES": 300,
     "paxos_tui.commands.reports.ladder.LOOKAHEAD_ENTRIES": 100,

@@ -14,14 +14,14 @@ from paxos_engine.checks.judgement import Proof
 from paxos_engine.checks.voting.records import Ballot, Finding
 from paxos_engine.roles.events import Violation
 from paxos_engine.trace.recording.forms import quoted
-from paxos_engine.trace.recording.plain_lines import (
+from paxos_engine.trace.recording.plain.lines import (
     ACCEPTED,
     DECIDED,
     PROMISED,
     PlainLine,
     PlainLocation,
 )
-from paxos_engine.trace.recording.plain_log import PlainLog
+from paxos_engine.trace.recording.plain.log import PlainLog
 
 _Cell: TypeAlias = dict[str, PlainLine]
 """One node's lines in a row of the table, by their values."""

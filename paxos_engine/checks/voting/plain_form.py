@@ -20,8 +20,8 @@ from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.level import TraceLevel
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, EXAMPLES, PROMISED
-from paxos_engine.trace.recording.plain_log import PlainLog
+from paxos_engine.trace.recording.plain.lines import ACCEPTED, DECIDED, EXAMPLES, PROMISED
+from paxos_engine.trace.recording.plain.log import PlainLog
 from paxos_engine.trace.wording import counted
 
 MIN_ACCEPTORS: Final = 3

@@ -22,8 +22,7 @@ from paxos_engine.checks.voting.plain_evidence import SINGLE_DECREE
 from paxos_engine.checks.voting.records import DISAGREEMENT_KINDS, Finding, Record
 from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.trace.recording.forms import quoted
-from paxos_engine.trace.recording.object_values import shares_objects, without_addresses
-from paxos_engine.trace.recording.plain_lines import (
+from paxos_engine.trace.recording.plain.lines import (
     ACCEPTED,
     DECIDED,
     NO_OP,
@@ -32,7 +31,8 @@ from paxos_engine.trace.recording.plain_lines import (
     PlainLocation,
     is_integer,
 )
-from paxos_engine.trace.recording.plain_log import PlainLog
+from paxos_engine.trace.recording.plain.log import PlainLog
+from paxos_engine.trace.recording.plain.object_values import shares_objects, without_addresses
 
 _NOUNS: Final = {PROMISED: "promise", ACCEPTED: "vote", DECIDED: "decision"}
 

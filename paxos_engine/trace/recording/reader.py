@@ -29,8 +29,8 @@ from paxos_engine.trace.recording.line_decoder import (
     place_text,
     unlisted_name,
 )
-from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
-from paxos_engine.trace.recording.plain_lines import PlainLocation, has_header_or_seq, is_plain_log
+from paxos_engine.trace.recording.plain.advice import MAX_LINES_SEARCHED, advise
+from paxos_engine.trace.recording.plain.lines import PlainLocation, has_header_or_seq, is_plain_log
 from paxos_engine.trace.wording import counted
 
 FORMAT: Final = "paxos-tui-trace"

@@ -20,7 +20,7 @@ from paxos_engine.checks.voting.plain_form import ClusterSizeError, judge_plain_
 from paxos_engine.progress import stages
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_lines import is_plain_log
+from paxos_engine.trace.recording.plain.lines import is_plain_log
 from paxos_engine.trace.wording import listed
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.progress import file_progress, progress_bar

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.trace.recording.embedded_json import OBJECT_START, embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.line_decoder import place_text
-from paxos_engine.trace.recording.plain_lines import (
+from paxos_engine.trace.recording.plain.embedded_json import OBJECT_START, embedded_objects
+from paxos_engine.trace.recording.plain.lines import (
     EVENTS,
     LAYOUT_ADVICE,
     is_own_event,

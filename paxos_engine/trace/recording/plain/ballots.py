@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Final
 
 from paxos_engine.trace.recording.forms import quoted
-from paxos_engine.trace.recording.plain_lines import BallotParts, PlainLine, PlainLocation
+from paxos_engine.trace.recording.plain.lines import BallotParts, PlainLine, PlainLocation
 
 _DIGITS: Final = re.compile(r"[0-9]+")
 

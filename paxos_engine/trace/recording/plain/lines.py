@@ -19,7 +19,6 @@ from functools import lru_cache
 from itertools import islice
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from paxos_engine.trace.recording.embedded_json import UNREADABLE, Embedded, embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile
 from paxos_engine.trace.recording.forms import MAX_NAME_LENGTH, Form, intended_name, quoted, synonym
 from paxos_engine.trace.recording.json_codec import (
@@ -29,6 +28,7 @@ from paxos_engine.trace.recording.json_codec import (
 )
 from paxos_engine.trace.recording.line_decoder import place_text
 from paxos_engine.trace.recording.loggers import canonical_json
+from paxos_engine.trace.recording.plain.embedded_json import UNREADABLE, Embedded, embedded_objects
 
 BallotParts: TypeAlias = tuple[int | float | str, ...]
 """A ballot as its numbers and names, which are compared from left to right."""

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable
 from typing import Any, Final, NamedTuple
 
-from paxos_engine.trace.recording.embedded_json import embedded_objects
-from paxos_engine.trace.recording.plain_lines import (
+from paxos_engine.trace.recording.plain.embedded_json import embedded_objects
+from paxos_engine.trace.recording.plain.lines import (
     ACCEPTED,
     EVENTS,
     EXAMPLES,

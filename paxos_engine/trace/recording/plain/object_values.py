@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from paxos_engine.trace.recording.plain_lines import PlainLine
+from paxos_engine.trace.recording.plain.lines import PlainLine
 
 _ADDRESS: Final = re.compile(
     r"(?P<python> at 0x)[0-9a-fA-F]+(?=>)"  # <__main__.Command object at 0x7f3a5c1d2e50>

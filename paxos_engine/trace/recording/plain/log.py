@@ -11,15 +11,14 @@ from itertools import islice
 from typing import Final
 
 from paxos_engine.trace.recording.caveats import MAX_UNKNOWN_NAMES
-from paxos_engine.trace.recording.embedded_json import embedded_objects
 from paxos_engine.trace.recording.files import DamagedFile, file_lines
 from paxos_engine.trace.recording.forms import quoted
 from paxos_engine.trace.recording.json_codec import TraceFormatError
-from paxos_engine.trace.recording.object_values import has_address
 from paxos_engine.trace.recording.pinned_file import PinnedFile
-from paxos_engine.trace.recording.plain_advice import MAX_LINES_SEARCHED, advise
-from paxos_engine.trace.recording.plain_ballots import BallotOrder
-from paxos_engine.trace.recording.plain_lines import (
+from paxos_engine.trace.recording.plain.advice import MAX_LINES_SEARCHED, advise
+from paxos_engine.trace.recording.plain.ballots import BallotOrder
+from paxos_engine.trace.recording.plain.embedded_json import embedded_objects
+from paxos_engine.trace.recording.plain.lines import (
     DECIDED,
     KNOWN_EVENT,
     PROMISED,
@@ -31,13 +30,14 @@ from paxos_engine.trace.recording.plain_lines import (
     read_plain_line,
     unread_instance_key,
 )
-from paxos_engine.trace.recording.reader import TRUNCATED, Damage
-from paxos_engine.trace.recording.received_messages import (
+from paxos_engine.trace.recording.plain.object_values import has_address
+from paxos_engine.trace.recording.plain.received_messages import (
     SenderField,
     marks_received_messages,
     sender_fields,
 )
-from paxos_engine.trace.recording.wrapped_lines import count_events, find_wrapping, unwrap
+from paxos_engine.trace.recording.plain.wrapped_lines import count_events, find_wrapping, unwrap
+from paxos_engine.trace.recording.reader import TRUNCATED, Damage
 
 PROGRESS_EVERY: Final = 10_000
 """Lines between two reports of progress."""

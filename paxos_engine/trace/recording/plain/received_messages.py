@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from paxos_engine.trace.recording.plain_lines import ACCEPTED, DECIDED, PlainLine
+from paxos_engine.trace.recording.plain.lines import ACCEPTED, DECIDED, PlainLine
 
 _SENDER_KEYS: Final = frozenset({"from", "src", "source", "sender", "peer", "acceptor"})
 
