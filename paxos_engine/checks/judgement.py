@@ -57,6 +57,10 @@ class PlainSummary:
         legend: the values that are too long for the table, by their names there.
         possible_causes: what else than a bug may explain a node that contradicts its own line.
             It may have several lines.
+        values: how many different ones were logged, including the no-op. The count stops at 10,000.
+        example_value: the text of one, shortened; empty if there is none.
+        are_values_alike: whether several instances have at most one value besides the no-op.
+        compares_values: whether the violation or the doubt rests on two values being different.
     """
 
     acceptors: int
@@ -69,6 +73,10 @@ class PlainSummary:
     table: list[list[str]] = field(default_factory=list)
     legend: dict[str, str] = field(default_factory=dict)
     possible_causes: str = ""
+    values: int = 0
+    example_value: str = ""
+    are_values_alike: bool = False
+    compares_values: bool = False
 
 
 @dataclass(slots=True)

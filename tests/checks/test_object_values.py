@@ -32,8 +32,8 @@ def votes_for_copies(text=COMMAND, instance=0):
 def test_copies_of_an_object_are_not_checked(text):
     judgement = judged_plain(promised("ab", 1) + votes_for_copies(text))
     assert judgement.verdict == "not checked"
-    assert judgement.why_unchecked.startswith("line 3: the value holds the address of an object")
-    assert judgement.why_unchecked.endswith("Log the object's fields instead")
+    assert judgement.why_unchecked.startswith("line 3: the value seems to hold the address")
+    assert judgement.why_unchecked.endswith("differs between commands, such as its id")
 
 
 @pytest.mark.parametrize("text", ["0x7f3%s", "write at 0x1%s", "C1@1234567%s", "a.Lee@cafe%s.org"])

@@ -225,6 +225,11 @@ class PlainEvidence:
         return f"{_node_text(line.node)} {line.event} {subject}{self._where(line)}{under}"
 
 
+def short_value(value: str) -> str:
+    """Return the text of a value, or its start if it is long."""
+    return _shortened([value])[value]
+
+
 def _cell_text(cell: _Cell, short_names: dict[str, str]) -> str:
     return ", ".join(short_names.get(value, value or "yes") for value in cell) or "-"
 

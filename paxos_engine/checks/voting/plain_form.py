@@ -13,9 +13,15 @@ from typing import Final
 
 from paxos_engine.checks.departures import doubt_text
 from paxos_engine.checks.judgement import Departure, Judgement, PlainSummary
-from paxos_engine.checks.voting.plain_evidence import PlainEvidence
+from paxos_engine.checks.voting.plain_evidence import PlainEvidence, short_value
 from paxos_engine.checks.voting.plain_readings import Reading, Readings
-from paxos_engine.checks.voting.records import ABSENCE_KINDS, DEPARTURE_KINDS, VOTING_RULES, Finding
+from paxos_engine.checks.voting.records import (
+    ABSENCE_KINDS,
+    DEPARTURE_KINDS,
+    VALUE_KINDS,
+    VOTING_RULES,
+    Finding,
+)
 from paxos_engine.checks.voting.rules import VotingRules
 from paxos_engine.roles.events import Header, Violation
 from paxos_engine.trace.level import TraceLevel
@@ -110,6 +116,9 @@ def _judgement_of(log: PlainLog, acceptors: int, phase2: int) -> Judgement:
         counts[DECIDED],
         dict(log.unknown_events),
         log.has_instances,
+        values=log.values.count,
+        example_value=short_value(log.values.example),
+        are_values_alike=log.values.are_alike,
     )
     judgement = Judgement(header, VOTING_RULES, counts.total(), plain=summary)
     judgement.left_out = log.left_out
@@ -208,5 +217,6 @@ def _add_open_findings(
 def _show(judgement: Judgement, evidence: PlainEvidence, finding: Finding) -> None:
     assert judgement.plain is not None
     judgement.proof = evidence.proof(finding)
+    judgement.plain = replace(judgement.plain, compares_values=finding.kind in VALUE_KINDS)
     judgement.plain.table.extend(evidence.table())
     judgement.plain.legend.update(evidence.legend())

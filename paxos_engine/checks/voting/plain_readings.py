@@ -33,6 +33,7 @@ from paxos_engine.trace.recording.plain.lines import (
 )
 from paxos_engine.trace.recording.plain.log import PlainLog
 from paxos_engine.trace.recording.plain.object_values import shares_objects, without_addresses
+from paxos_engine.trace.recording.plain.values import WHAT_TO_LOG
 
 _NOUNS: Final = {PROMISED: "promise", ACCEPTED: "vote", DECIDED: "decision"}
 
@@ -90,8 +91,8 @@ class Readings:
                 reading.violations.clear()
         if self._ignores_addresses and not reading.violations:
             doubt = (
-                f"{self._log.first_address}: the value holds the address of an object, which"
-                " differs between its copies. Log the object's fields instead"
+                f"{self._log.first_address}: the value seems to hold the address of an object,"
+                f" which differs between its copies. {WHAT_TO_LOG.capitalize()}"
             )
         if not (doubt or reading.violations) and (place := self._log.ambiguous_promise):
             doubt = (

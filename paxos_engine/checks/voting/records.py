@@ -69,6 +69,14 @@ ABSENCE_KINDS: Final = (
 DISAGREEMENT_KINDS: Final = ("two values", "learned two", "learned another")
 """The findings that stand whatever else the log lacks, and however its ballots are ordered."""
 
+VALUE_KINDS: Final = (
+    *DISAGREEMENT_KINDS,
+    "number shared",
+    "overrules chosen",
+    "overrules choosable",
+)
+"""The findings that rest on two values being different."""
+
 
 class Record(Struct, frozen=True, array_like=True, gc=False):
     """A promise, proposal, vote or decision.

@@ -21,6 +21,7 @@ from paxos_engine.progress import stages
 from paxos_engine.trace.recording.files import file_lines
 from paxos_engine.trace.recording.pinned_file import PinnedFile
 from paxos_engine.trace.recording.plain.lines import is_plain_log
+from paxos_engine.trace.recording.plain.values import MAX_VALUES_COUNTED, WHAT_TO_LOG
 from paxos_engine.trace.wording import listed
 from paxos_tui.commands.shared import traces
 from paxos_tui.commands.shared.progress import file_progress, progress_bar
@@ -36,6 +37,13 @@ PIPED_WIDTH: Final = 100
 INDENT: Final = " " * 11
 
 SINGLE_DECREE: Final = 'no line has an "instance", so this is taken for a single decree'
+LOGGED_ALIKE: Final = (
+    "All commands look alike, so no disagreement between them could have shown. If the run had"
+    f" different ones, {WHAT_TO_LOG}."
+)
+LOGGED_DIFFERENTLY: Final = (
+    f"The two values may be one command that is logged differently: if so, {WHAT_TO_LOG}."
+)
 ON_PURPOSE: Final = "That is a bug, unless your design does so on purpose."
 NO_HARM: Final = (
     "This did no harm in this run. It is a bug, unless your design does so on purpose: then"
@@ -145,8 +153,23 @@ def _plain_overview(judgement: Judgement, plain: PlainSummary) -> Iterator[str]:
     else:
         chosen = "a value" if judgement.agreed else "no value"
         yield from _labelled("instances", f"{SINGLE_DECREE}, in which {chosen} is chosen")
+    if not judgement.violations:
+        yield from _labelled("values", _values(plain))
+        if plain.are_values_alike:
+            yield from _labelled("", LOGGED_ALIKE)
     if plain.quorum_advice:
         yield from _labelled("quorum", plain.quorum_advice)
+
+
+def _values(plain: PlainSummary) -> str:
+    if not plain.values:
+        return "none"
+    if plain.values == 1:
+        return f"only {plain.example_value}"
+    if plain.are_values_alike:
+        return f"only {plain.example_value} and the no-op"
+    at_least = "at least " if plain.values == MAX_VALUES_COUNTED else ""
+    return f"{at_least}{plain.values:,} different, such as {plain.example_value}"
 
 
 def _checks(judgement: Judgement) -> str:
@@ -274,7 +297,7 @@ def _printable(text: str) -> str:
 
 
 def _table(plain: PlainSummary | None) -> Iterator[str]:
-    """Yield the table of a plain log, if it has one, after an empty line."""
+    """Yield the table of a plain log, if it has one, between an empty line and its notes."""
     if plain is None or not plain.table:
         return
     rows = [[visible(cell) if cell else "" for cell in row] for row in plain.table]
@@ -288,6 +311,9 @@ def _table(plain: PlainSummary | None) -> Iterator[str]:
         yield Verbatim(f"  {'  '.join(cells)}".rstrip())
     for name, value in plain.legend.items():
         yield Verbatim(f"  {name} is {_printable(value)}")
+    if plain.compares_values:
+        yield ""
+        yield from _paragraph(LOGGED_DIFFERENTLY)
 
 
 def _labelled(label: str, text: str) -> list[str]:

@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 
 from paxos_engine.trace.recording.loggers import DEFAULTS, MESSAGE_DEFAULTS
+from paxos_engine.trace.recording.plain.values import MAX_VALUES_COUNTED
 from paxos_tui.commands.replay import open_timeline
 from tests.checks.log_builder import HIGH, MID, Y, chosen, voted
-from tests.checks.plain_logs import accepted, decided, promised
+from tests.checks.plain_logs import accepted, decided, overruled, promised
 from tests.trace.other_program import by_process, run, saved
 from tests.tui.command import call
 
@@ -218,3 +219,67 @@ def test_one_run_names_all_faults_of_a_line(tmp_path):
 def test_the_ladder_says_why_a_log_without_messages_has_no_rows(options, tmp_path):
     done = call("replay", *saved(tmp_path, {"full.jsonl": chosen().lines}), "--ladder", *options)
     assert "has no messages (level protocol)" in words(done)
+
+
+def check_lines(folder, lines, *options):
+    log = folder / "log.jsonl"
+    log.write_text("".join(f"{json.dumps(line)}\n" for line in lines))
+    return call("check", str(log), *options)
+
+
+@pytest.mark.parametrize(
+    ("values", "count", "row"),
+    [
+        (["x"], 1, 'only "x" verdict'),
+        ([None, "x", "y", "x"], 3, '3 different, such as "x" verdict'),
+        ([{}, {}], 1, "only {} All commands look alike"),
+        ([None, {}, {}], 2, "only {} and the no-op All commands look alike"),
+        ([None, None], 1, "only null All commands look alike"),
+        (["x" * 500], 1, f'only "{"x" * 59}... verdict'),
+        (range(MAX_VALUES_COUNTED + 1), 10_000, "at least 10,000 different, such as 0 verdict"),
+    ],
+)
+def test_a_safe_report_shows_its_values(values, count, row, tmp_path):
+    lines = promised("ab", 1, None)
+    for instance, value in enumerate(values):
+        lines += accepted("a", 1, value, instance)
+    done = check_lines(tmp_path, lines)
+    assert done.returncode == 0
+    assert f"values {row}" in words(done)
+    plain = json.loads(check_lines(tmp_path, lines, "--json").stdout)["plain"]
+    assert plain["values"] == count
+    assert plain["example_value"] in row.split()
+
+
+def test_a_log_without_votes_has_no_values(tmp_path):
+    assert "values none verdict not checked" in words(check_lines(tmp_path, promised("ab", 1)))
+
+
+def test_the_example_of_a_value_cannot_control_the_terminal(tmp_path):
+    done = check_lines(tmp_path, accepted("ab", 1, "a\x1b[2J\x9b\u202e"))
+    assert 'values only "a' in words(done)
+    assert words(done).isprintable()
+
+
+@pytest.mark.parametrize(
+    ("lines", "code"),
+    [
+        (overruled(), 1),
+        (accepted("a", 1, "x") + accepted("b", 1, "y"), 1),
+        (accepted("ab", 1, "x") + decided("a", "y"), 1),
+        (decided("a", "y") + accepted("ab", 1, "x"), 1),
+        (decided("a", "x") + decided("b", "y") + accepted("a", 1), 1),
+        (accepted("a", 1, "x") + accepted("c", 2, "y"), 3),
+    ],
+)
+def test_two_compared_values_are_doubted_after_the_evidence(lines, code, tmp_path):
+    done = check_lines(tmp_path, lines)
+    assert done.returncode == code
+    assert words(done).index("one command that is logged differently") > words(done).rindex('"y"')
+    assert ("\nvalues " in done.stdout) == (code != 1)
+
+
+def test_a_broken_promise_is_not_put_down_to_its_value(tmp_path):
+    done = check_lines(tmp_path, promised("ab", 2) + accepted("a", 1))
+    assert done.returncode == 1
+    assert "logged differently" not in words(done)

@@ -36,6 +36,7 @@ from paxos_engine.trace.recording.plain.received_messages import (
     marks_received_messages,
     sender_fields,
 )
+from paxos_engine.trace.recording.plain.values import ValueCount
 from paxos_engine.trace.recording.plain.wrapped_lines import count_events, find_wrapping, unwrap
 from paxos_engine.trace.recording.reader import TRUNCATED, Damage
 
@@ -58,9 +59,10 @@ class PlainLog:
         has_lookalikes: whether any skipped line has the fields of a promise, vote or decision.
         acceptors: the nodes that promise or vote, each with the files in which it does.
         deciders: the same for decisions.
+        values: those of the votes and decisions.
         ambiguous_promise: the first promise with a `rival_from_instance`.
         unread_instance: the first promise with an `unread_instance_key`, and that key.
-        first_address: the first line whose value holds the address of an object.
+        first_address: the first line whose value seems to hold the address of an object.
         has_instances: False for a single decree.
         wrapping: the logger's fields that hold the events, if they are wrapped.
         damage: the first file that ends early. The lines before that are intact.
@@ -78,6 +80,7 @@ class PlainLog:
         self.has_lookalikes = False
         self.acceptors: dict[str, list[str]] = {}
         self.deciders: dict[str, list[str]] = {}
+        self.values = ValueCount()
         self.has_instances = False
         self.ambiguous_promise: PlainLocation | None = None
         self.unread_instance: tuple[PlainLocation, str] | None = None
@@ -190,6 +193,8 @@ class PlainLog:
 
     def _count(self, place: PlainLocation, line: PlainLine) -> None:
         self.counts[line.event] += 1
+        if line.event != PROMISED:
+            self.values.add(line)
         writers = self.deciders if line.event == DECIDED else self.acceptors
         files = writers.setdefault(line.node, [place.file])
         if files[-1] != place.file:
@@ -242,6 +247,7 @@ class PlainLog:
         self.counts.clear()
         self.acceptors.clear()
         self.deciders.clear()
+        self.values = ValueCount()
         for place, line in self:
             self._count(place, line)
         self.other_lines += count_with_messages - self.counts.total()
