@@ -170,3 +170,25 @@ def test_a_right_test_is_not_blamed_for_learning_another_value(tmp_path: Path) -
         assert narrate(program, play(program, script)).focus.line == line_with(
             program.path, "learn("
         )
+
+
+@pytest.mark.parametrize(
+    ("test", "restored", "is_stale"),
+    [
+        ("True", "None", True),
+        ("number >= self.number", "(0, 0)", True),
+        ("number == self.number", "(self.round, node.rank)", False),
+        ("number >= self.number", "(self.round, node.rank) if saved else (9, 9)", False),
+        ("number == self.number", "(self.round or 1, node.rank)", False),
+    ],
+)
+def test_old_votes_are_stale_unless_a_restart_keeps_the_number(tmp_path, test, restored, is_stale):
+    edits = {
+        "self.begin(None)": f"self.begin({restored}); self.proposal = node.value",
+        "if number == self.number:": f"if {test}:",
+    }
+    script = f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}, crash L2, accepted A2 L2, accepted A3 L2"
+    with loaded(tmp_path, edits) as program:
+        focus = narrate(program, play(program, script)).focus
+    assert focus.kind == ("stale vote" if is_stale else "wrong value learned")
+    assert (focus.method == "on_accepted") == is_stale

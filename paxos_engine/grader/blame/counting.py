@@ -246,6 +246,19 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
     )
 
 
+def counts_forgotten_number(evidence: Evidence, learn: Sent, proposal: Sent) -> bool:
+    """Return whether a restarted proposer learns from votes whose number it no longer has."""
+    crashes = evidence.steps(learn.node, proposal.step, learn.step, "crash")
+    if not crashes or keeps_number(evidence, learn.step):
+        return False
+    number = proposal.message.number
+    test = number_test(evidence.ran(learn), number)
+    if test and not test.statement.orders:
+        return False  # it still has the number, and has lost only the value
+    votes = {step for step in answers_to(evidence, learn, number) if step > crashes[-1]}
+    return learn.message in evidence.without(learn, set(range(learn.step)) - votes)
+
+
 def _missing_check(trace: ExecutionTrace, ran: list[Point], number: Number) -> Point | None:
     """Return where a test of an answer's number belongs, among the lines up to its recording."""
     guards = [

@@ -7,7 +7,13 @@ from itertools import product
 from typing import Final
 
 from paxos_engine.grader.alone.rules import Rule
-from paxos_engine.grader.blame.counting import answers_to, keeps_number, stale_answer, too_few
+from paxos_engine.grader.blame.counting import (
+    answers_to,
+    counts_forgotten_number,
+    keeps_number,
+    stale_answer,
+    too_few,
+)
 from paxos_engine.grader.blame.evidence import Cause, Evidence, Sent, lines_of
 from paxos_engine.grader.blame.execution_trace import (
     ExecutionTrace,
@@ -154,6 +160,10 @@ def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
         if crashes := evidence.crashes_that_matter(first := prepares[0], again):
             effect = f"uses {number_text(number)} again, and takes votes for {right} as its own"
             return forgotten(evidence, first, crashes[0], again, effect)
+    if counts_forgotten_number(evidence, learn, proposal):
+        outcome = f"{evidence.learns} {value} from votes for a number from before its crash"
+        if cause := stale_answer(evidence, learn, NO_NUMBER, outcome):
+            return cause
     point = evidence.trace(node).choice(last, learn.message, right, proposal.step)
     if point and point.step < last and not point.changed:
         point = None  # the rules were kept until the last step, so an earlier test was right
