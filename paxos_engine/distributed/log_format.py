@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import sys
 from typing import TextIO
 
 
@@ -25,16 +24,9 @@ class LogFormatter(logging.Formatter):
         return "\n  ".join(map(printable, super().format(record).split("\n")))
 
 
-class _StderrHandler(logging.StreamHandler[TextIO]):
-    """Writes to the present `sys.stderr`, which `up` redirects while its nodes run."""
-
-    def emit(self, record: logging.LogRecord) -> None:
-        self.stream = sys.stderr
-        super().emit(record)
-
-
-def log_to_stderr(level: int = logging.WARNING) -> None:
-    """Send this process's log to standard error."""
-    handler = _StderrHandler()
+def log_to_stderr(level: int = logging.WARNING) -> logging.StreamHandler[TextIO]:
+    """Send this process's log to the present standard error, and return the handler."""
+    handler = logging.StreamHandler()
     handler.setFormatter(LogFormatter())
     logging.basicConfig(level=level, handlers=[handler])
+    return handler

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import logging
 import signal
+import sys
+from contextlib import ExitStack
 from pathlib import Path
 
 import click
@@ -42,8 +44,10 @@ def up(
     from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
     from paxos_tui.log_relay import relayed_log
 
-    log_to_stderr(logging.INFO)
-    with one_line_errors(NodeFailure), relayed_log() as output:
+    handler = log_to_stderr(logging.INFO)
+    with one_line_errors(NodeFailure), relayed_log() as output, ExitStack() as undo:
+        undo.callback(handler.setStream, handler.stream)
+        handler.setStream(sys.stderr)  # the relay's, before the machine's module can replace it
         spec = load_spec(directory)
         supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen, output)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
