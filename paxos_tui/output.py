@@ -5,11 +5,12 @@ from __future__ import annotations
 import contextlib
 import io
 import os
-import select
 import signal
 import sys
 from collections.abc import Iterator
 from typing import Any, Final, TextIO
+
+from paxos_engine.raw_output import BlockingOutput, LossyOutput
 
 EXIT_WRITE_ERROR: Final = 2
 """The exit code when writing to standard output fails."""
@@ -83,7 +84,7 @@ def prints_to_stderr(is_wanted: bool) -> Iterator[None]:
         yield
 
 
-def _wrap(stream: io.TextIOWrapper, raw: type[_Output]) -> TextIO:
+def _wrap(stream: io.TextIOWrapper, raw: type[BlockingOutput]) -> TextIO:
     return io.TextIOWrapper(
         io.BufferedWriter(raw(stream.fileno(), "w", closefd=False)),
         encoding=stream.encoding,
@@ -92,28 +93,7 @@ def _wrap(stream: io.TextIOWrapper, raw: type[_Output]) -> TextIO:
     )
 
 
-class _Output(io.FileIO):
-    """A raw stream that waits for a slow reader, even if the caller made it non-blocking."""
-
-    def write(self, data: Any) -> int:
-        """Write some of the bytes, and return how many."""
-        while (written := super().write(data)) is None:
-            select.select([], [self], [])
-        return written
-
-
-class LossyOutput(_Output):
-    """A raw stream that discards what it cannot write."""
-
-    def write(self, data: Any) -> int:
-        """Write bytes, ignoring errors."""
-        try:
-            return super().write(data)
-        except OSError:
-            return len(data)
-
-
-class _CheckedOutput(_Output):
+class _CheckedOutput(BlockingOutput):
     """A raw stream that discards all data after one failure, so that it raises only once."""
 
     _has_failed = False

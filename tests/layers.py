@@ -22,6 +22,7 @@ MAY_IMPORT = {
     "file_sync": set(),
     "system_files": set(),
     "extras": set(),
+    "raw_output": set(),
     "runner": set(),
     "tomlfile": set(),
     "roles": set(),
@@ -37,7 +38,7 @@ MAY_IMPORT = {
     "journal": {"roles", "node", "storage", "wire", "trace", "runner"},
     "runtime": {*DRIVER_PARTS, "journal", "runner"},
     "simulation": {*DRIVER_PARTS, "journal", "extras"},
-    "distributed": {*DRIVER_PARTS, "runtime", "tomlfile"},
+    "distributed": {*DRIVER_PARTS, "raw_output", "runtime", "tomlfile"},
     "scenarios": {
         "roles", "node", "trace", "checks", "faults", "journal", "simulation", "why", "tomlfile",
     },

@@ -47,6 +47,7 @@ from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.transport import READABLE, Listeners
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.node.inputs import FILL_GAPS
+from paxos_engine.raw_output import ignore_write_errors
 from paxos_engine.roles.acceptor import PaxosAcceptor
 from paxos_engine.roles.assembly.config import Rules
 from paxos_engine.roles.events import (
@@ -438,6 +439,8 @@ def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
 def main(name: str, descriptor: int) -> int:
     """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
     os.set_inheritable(descriptor, False)
+    for stream in (sys.stdout, sys.stderr):
+        ignore_write_errors(stream)  # or a closed terminal would break a machine that prints
     log_to_stderr()
     if isinstance(sys.stdout, io.TextIOWrapper) and os.path.sameopenfile(1, 2):
         sys.stdout.reconfigure(line_buffering=True)  # the log's pipe may lead to a terminal

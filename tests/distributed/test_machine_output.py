@@ -1,0 +1,53 @@
+"""What a state machine does with its standard streams does not break its cluster."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from paxos_engine import connect
+from tests.distributed.harness import TIMEOUT, LocalCluster
+
+pytestmark = pytest.mark.real_time
+
+MACHINE = """
+import atexit, logging, sys
+from paxos_engine.roles.history.machine import KeyValueStore
+
+class LoggerWriter:
+    def write(self, text):
+        if text.strip():
+            logging.warning(text)
+    def flush(self):
+        pass
+
+sys.stderr = LoggerWriter()
+atexit.register(logging.warning, "exiting")
+
+class Loud(KeyValueStore):
+    def apply(self, value):
+        print("applied", value, flush=True)
+        print(f"applied {value}", file=sys.stderr)
+        return super().apply(value)
+"""
+
+
+def test_a_machine_may_print_to_a_closed_terminal_and_send_stderr_to_a_logger(tmp_path):
+    cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, machine="loud:Loud")
+    (cluster.directory / "loud.py").write_text(MACHINE)
+    command = [sys.executable, *cluster.program, "up", cluster.directory, "--new"]
+    ours, theirs = os.openpty()
+    with subprocess.Popen(command, stdout=theirs, stderr=subprocess.PIPE, text=True) as up:
+        os.close(theirs)
+        try:
+            with open(ours, "rb") as terminal:
+                assert terminal.readline().startswith(b"ready:")
+            with connect(cluster.directory) as program:
+                assert program.submit("incr n").result(TIMEOUT).result == "1"
+        finally:
+            up.terminate()
+        _, log = up.communicate(timeout=TIMEOUT)
+    assert up.returncode == 0
+    assert "WARNING applied incr n" in log
+    assert "WARNING exiting" in log.partition("INFO stopped")[2]
