@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future
+from types import MethodType
 from typing import Literal
 
 from paxos_engine.caller import check_callback, warn_caller
@@ -309,7 +310,11 @@ class Cluster:
         Raises:
             ValueError: it is not a leader, or is up, or is the last one whose snapshots count.
         """
-        self.check_write_off(leader)
+        # A subclass may override either name. If one called the other, an override could recurse.
+        checks = dict.fromkeys([self.check_write_off, self.may_write_off])
+        overrides = [it for it in checks if it != MethodType(Cluster.check_write_off, self)]
+        for check in overrides or checks:
+            check(leader)
         self._parts.write_offs.add(leader, f"{leader} is gone for good")
 
     def check_write_off(self, leader: str) -> None:
