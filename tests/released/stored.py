@@ -25,6 +25,7 @@ COMMITS = {
     "1.3.1": "132a1c6",
     "1.3.2": "09ed423",
     "1.4.0": "54e34e5",
+    "1.5.0": "fdc0df0",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 
