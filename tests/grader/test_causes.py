@@ -176,9 +176,10 @@ def test_a_right_test_is_not_blamed_for_learning_another_value(tmp_path: Path) -
     ("test", "restored", "is_stale"),
     [
         ("True", "None", True),
-        ("number >= self.number", "(0, 0)", True),
+        ("True", "(self.round, node.rank)", False),
         ("number == self.number", "(self.round, node.rank)", False),
-        ("number >= self.number", "(self.round, node.rank) if saved else (9, 9)", False),
+        ("number >= self.number", "(self.round, node.rank)", False),
+        ("number[0] == self.round", "None", False),
         ("number == self.number", "(self.round or 1, node.rank)", False),
     ],
 )

@@ -247,16 +247,13 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
 
 
 def counts_forgotten_number(evidence: Evidence, learn: Sent, proposal: Sent) -> bool:
-    """Return whether a restarted proposer learns from votes whose number it no longer has."""
-    crashes = evidence.steps(learn.node, proposal.step, learn.step, "crash")
-    if not crashes or keeps_number(evidence, learn.step):
-        return False
+    """Return whether a proposer has lost its number in a crash, and never reads that of a vote."""
     number = proposal.message.number
-    test = number_test(evidence.ran(learn), number)
-    if test and not test.statement.orders:
-        return False  # it still has the number, and has lost only the value
-    votes = {step for step in answers_to(evidence, learn, number) if step > crashes[-1]}
-    return learn.message in evidence.without(learn, set(range(learn.step)) - votes)
+    ran = evidence.ran(learn)
+    reads_number = any(point.sees(is_number(number)) for point in ran)
+    state = (text for point in ran for text in point.before.attributes.values())
+    has_number = any(occurrences(number_text(number), text) for text in state)
+    return not (reads_number or has_number) and bool(evidence.crashes_that_matter(proposal, learn))
 
 
 def _missing_check(trace: ExecutionTrace, ran: list[Point], number: Number) -> Point | None:
