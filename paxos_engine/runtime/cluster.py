@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future
-from types import MethodType
 from typing import Literal
 
 from paxos_engine.caller import check_callback, warn_caller
@@ -311,8 +310,10 @@ class Cluster:
             ValueError: it is not a leader, or is up, or is the last one whose snapshots count.
         """
         # A subclass may override either name. If one called the other, an override could recurse.
-        checks = dict.fromkeys([self.check_write_off, self.may_write_off])
-        overrides = [it for it in checks if it != MethodType(Cluster.check_write_off, self)]
+        checks = [self.check_write_off]
+        if self.may_write_off not in checks:
+            checks.append(self.may_write_off)
+        overrides = [check for check in checks if check != self._default_write_off_check]
         for check in overrides or checks:
             check(leader)
         self._parts.write_offs.add(leader, f"{leader} is gone for good")
@@ -323,6 +324,7 @@ class Cluster:
         self._parts.write_offs.check_add(leader, up)
 
     may_write_off = check_write_off  # a released name
+    _default_write_off_check = check_write_off
 
     @property
     def written_off(self) -> tuple[str, ...]:

@@ -466,3 +466,13 @@ def test_write_off_asks_an_override_of_either_name_instead_of_its_own_check(name
             cluster.write_off("L1")
         cluster.write_off("L2")  # although it is up
         assert cluster.written_off == ("L2",)
+
+
+@pytest.mark.parametrize("name", ["check_write_off", "may_write_off"])
+def test_write_off_asks_a_check_that_is_patched_into_the_class(name, monkeypatch):
+    asked = []
+    with new_cluster(ClusterConfig()) as cluster:
+        monkeypatch.setattr(type(cluster), name, lambda self, leader: asked.append(leader))
+        cluster.fail("L1")
+        cluster.write_off("L1")
+    assert asked == ["L1"]
