@@ -231,12 +231,12 @@ def check_lines(folder, lines, *options):
     ("values", "count", "row"),
     [
         (["x"], 1, 'only "x" verdict'),
-        ([None, "x", "y", "x"], 3, '3 different, such as "x" verdict'),
+        (["start", "x", "x", None], 3, '3 different, such as "x" verdict'),
         ([{}, {}], 1, "only {} All commands look alike"),
         ([None, {}, {}], 2, "only {} and the no-op All commands look alike"),
         ([None, None], 1, "only null All commands look alike"),
         (["x" * 500], 1, f'only "{"x" * 59}... verdict'),
-        (range(MAX_VALUES_COUNTED + 1), 10_000, "at least 10,000 different, such as 0 verdict"),
+        (range(MAX_VALUES_COUNTED + 1), 10_000, "at least 10,000 different, such as 10000 verdict"),
     ],
 )
 def test_a_safe_report_shows_its_values(values, count, row, tmp_path):

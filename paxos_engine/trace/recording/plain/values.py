@@ -17,7 +17,7 @@ class ValueCount:
     """Counts the values of votes and decisions, up to `MAX_VALUES_COUNTED`.
 
     Attributes:
-        example: the text of the first value besides the no-op, or else of the no-op, or empty.
+        example: the text of the last value besides the no-op, or else of the no-op, or empty.
     """
 
     def __init__(self) -> None:
@@ -37,7 +37,7 @@ class ValueCount:
 
     def add(self, line: PlainLine) -> None:
         """Count the value of a vote or a decision."""
-        if self.example in ("", NO_OP):
+        if line.value != NO_OP or not self.example:
             self.example = line.value
         if self.count < MAX_VALUES_COUNTED:
             self._hashes.add(hash(line.value))
