@@ -284,6 +284,8 @@ class SubmitHandler(ClusterHandler):
         self._pasted.clear()
         self._burst_left = 0
         self.cluster.give_up()
+        if self.has_workload:  # its next command will need the open explanation
+            self.main.has_changed_fault = False
         self.show_present()
         self.dialogs.show_status(
             "Stopped waiting. The outcome is unknown: these commands may or may not be chosen."
