@@ -195,7 +195,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         self.playback.show(timeline, spec, columns)
         self._correct_explanation()
         message = self.status_message()
-        is_wait_explained = self.is_explaining and self._wait is not None
+        is_wait_explained = self.is_explaining and bool(self._wait or (lab and self.why.advice))
         self._status.show(timeline, spec, notes, message, is_wait_explained=is_wait_explained)
         self.set_class(spec.has_narration and bool(message.text or notes), "-message")
         self.footer.show(footer_actions(timeline, self.selected_node, self._way_back()))

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from rich.cells import cell_len
 from rich.text import Text
 
 from paxos_engine import ClusterView, Header, words
+from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.why.waits import oldest_blocked
 from paxos_tui.console.restrictions import refusal
 from paxos_tui.console.view_spec import ViewSpec
 from paxos_tui.console.widgets.drawn import Drawn, DrawnLine
+from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.parts import Part, clipped, width_of
 from paxos_tui.picture.status import (
     GRACE_SECONDS,
@@ -23,7 +26,6 @@ from paxos_tui.picture.status import (
     cluster_summaries,
     current_outage,
     is_routine,
-    longest_wait,
     names,
     recovery_hint,
     status_sentences,
@@ -128,6 +130,7 @@ class StatusLine(Line):
     """Shows notes on background activity, followed by the cluster's status."""
 
     _wrapped: Sequence[Sequence[Part]] = ()  # the lines of a message that does not fit in one
+    _hint_wraps_at: int | None = None  # the width at which this outage has needed a second line
 
     def line(self, y: int, width: int) -> DrawnLine:
         """Return the status, or one line of a long message."""
@@ -172,7 +175,8 @@ class StatusLine(Line):
         width = self.screen.size.width - 2  # its own is 0 while the progress line covers it
         self.set_class(not (spec.has_status or message.text or notes or timeline.advice), "-blank")
         status = _status(timeline, spec, notes, width)
-        needs_hint = not is_wait_explained and _is_blocked(timeline)
+        blocked = None if is_wait_explained else _blocked_command(timeline, spec)
+        needs_hint = blocked is not None and timeline.view.now - blocked.since >= GRACE_SECONDS
         if needs_hint:
             status = _with_help_hint(status, notes, width)
         lines = [_spaced(status)]
@@ -180,15 +184,20 @@ class StatusLine(Line):
             lines = _wrap_sentences([*status, NO_QUORUM_REACHED], width, max_lines=3)
             status = [NO_QUORUM_REACHED, *status]
         elif needs_hint and not _shows_help_hint(status, width):
-            lines = _wrap_sentences(status, width, max_lines=2)
+            lines = _wrap_sentences(_split_long(status, width), width, max_lines=2)
+            self._hint_wraps_at = width
+        if blocked is None:
+            self._hint_wraps_at = None
+        min_lines = 2 if self._hint_wraps_at == width else 1  # or the layout would jump at each key
         parts = _spaced(status)
         if message.text:
-            min_lines = len(lines) if needs_hint else 1  # or the layout would jump at each key
             lines = self._message_lines(message, width)
             if timeline.has_clock and spec.has_elections:
                 hint = [SHORT_HELP_HINT] if needs_hint else []
                 _add_summary(lines, timeline.view, hint, width, min_lines)
             parts = lines[0] if len(lines) == 1 else [Part(" "), _quoted(message)]
+        if len(lines) < min_lines:
+            lines.append([])
         self._set_wrapped(lines if len(lines) > 1 else ())
         self.set_parts(parts)
 
@@ -216,11 +225,10 @@ def _status(timeline: Timeline, spec: ViewSpec, notes: Sequence[str], width: int
     return fit_status(notes, redundant, others, width, advice, hint)
 
 
-def _is_blocked(timeline: Timeline) -> bool:
-    """Return whether a live command is blocked, both at the cursor and at present."""
-    if not timeline.is_live or longest_wait(timeline.view) < GRACE_SECONDS:
-        return False
-    return all(map(oldest_blocked, (timeline.view, timeline.latest)))
+def _blocked_command(timeline: Timeline, spec: ViewSpec) -> PendingCommand | None:
+    """Return the oldest command that is blocked at present, if the user's keys can help it."""
+    is_free_lab = as_lab(timeline) and not (as_lesson(timeline) or spec.has_one_instance)
+    return oldest_blocked(timeline.latest) if timeline.is_live or is_free_lab else None
 
 
 def _with_help_hint(status: list[Part], notes: Sequence[str], width: int) -> list[Part]:
@@ -255,7 +263,16 @@ def _add_summary(
         lines.append(ways[0])
 
 
-def _wrap_sentences(sentences: Sequence[Part], width: int, max_lines: int) -> list[list[Part]]:
+def _split_long(sentences: Iterable[Part], width: int) -> Iterator[Part]:
+    """Yield the sentences, but the clauses of those that are wider than a line."""
+    for sentence in sentences:
+        if cell_len(sentence.text) <= width:
+            yield sentence
+        else:
+            yield from (sentence._replace(text=it) for it in re.split("(?<=[:,]) ", sentence.text))
+
+
+def _wrap_sentences(sentences: Iterable[Part], width: int, max_lines: int) -> list[list[Part]]:
     """Fill lines with whole sentences. Beyond `max_lines`, the first one overflows."""
     lines: list[list[Part]] = []
     for sentence in sentences:

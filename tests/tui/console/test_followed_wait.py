@@ -10,7 +10,8 @@ from contextlib import asynccontextmanager
 import pytest
 
 from paxos_engine.why.waits import explain_wait
-from paxos_tui.picture.status import current_outage, longest_wait
+from paxos_tui.console.frame_rate import MAX_INTERVAL
+from paxos_tui.picture.status import GRACE_SECONDS, current_outage
 from tests.tui.driving import open_console, painted, play
 from tests.work_budget import seeds
 
@@ -123,6 +124,14 @@ async def test_the_pane_turns_to_a_value_that_waits_again():
         assert first_key(console) == "1"
 
 
+async def test_giving_up_under_a_load_keeps_the_pane_open():
+    async with waiting("1 2 3", "E W") as console:
+        await console.type("1")
+        await play(console, "4 u")
+        await asyncio.sleep(2)
+        assert "Press 1 and 2." in pane(console)
+
+
 async def test_a_new_value_closes_the_explanation_of_a_wait_that_is_over():
     async with waiting("1 2 3", "r") as console:
         await console.wait_for_answers(2)
@@ -147,6 +156,28 @@ async def test_the_status_names_a_key_and_keeps_its_height(width, height):
         assert len(status(console)) == 1
 
 
+async def test_a_second_line_shows_the_whole_cause_and_stays_until_the_outage_ends():
+    async with waiting("4 x", "") as console:
+        await asyncio.sleep(4)
+        assert "…" not in "".join(status(console))
+        for key, has_hint in [("home", False), ("end", True)]:
+            await play(console, key)
+            _, second = status(console)
+            assert ("Press E." in second) == has_hint
+        await play(console, "h")
+        await asyncio.sleep(6)
+        assert len(status(console)) == 1
+
+
+async def test_the_status_of_the_lab_names_a_key_too():
+    async with waiting("1 2 3", "w O") as console:
+        await asyncio.sleep(5)
+        assert console.app.timeline.takes_moves
+        assert "Press E." in status(console)[-1]
+        await play(console, "E")
+        assert first_key(console) == "1"
+
+
 async def test_the_keys_are_pinned_only_if_they_do_not_fit_below_their_sentence():
     async with waiting("1 2 3", size=(120, 36)) as console:
         assert re.search(r"Bring A1 back\..*\n +Press 1\.", pane(console))
@@ -157,7 +188,8 @@ async def test_the_keys_are_pinned_only_if_they_do_not_fit_below_their_sentence(
 
 def assert_way_out_is_painted(console):
     view = console.view
-    if not current_outage(view) or longest_wait(view) < 0.5:
+    waited = max((view.now - it.since for it in view.pending.values()), default=0)
+    if not current_outage(view) or waited < GRACE_SECONDS + MAX_INTERVAL:  # not painted yet
         return
     if not console.app.main.is_explaining:
         assert "Press E" in " ".join(status(console)), painted(console)
