@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import io
 import select
-from typing import Any, TextIO
+import sys
+from typing import Any
 
 
 class BlockingOutput(io.FileIO):
@@ -28,12 +30,16 @@ class LossyOutput(BlockingOutput):
             return len(data)
 
 
-def ignore_write_errors(stream: TextIO) -> None:
-    """Make a standard stream discard what it cannot write.
+def ignore_write_errors() -> None:
+    """Make standard output and standard error discard what they cannot write.
 
-    Only its lowest `write` is replaced. A new stream would have other buffering and attributes,
+    Only their lowest `write` is replaced. A new stream would have other buffering and attributes,
     and would close its buffer once a program has wrapped that anew.
     """
-    if isinstance(stream, io.TextIOWrapper):
-        raw: Any = getattr(stream.buffer, "raw", stream.buffer)  # PYTHONUNBUFFERED has no buffer
-        raw.write = LossyOutput(stream.fileno(), "w", closefd=False).write
+    for stream in (sys.stdout, sys.stderr):
+        buffer = getattr(stream, "buffer", None)
+        raw = getattr(buffer, "raw", buffer)  # PYTHONUNBUFFERED leaves out a layer
+        if type(raw) is io.FileIO and not raw.closed and raw.fileno() in (1, 2):
+            with contextlib.suppress(OSError):  # a program has closed the descriptor
+                lossy = LossyOutput(raw.fileno(), "w", closefd=False)
+                raw.write = lossy.write  # type: ignore[method-assign]

@@ -14,7 +14,7 @@ def attributes(it):
     return it.name, it.mode, it.errors, it.line_buffering, it.write_through, type(it.buffer)
 
 before = attributes(sys.stdout)
-ignore_write_errors(sys.stdout)
+ignore_write_errors()
 assert attributes(sys.stdout) == before
 print("first", flush=True)
 sys.stdout = io.TextIOWrapper(sys.stdout.buffer, encoding="utf-8")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import sys
 from typing import TextIO
 
 
@@ -24,9 +25,22 @@ class LogFormatter(logging.Formatter):
         return "\n  ".join(map(printable, super().format(record).split("\n")))
 
 
-def log_to_stderr(level: int = logging.WARNING) -> logging.StreamHandler[TextIO]:
+class LogStream:
+    """Writes to the buffer of `stream`, which stays usable if a state machine detaches it."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._buffer = stream.buffer
+
+    def write(self, text: str) -> None:
+        """Write `text` at once."""
+        self._buffer.write(text.encode(self._stream.encoding, "backslashreplace"))
+        self._buffer.flush()
+
+
+def log_to_stderr(level: int = logging.WARNING) -> logging.StreamHandler[LogStream]:
     """Send this process's log to the present standard error, and return the handler."""
-    handler = logging.StreamHandler()
+    handler = logging.StreamHandler(LogStream(sys.stderr))
     handler.setFormatter(LogFormatter())
     logging.basicConfig(level=level, handlers=[handler])
     return handler

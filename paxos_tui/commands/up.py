@@ -39,7 +39,7 @@ def up(
     errors stops only its own node.
     """
     from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import log_to_stderr
+    from paxos_engine.distributed.log_format import LogStream, log_to_stderr
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
     from paxos_tui.log_relay import relayed_log
@@ -47,7 +47,7 @@ def up(
     handler = log_to_stderr(logging.INFO)
     with one_line_errors(NodeFailure), relayed_log() as output, ExitStack() as undo:
         undo.callback(handler.setStream, handler.stream)
-        handler.setStream(sys.stderr)  # the relay's, before the machine's module can replace it
+        handler.setStream(LogStream(sys.stderr))  # the relay's, before a machine can replace it
         spec = load_spec(directory)
         supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen, output)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)

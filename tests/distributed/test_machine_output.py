@@ -22,7 +22,6 @@ class LoggerWriter:
     def flush(self):
         pass
 
-sys.stderr = LoggerWriter()
 atexit.register(logging.warning, "exiting")
 
 class Loud(KeyValueStore):
@@ -33,9 +32,13 @@ class Loud(KeyValueStore):
 """
 
 
-def test_a_machine_may_print_to_a_closed_terminal_and_send_stderr_to_a_logger(tmp_path):
+@pytest.mark.parametrize(
+    "habit",
+    ["sys.stderr = LoggerWriter()", "sys.stdout = open(sys.stdout.fileno(), 'w', closefd=False)"],
+)
+def test_a_machine_may_replace_a_stream_and_print_to_a_closed_terminal(habit, tmp_path):
     cluster = LocalCluster(tmp_path / "c", leaders=1, acceptors=1, clients=1, machine="loud:Loud")
-    (cluster.directory / "loud.py").write_text(MACHINE)
+    (cluster.directory / "loud.py").write_text(MACHINE + habit)
     command = [sys.executable, *cluster.program, "up", cluster.directory, "--new"]
     ours, theirs = os.openpty()
     with subprocess.Popen(command, stdout=theirs, stderr=subprocess.PIPE, text=True) as up:
@@ -49,5 +52,17 @@ def test_a_machine_may_print_to_a_closed_terminal_and_send_stderr_to_a_logger(tm
             up.terminate()
         _, log = up.communicate(timeout=TIMEOUT)
     assert up.returncode == 0
-    assert "WARNING applied incr n" in log
+    assert "applied incr n" in log
     assert "WARNING exiting" in log.partition("INFO stopped")[2]
+
+
+def test_the_log_goes_on_after_stderr_is_detached():
+    program = """
+import io, logging, sys
+from paxos_engine.distributed.log_format import log_to_stderr
+log_to_stderr()
+sys.stderr = io.TextIOWrapper(sys.stderr.detach())
+logging.warning("still here")
+"""
+    log = subprocess.check_output([sys.executable, "-c", program], stderr=subprocess.STDOUT)
+    assert log.endswith(b"WARNING still here\n")

@@ -168,7 +168,9 @@ class NodeProcess:
         )
         self._pump.next_id += ((launch.incarnation - 1) << _ID_BITS_PER_INCARNATION) % 2**_ID_BITS
         if name in spec.leaders:
-            machine = spec.make_first_machine(spec.load_machine())
+            make_machine = spec.load_machine()
+            ignore_write_errors()  # its module may have opened the streams anew
+            machine = spec.make_first_machine(make_machine)
             protocol = replace(protocol, rules=Rules(machine=machine, log=CheckpointedLog))
         running = RunningNode(
             partial(protocol.make, name, launch.incarnation, spec.options.written_off),
@@ -439,8 +441,7 @@ def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
 def main(name: str, descriptor: int) -> int:
     """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
     os.set_inheritable(descriptor, False)
-    for stream in (sys.stdout, sys.stderr):
-        ignore_write_errors(stream)  # or a closed terminal would break a machine that prints
+    ignore_write_errors()  # or a closed terminal would break a machine that prints
     log_to_stderr()
     if isinstance(sys.stdout, io.TextIOWrapper) and os.path.sameopenfile(1, 2):
         sys.stdout.reconfigure(line_buffering=True)  # the log's pipe may lead to a terminal
