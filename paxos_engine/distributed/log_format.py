@@ -30,10 +30,13 @@ class LogStream:
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
-        self._buffer = stream.buffer
+        self._buffer = getattr(stream, "buffer", None)
 
     def write(self, text: str) -> None:
         """Write `text` at once."""
+        if self._buffer is None:  # a stream in memory
+            self._stream.write(text)
+            return
         self._buffer.write(text.encode(self._stream.encoding, "backslashreplace"))
         self._buffer.flush()
 

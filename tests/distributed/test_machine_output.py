@@ -1,5 +1,6 @@
 """What a state machine does with its standard streams does not break its cluster."""
 
+import io
 import os
 import subprocess
 import sys
@@ -7,6 +8,7 @@ import sys
 import pytest
 
 from paxos_engine import connect
+from paxos_engine.distributed.log_format import LogStream
 from tests.distributed.harness import TIMEOUT, LocalCluster
 
 pytestmark = pytest.mark.real_time
@@ -66,3 +68,9 @@ logging.warning("still here")
 """
     log = subprocess.check_output([sys.executable, "-c", program], stderr=subprocess.STDOUT)
     assert log.endswith(b"WARNING still here\n")
+
+
+def test_the_log_may_go_to_a_stream_in_memory():
+    stream = io.StringIO()
+    LogStream(stream).write("text")
+    assert stream.getvalue() == "text"
