@@ -55,7 +55,7 @@ def test_a_machine_may_replace_a_stream_and_print_to_a_closed_terminal(habit, tm
         _, log = up.communicate(timeout=TIMEOUT)
     assert up.returncode == 0
     assert "applied incr n" in log
-    assert "WARNING exiting" in log.partition("INFO stopped")[2]
+    assert "WARNING exiting" in log.partition("applied incr n")[2]
 
 
 def test_the_log_goes_on_after_stderr_is_detached():

@@ -41,6 +41,7 @@ from paxos_engine.distributed.process.pump import ZmqPump
 from paxos_engine.distributed.process.services import Contact, Submit, SubmitService
 from paxos_engine.distributed.process.session_renewal import RenewingClient
 from paxos_engine.distributed.process.snapshot_pauses import SnapshotPauses
+from paxos_engine.distributed.process.trial_process import TRIAL, run_trial
 from paxos_engine.distributed.rpc import RpcClient, RpcServer
 from paxos_engine.distributed.spec import parse_spec
 from paxos_engine.distributed.stop_request import StopRequest
@@ -439,7 +440,7 @@ def broken_status(name: str, reason: str, error: BaseException) -> NodeStatus:
 
 
 def main(name: str, descriptor: int) -> int:
-    """Run the node `name`, whose channel is open as `descriptor`; return the exit code."""
+    """Run the node `name` or the `TRIAL`, with the channel `descriptor`; return the exit code."""
     os.set_inheritable(descriptor, False)
     ignore_write_errors()  # or a closed terminal would break a machine that prints
     log_to_stderr()
@@ -448,6 +449,9 @@ def main(name: str, descriptor: int) -> int:
     relax_collector()
     channel = Connection(descriptor)
     try:
+        if name == TRIAL:
+            run_trial(channel)
+            return 0
         with contextlib.ExitStack() as resources:
             node = NodeProcess(name, channel, resources)
             signal.signal(signal.SIGTERM, lambda number, frame: node.stop_request.on_signal())

@@ -424,7 +424,7 @@ class Child:
         self._process = None
         self._kill_at = math.inf
         if self._report.status != "broken":
-            self._report = NodeStatus(self.name, "crashed", _exit_reason(code))
+            self._report = NodeStatus(self.name, "crashed", exit_reason(code))
             if not was_ordered:
                 self._schedule_restart()
         self._files.record_exit(self._report.reason, self._incarnation)
@@ -437,7 +437,8 @@ class Child:
         self._restart_delay = min(2 * self._restart_delay, MAX_RESTART_SECONDS)
 
 
-def _exit_reason(code: int) -> str:
+def exit_reason(code: int) -> str:
+    """Say how a process with this return code has ended."""
     if code >= 0:
         return f"exited with code {code}" if code else "stopped"
     names = {int(member): member.name for member in signal.Signals}

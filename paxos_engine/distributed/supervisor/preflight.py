@@ -7,7 +7,7 @@ import errno
 import ipaddress
 import logging
 import shlex
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -202,11 +202,12 @@ def check_disks(
     *,
     hanging: Collection[str],
     new: bool,
+    before_create: Callable[[], None],
 ) -> None:
     """Make sure that nodes may start from their `stores`. Other disks may be `hanging`."""
     peers = check_peers(spec, key, stores)
     seen = nodes_seen(spec, peers, hanging)
-    prepare_disks(spec, stores, seen, new=new)
+    prepare_disks(spec, stores, seen, new=new, before_create=before_create)
     repair_clients(spec, stores, seen)
     check_not_replaced(stores, peers)
 
@@ -261,7 +262,12 @@ def check_not_replaced(stores: Sequence[NodeStore], peers: Sequence[NodeStatus])
 
 
 def prepare_disks(
-    spec: ClusterSpec, stores: Sequence[NodeStore], seen: set[str], *, new: bool
+    spec: ClusterSpec,
+    stores: Sequence[NodeStore],
+    seen: set[str],
+    *,
+    new: bool,
+    before_create: Callable[[], None] = lambda: None,
 ) -> None:
     """Check that every node has its disk, or with `new` create those of nodes that never ran."""
     missing = []
@@ -296,15 +302,6 @@ def prepare_disks(
             f"{no_disk}: add --new only for the very first start; after a lost disk", *names
         )
     if missing:
-        _check_machine(spec, stores)
+        before_create()
     for store in missing:
         store.create()
-
-
-def _check_machine(spec: ClusterSpec, stores: Sequence[NodeStore]) -> None:
-    """Refuse a state machine that cannot run. Its name cannot be corrected once a disk exists."""
-    if leaders := [store for store in stores if store.name in spec.leaders]:
-        make = spec.load_machine()
-        for store in leaders:
-            store.make_data_dir()
-        spec.make_first_machine(make)

@@ -42,6 +42,7 @@ from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
 from paxos_engine.distributed.supervisor.ip_versions import VersionMismatchWarner
 from paxos_engine.distributed.supervisor.launcher import INHERITED, Launcher, NodeOutput
+from paxos_engine.distributed.supervisor.machine_trial import TrialStopped, check_machine
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.twins import check_no_twins
 from paxos_engine.distributed.transport import READABLE, Listeners
@@ -98,6 +99,7 @@ class Supervisor:
         self._ip_versions = VersionMismatchWarner(spec, self.names, listen)
         self._children: dict[Child, RpcServer] = {}
         self._replies: DeferredReplies  # exists during `run`
+        self._output = output
         self._launcher = Launcher(output)
         self._stop = StopRequest()
         self._listeners: Listeners | None = None
@@ -140,7 +142,15 @@ class Supervisor:
         with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             self._replies = resources.enter_context(contextlib.closing(DeferredReplies()))
-            node_files = self._open_files(resources, new=new)
+            try:
+                node_files = self._open_files(resources, new=new)
+            except TrialStopped:
+                _log.warning(
+                    "stopped while trying the machine %s: no disks were made, so the next start"
+                    " needs --new again",
+                    spec.machine,
+                )
+                return
             for name in self.names:
                 write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
@@ -162,7 +172,10 @@ class Supervisor:
         hanging = find_hanging(spec, spec.nodes)
         if hanging and new:
             raise StorageError(hanging_refusal(hanging))
-        check = partial(preflight.check_disks, spec, self._key, hanging=hanging, new=new)
+        trial = partial(check_machine, spec, self.names, self._output, self._stop)
+        check = partial(
+            preflight.check_disks, spec, self._key, hanging=hanging, new=new, before_create=trial
+        )
         node_files: list[NodeFiles] = []
         resources.callback(_close_files, node_files)
         usable = []

@@ -1,0 +1,68 @@
+"""Tries a user's state machine in a process of its own, because a supervisor never imports it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+from collections.abc import Sequence
+from multiprocessing.connection import Connection, Pipe
+
+import msgspec
+
+from paxos_engine.distributed.process.node_process import REPORT_SECONDS
+from paxos_engine.distributed.process.trial_process import TRIAL, Trial
+from paxos_engine.distributed.spec import ClusterSpec
+from paxos_engine.distributed.stop_request import StopRequest
+from paxos_engine.distributed.supervisor.child import STOP_SECONDS, exit_reason
+from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher, NodeOutput
+from paxos_engine.runtime.config import ConfigError
+
+
+class TrialStopped(Exception):
+    """The supervisor was told to stop during the trial."""
+
+
+def check_machine(
+    spec: ClusterSpec, names: Sequence[str], output: NodeOutput, stop: StopRequest
+) -> None:
+    """Try the user's machine if `names` has a leader. Once a disk exists, its name is final.
+
+    Raises:
+        ConfigError: the machine cannot run.
+        TrialStopped: `stop` was set meanwhile.
+    """
+    leaders = [name for name in names if name in spec.leaders]
+    if not (spec.machine and leaders):
+        return
+    trial = Trial(os.fsencode(spec.directory), spec.to_toml(), leaders)
+    ours, theirs = Pipe()
+    # Not the nodes' launcher: closing this one also ends the processes that the machine starts.
+    with ours, contextlib.closing(Launcher(output)) as launcher:
+        with theirs:
+            process = launcher.launch(TRIAL, theirs.fileno())
+        answer = _ask(process, ours, trial, stop)
+        process.wait(STOP_SECONDS)  # for the machine's exit handlers
+        process.send_signal(signal.SIGKILL)
+        process.wait(STOP_SECONDS)  # until its ports and locks are free
+    if stop.is_set:
+        raise TrialStopped
+    if answer is None:
+        ending = f"its process has ended ({exit_reason(process.returncode or 0)})"
+        raise ConfigError(f"the machine {spec.machine} cannot be loaded: {ending}")
+    if (refusal := msgspec.msgpack.decode(answer)) is not None:
+        raise ConfigError(refusal)
+
+
+def _ask(
+    process: LaunchedProcess, channel: Connection, trial: Trial, stop: StopRequest
+) -> bytes | None:
+    """Return the answer to `trial`; None if the process ends or `stop` is set before it."""
+    with contextlib.suppress(EOFError, ConnectionError):
+        channel.send_bytes(msgspec.msgpack.encode(trial))
+        # A worker that the machine has forked may keep the channel open after a crash.
+        while process.returncode is None and not (channel.poll() or stop.is_set):
+            process.wait(REPORT_SECONDS)
+        if channel.poll():
+            return channel.recv_bytes()
+    return None
