@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
 import logging
-import sys
 from typing import TextIO
+
+from paxos_engine.raw_output import LossyOutput
 
 
 def printable(text: str) -> str:
@@ -25,25 +28,30 @@ class LogFormatter(logging.Formatter):
         return "\n  ".join(map(printable, super().format(record).split("\n")))
 
 
-class LogStream:
-    """Writes to the buffer of `stream`, which stays usable if a state machine detaches it."""
+class _StderrHandler(logging.StreamHandler[TextIO]):
+    """Writes to `sys.stderr` as it is now, and opens it anew once that is detached or closed."""
 
-    def __init__(self, stream: TextIO) -> None:
-        self._stream = stream
-        self._buffer = getattr(stream, "buffer", None)
+    def emit(self, record: logging.LogRecord) -> None:
+        if not _is_open(self.stream):  # a later `sys.stderr` may itself write to the log
+            with contextlib.suppress(OSError):  # the descriptor is closed too
+                raw = LossyOutput(2, "w", closefd=False)
+                self.stream = io.TextIOWrapper(io.BufferedWriter(raw), errors="backslashreplace")
+        super().emit(record)
 
-    def write(self, text: str) -> None:
-        """Write `text` at once."""
-        if self._buffer is None:  # a stream in memory
-            self._stream.write(text)
-            return
-        self._buffer.write(text.encode(self._stream.encoding, "backslashreplace"))
-        self._buffer.flush()
+    def flush(self) -> None:
+        if _is_open(self.stream):
+            super().flush()
 
 
-def log_to_stderr(level: int = logging.WARNING) -> logging.StreamHandler[LogStream]:
-    """Send this process's log to the present standard error, and return the handler."""
-    handler = logging.StreamHandler(LogStream(sys.stderr))
+def _is_open(stream: TextIO) -> bool:
+    try:
+        return not getattr(stream, "closed", False)
+    except ValueError:  # it is detached
+        return False
+
+
+def log_to_stderr(level: int = logging.WARNING) -> None:
+    """Send this process's log to the present standard error."""
+    handler = _StderrHandler()
     handler.setFormatter(LogFormatter())
     logging.basicConfig(level=level, handlers=[handler])
-    return handler

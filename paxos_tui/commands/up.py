@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import logging
 import signal
-import sys
-from contextlib import ExitStack
 from pathlib import Path
 
 import click
@@ -39,15 +37,13 @@ def up(
     errors stops only its own node.
     """
     from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import LogStream, log_to_stderr
+    from paxos_engine.distributed.log_format import log_to_stderr
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
     from paxos_tui.log_relay import relayed_log
 
-    handler = log_to_stderr(logging.INFO)
-    with one_line_errors(NodeFailure), relayed_log() as output, ExitStack() as undo:
-        undo.callback(handler.setStream, handler.stream)
-        handler.setStream(LogStream(sys.stderr))  # the relay's, before a machine can replace it
+    with one_line_errors(NodeFailure), relayed_log() as output:
+        log_to_stderr(logging.INFO)
         spec = load_spec(directory)
         supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen, output)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)

@@ -1,6 +1,5 @@
 """What a state machine does with its standard streams does not break its cluster."""
 
-import io
 import os
 import subprocess
 import sys
@@ -8,7 +7,6 @@ import sys
 import pytest
 
 from paxos_engine import connect
-from paxos_engine.distributed.log_format import LogStream
 from tests.distributed.harness import TIMEOUT, LocalCluster
 
 pytestmark = pytest.mark.real_time
@@ -58,19 +56,31 @@ def test_a_machine_may_replace_a_stream_and_print_to_a_closed_terminal(habit, tm
     assert "WARNING exiting" in log.partition("applied incr n")[2]
 
 
-def test_the_log_goes_on_after_stderr_is_detached():
-    program = """
-import io, logging, sys
-from paxos_engine.distributed.log_format import log_to_stderr
-log_to_stderr()
-sys.stderr = io.TextIOWrapper(sys.stderr.detach())
-logging.warning("still here")
-"""
-    log = subprocess.check_output([sys.executable, "-c", program], stderr=subprocess.STDOUT)
-    assert log.endswith(b"WARNING still here\n")
+def output_of(*lines):
+    imports = "import io\nfrom paxos_engine.distributed.log_format import log_to_stderr"
+    command = [sys.executable, "-c", "\n".join([MACHINE, imports, *lines])]
+    return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True)
+
+
+@pytest.mark.parametrize(
+    "habit",
+    [
+        "sys.stderr = io.TextIOWrapper(sys.stderr.detach())",
+        "sys.stderr.detach(); sys.stderr = LoggerWriter()",
+        "sys.stderr.close()",
+    ],
+)
+def test_the_log_goes_on_after_stderr_is_detached_or_closed(habit):
+    log = output_of("log_to_stderr()", habit, "logging.root.handlers[0].flush()")
+    (line,) = log.splitlines()
+    assert line.endswith("WARNING exiting")
 
 
 def test_the_log_may_go_to_a_stream_in_memory():
-    stream = io.StringIO()
-    LogStream(stream).write("text")
-    assert stream.getvalue() == "text"
+    setup = "sys.stderr = io.StringIO(); log_to_stderr()"
+    assert "WARNING x\n" in output_of(setup, "logging.warning('x'); print(sys.stderr.getvalue())")
+
+
+def test_a_library_finds_stderr_in_the_handler():
+    output = output_of("log_to_stderr()", "print(logging.root.handlers[0].stream is sys.stderr)")
+    assert "True" in output
