@@ -21,6 +21,7 @@ from paxos_engine.distributed.spec import CLUSTER_FILE, ClusterSpec, describe_di
 from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.new_disks.rejoin import first_record
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.datadir import aside_path, disk_record, set_logs_aside
 from paxos_engine.storage.device import (
     Device,
@@ -152,9 +153,8 @@ class NodeStore:
         self.name = name
         self.note = ""  # any anomaly found by `open_disk`
         self._spec = spec
-        self._data_dir = spec.data_dir(name)
-        self._state_dir = spec.state_dir(name)
-        self._state_file = self._state_dir / "node.json"
+        self._data_anchor = AnchoredPath(spec.data_dir(name))
+        self._state_anchor = AnchoredPath(spec.state_dir(name))
         self._device = device or SystemDevice()
         self._resources = contextlib.ExitStack()
 
@@ -442,6 +442,18 @@ class NodeStore:
             " use that disk unless it is gone",
             self.name,
         )
+
+    @property
+    def _data_dir(self) -> Path:
+        return self._data_anchor.path
+
+    @property
+    def _state_dir(self) -> Path:
+        return self._state_anchor.path
+
+    @property
+    def _state_file(self) -> Path:
+        return self._state_dir / "node.json"
 
     def _reserve_number(self, number: int) -> None:
         old = self._readable_state()

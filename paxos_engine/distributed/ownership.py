@@ -15,6 +15,7 @@ from paxos_engine.distributed.keys import KEY_FILE, ROOT, is_shared_by_root
 from paxos_engine.distributed.listen_files import LISTEN_DIR
 from paxos_engine.distributed.spec import CLUSTER_FILE
 from paxos_engine.storage import manifest
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.system_files import is_system_file
 
 CLUSTER_PARTS: Final = (
@@ -54,15 +55,17 @@ def handing_over(
     directory: Path, owner: Owner | None, names: Iterable[str] = CLUSTER_PARTS
 ) -> Iterator[None]:
     """Afterwards, also after an error, give root's files among `names` to `owner`, if any."""
-    created = [path for path in (directory, *directory.parents) if not os.path.lexists(path)]
+    folders = (directory, *directory.parents)
+    created = [AnchoredPath(path) for path in folders if not os.path.lexists(path)]
+    parts = [AnchoredPath(directory / name) for name in names]
     try:
         yield
     finally:
         if owner is not None:
-            for path in created:
-                _hand_over(str(path), None, owner, 0)
-            for name in names:
-                _hand_over(str(directory / name), None, owner, _DEPTH)
+            for folder in created:
+                _hand_over(str(folder.path), None, owner, 0)
+            for part in parts:
+                _hand_over(str(part.path), None, owner, _DEPTH)
 
 
 def _hand_over(name: str, parent: int | None, owner: Owner, depth: int) -> None:

@@ -36,6 +36,7 @@ from paxos_engine.runtime.submissions import CLIENT, Submissions
 from paxos_engine.runtime.ui_priority import UiPriority
 from paxos_engine.runtime.waits import WaitGuard
 from paxos_engine.runtime.writeoffs import WriteOffs
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.trace.decisions import DecisionDetector
 from paxos_engine.trace.recording.recorder import refuse_busy_recording
@@ -68,10 +69,13 @@ class Assembly:
             self.ports = network.ports
             self.disks = Disks(config, protocol)
             undo.callback(self.disks.close)
-            machine = self._make_first_machine()
+            record = None if config.record is None else AnchoredPath(config.record)
+            machine = self._make_first_machine()  # it may call chdir
             self._protocol = replace(machine.install(protocol), run=run, room=network.capacity)
             # Last, so that an existing recording is overwritten only if the cluster can start.
-            self.observers = Observers(config, self.ports, self.faults, trace_clock, machine.name)
+            self.observers = Observers(
+                config, self.ports, self.faults, trace_clock, machine.name, record
+            )
             undo.callback(self.observers.stop)
             self.trace = self.observers.trace
             self._votes = DecisionDetector(self.quorums.phase2, self.trace.publish)
@@ -97,9 +101,7 @@ class Assembly:
             self._journal_writer = self._new_journal_writer()
             scheduler = TurnScheduler(list(self.running.values()), self._protocol)
             self.ui_priority = UiPriority(runner)  # lets a UI pause the nodes briefly
-            self.observers.watch.yield_cpu = self.ui_priority.wait
-            if self.past is not None:
-                self.past.set_yield_cpu(self.ui_priority.wait, self.ui_priority.is_user_active)
+            self._yield_to_ui()
             self.loops = loops_for(
                 scheduler,
                 self.clock,
@@ -141,6 +143,11 @@ class Assembly:
         machine = MachineFactory(self._config.machine)
         self.disks.admit_machine(machine)
         return machine
+
+    def _yield_to_ui(self) -> None:
+        self.observers.watch.yield_cpu = self.ui_priority.wait
+        if self.past is not None:
+            self.past.set_yield_cpu(self.ui_priority.wait, self.ui_priority.is_user_active)
 
     def _start_all(self) -> None:
         self.waits.on_start_or_stop()

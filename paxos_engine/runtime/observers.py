@@ -13,6 +13,7 @@ from paxos_engine.roles.events import Header, Violation
 from paxos_engine.runner import THREADS, Runner
 from paxos_engine.runtime.config import ClusterConfig
 from paxos_engine.runtime.failures import VIOLATION_LOGGER
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.machine_record import KEY_VALUE_STORE
 from paxos_engine.trace.hub import CountingTrace, Trace
 from paxos_engine.trace.level import TraceLevel
@@ -30,11 +31,12 @@ class Observers:
     """The trace of one cluster, and its lossless readers, each on its own thread.
 
     Args:
-        config: supplies the trace level and the path of the recording.
+        config: supplies the trace level and the header.
         ports: the port of each node.
         faults: the initial fault plan.
         clock: returns the seconds since the cluster was created.
         machine: the name of the state machine; see `make_header`.
+        record: the file to record the trace to, if any.
 
     Raises:
         RecorderError: the recording cannot be written.
@@ -47,6 +49,7 @@ class Observers:
         faults: FaultPlan,
         clock: Callable[[], float],
         machine: str,
+        record: AnchoredPath | None,
     ) -> None:
         header = make_header(config, ports, faults.to_dict(), machine)
         self.level = config.trace_level
@@ -57,10 +60,10 @@ class Observers:
         self.archive: InstanceIndex | None = None
         self.recorder: Recorder | None = None
         self.watch = SafetyWatch(self.trace.reader(), self.checker, self._violated)
-        if config.record is not None:
-            if compressor(config.record) is None:  # a compressed file is not seekable
-                self.archive = InstanceIndex(config.record, self.trace.header)
-            self.recorder = Recorder(config.record, self.trace.reader(), index=self.archive)
+        if record is not None:
+            if compressor(record.path) is None:  # a compressed file is not seekable
+                self.archive = InstanceIndex(record.path, self.trace.header)
+            self.recorder = Recorder(record.path, self.trace.reader(), index=self.archive)
 
     @property
     def traces_messages(self) -> bool:

@@ -13,6 +13,7 @@ from paxos_engine.roles.effects import DisksRecord, Record
 from paxos_engine.roles.new_disks.disks import FIRST_DISK, DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import majority
 from paxos_engine.storage import machine_record
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.broken import BrokenDisk
 from paxos_engine.storage.device import (
     Device,
@@ -133,7 +134,7 @@ class DataDir:
         read_file: Callable[[Path], bytes] = Path.read_bytes,
         machine: str = machine_record.KEY_VALUE_STORE,
     ) -> None:
-        self.path = path
+        self._anchor = AnchoredPath(path)
         self.recorded_machine = ""
         self._machine = machine
         self._is_new = False
@@ -174,6 +175,11 @@ class DataDir:
         except BaseException:
             self.close()
             raise
+
+    @property
+    def path(self) -> Path:
+        """The directory, also after a change of the working directory."""
+        return self._anchor.path
 
     def note(self, node: str) -> str:
         """Return any anomaly found when the node's disk was opened, or ""."""

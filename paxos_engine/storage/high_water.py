@@ -17,6 +17,8 @@ from pathlib import Path
 from typing import Final
 from zlib import crc32
 
+from paxos_engine.storage.anchored_path import AnchoredPath
+
 NAME: Final = "reached"
 
 SYNC_EVERY: Final = 1_000
@@ -51,8 +53,8 @@ class HighWaterMarks:
     def __init__(self, directory: Path, nodes: Sequence[str]) -> None:
         self._slots = {name: index for index, name in enumerate(nodes)}
         flags = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC
-        self._path = directory / NAME
-        self._file = os.open(self._path, flags, 0o644)
+        self._anchor = AnchoredPath(directory / NAME)
+        self._file = os.open(self._anchor.path, flags, 0o644)
         self._synced = dict.fromkeys(nodes, 0)
 
     def get(self, node: str) -> int | None:
@@ -85,7 +87,7 @@ class HighWaterMarks:
         An older copy of a log is then refused, even if this file was copied along with it.
         """
         slot = _SLOT.pack(records, _checksum(records), 0)
-        with contextlib.suppress(OSError), self._path.open("r+b", buffering=0) as file:
+        with contextlib.suppress(OSError), self._anchor.path.open("r+b", buffering=0) as file:
             if (self._read(file.fileno(), node) or 0) < records:
                 os.pwrite(file.fileno(), slot, self._slots[node] * _SLOT.size)
                 os.fsync(file.fileno())

@@ -26,6 +26,7 @@ from msgspec.structs import replace
 from paxos_engine.distributed.events.msgpack_codec import TimedEvent, decode_events, encode_events
 from paxos_engine.roles.events import Crashed, Event, Sent, Skipped
 from paxos_engine.roles.messages import SnapshotChunk
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.trace.recording.json_codec import TraceFormatError
 
 DEFAULT_MAX_BYTES: Final = 16 * 1024 * 1024
@@ -91,7 +92,7 @@ class EventWriter:
     def __init__(
         self, directory: Path, incarnation: int, max_bytes: int = DEFAULT_MAX_BYTES
     ) -> None:
-        self._directory = directory
+        self._anchor = AnchoredPath(directory)
         self._incarnation = incarnation
         self._max_bytes = max_bytes
         self._buffer: list[TimedEvent] = []
@@ -138,6 +139,10 @@ class EventWriter:
         """Flush and close the file. Idempotent."""
         self.flush()
         self._close_file()
+
+    @property
+    def _directory(self) -> Path:
+        return self._anchor.path
 
     def _close_file(self) -> None:
         file = self._file

@@ -25,6 +25,7 @@ from paxos_engine.roles.new_disks.disks import DiskTable, disk_of, merge_tables
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.storage import high_water
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.datadir import disk_record
 from paxos_engine.storage.device import (
     SystemDevice,
@@ -48,13 +49,22 @@ class Predecessor(ABC):
     def __init__(
         self, directory: Path, cluster: str, leaders: Sequence[str], quorums: Quorums
     ) -> None:
-        self.directory = directory
+        self._anchor = AnchoredPath(directory)
         self.leaders = leaders
         self.quorums = quorums
         self.id = cluster
         self.nodes = (*leaders, *quorums.acceptors)
-        self.marker = directory / RETIRED_NAME
         self.warnings: list[str] = []
+
+    @property
+    def directory(self) -> Path:
+        """Its directory, also after a change of the working directory."""
+        return self._anchor.path
+
+    @property
+    def marker(self) -> Path:
+        """The file that retires it."""
+        return self.directory / RETIRED_NAME
 
     @property
     def retirement(self) -> str:

@@ -38,6 +38,7 @@ from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.history.snapshot import Snapshot, SnapshotBody
 from paxos_engine.roles.values import NOOP, Command, ProposalNumber, Value, value_of
 from paxos_engine.runtime.config import ConfigError
+from paxos_engine.storage.anchored_path import AnchoredPath
 
 CLIENT: Final = "B"
 """The client of the restored commands. It is short, so that every batch still fits a datagram."""
@@ -66,13 +67,15 @@ def restore_cluster(directory: Path, backup: Backup, **options: Any) -> Successo
         if (directory / KEY_FILE).exists() and not (directory / PENDING_FILE).exists():
             raise ConfigError(f"{directory / KEY_FILE} exists: remove it to get a new key")
         history = history_of(backup)
+        anchor = AnchoredPath(directory)  # the machine may call chdir
         try:
-            doubts = try_machine(spec, spec.load_machine(), history)
+            doubts = try_machine(spec, directory, history)
         except StateMachineError as error:
             raise ConfigError(f"{error}; use the code that the original cluster ran") from error
+        target = replace(spec, directory=anchor.path)
         with repeatable(directory):
-            write_pending(spec, history)
-            activate(spec)
+            write_pending(target, history)
+            activate(target)
     return Successor(spec, history.last, (*warnings, *doubts))
 
 

@@ -13,7 +13,7 @@ So the two clusters can never both run, and a repetition simply starts again at 
 from __future__ import annotations
 
 import shutil
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -40,10 +40,11 @@ from paxos_engine.distributed.spec import (
     parse_spec,
     read_small_file,
 )
-from paxos_engine.roles.history.machine import StateMachine, StateMachineError
+from paxos_engine.roles.history.machine import StateMachineError
 from paxos_engine.roles.quorum import Quorums
 from paxos_engine.runtime.config import ConfigError
 from paxos_engine.runtime.machine_check import restore_doubt
+from paxos_engine.storage.anchored_path import AnchoredPath
 from paxos_engine.storage.device import SystemDevice, make_directory, sync_tree, write_atomically
 from paxos_engine.storage.disk import StorageError
 from paxos_engine.storage.machine_record import (
@@ -100,18 +101,20 @@ def create_successor(
                 f" {old.marker} to give up whatever it has answered"
             )
         history = _recover(old, accept_loss=accept_loss)
-        modules = _machine_modules(old.directory, spec)
+        module_names = [path.name for path in _machine_modules(old.directory, spec)]
+        anchor = AnchoredPath(directory)  # the machine may call chdir
         try:
-            home = replace(spec, directory=old.directory) if modules else spec
-            old.warnings += try_machine(spec, home.load_machine(), history)
+            home = old.directory if module_names else directory
+            old.warnings += try_machine(spec, home, history)
         except StateMachineError as error:
             raise ConfigError(f"{error}; give the --machine that wrote {source}") from error
+        target = replace(spec, directory=anchor.path)
         with repeatable(directory):
-            with handing_over(directory, owner, [path.name for path in modules]):
-                write_pending(spec, history, modules)
+            with handing_over(target.directory, owner, module_names):
+                write_pending(target, history, [old.directory / name for name in module_names])
             with storage_errors(old.directory):
-                old.retire(spec)
-            activate(spec)
+                old.retire(target)
+            activate(target)
     return Successor(spec, history.last, tuple(old.warnings), history.loss)
 
 
@@ -256,17 +259,21 @@ def _machine_modules(old: Path, spec: ClusterSpec) -> list[Path]:
     ]
 
 
-def try_machine(spec: ClusterSpec, make: Callable[[], StateMachine], history: History) -> list[str]:
+def try_machine(spec: ClusterSpec, home: Path, history: History) -> list[str]:
     """Apply `history` as the first leader of the new cluster will; return any warning.
 
+    The machine's module is installed, or lies in `home`.
+
     Raises:
-        ConfigError: the machine cannot be made, or lacks a method.
+        ConfigError: the machine cannot be loaded or made, or lacks a method.
         StateMachineError: it fails on the history.
     """
+    store = NodeStore(spec, spec.leaders[0])  # before the module can call chdir
+    make = replace(spec, directory=home).load_machine()
     with ExitStack() as lock:
         if spec.machine:  # the key-value store uses no files
             with repeatable(spec.directory):
-                store = lock.enter_context(NodeStore(spec, spec.leaders[0]))
+                lock.enter_context(store)
                 store.make_data_dir()
         doubt = restore_doubt(history.apply(spec.make_first_machine(make)))
     return [f"{doubt}: check restore() before you run paxos-tui up"] if doubt else []
