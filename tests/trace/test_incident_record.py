@@ -204,7 +204,7 @@ def test_a_takeover_is_timed_only_from_the_loss_of_the_primary() -> None:
         "the network is lossy: L1 took over"
     ]
     run = fail(down(led(), ("L1", 1, 5)), 3, "L2").leads(5.5, "L1")
-    assert told(run.entries)[-1] == "L2 is down, with L1 down: no leader, L1 took over"
+    assert told(run.entries)[-1] == "L2 is down, earlier with L1 down: no leader, L1 took over"
 
 
 @pytest.mark.parametrize(("notes", "is_unsafe"), [(["torn"], False), (["UNSAFE: x", ""], True)])
@@ -299,6 +299,16 @@ def test_a_cause_of_an_outage_is_told_though_it_lay_between_two_samples() -> Non
     run = down(led(), ("A1", 1, 6), ("A2", 3, 6.3), ("A3", 5, 9))
     (outage,) = incidents_of(run, IncidentKind.NO_QUORUM)
     assert list(map(name_cause, outage.causes)) == ["A1 A2 down", "A2 A3 down"]
+
+
+@pytest.mark.parametrize("fails_again", [False, True])
+def test_an_effect_is_told_as_past_once_a_partner_is_back(fails_again) -> None:
+    run = fail(down(led(), ("A1", 1, 6)), 3, "A2")
+    if fails_again:
+        fail(run, 8, "A1")
+    during = [entry for entry in idle(run, 1, 9).entries if entry.t < 6]
+    assert told(during)[1] == "A2 is down, with A1 down: no quorum"
+    assert told(run.entries)[1] == "A2 is down, earlier with A1 down: no quorum"
 
 
 def test_an_outage_gets_the_whole_wait_though_its_cause_changes() -> None:

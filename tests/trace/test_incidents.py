@@ -116,7 +116,7 @@ def test_links_that_are_cut_one_at_a_time_are_one_fault() -> None:
 def test_a_sync_that_outlasts_a_slow_disk_is_still_its_doing() -> None:
     run = led().plan(1, disk_delays={"L1": 1.0}).add(2, "L2", ev.Failed()).plan(2.5)
     *_, failure = told(run.command(2, 1.5).leads(3.4, "L1").entries)
-    assert failure.endswith("; with the disk of L1 slow: commands waited 1.5 s")
+    assert failure.endswith("; earlier with the disk of L1 slow: commands waited 1.5 s")
 
 
 def test_brief_splits_that_only_opened_a_gap_are_told_with_it() -> None:

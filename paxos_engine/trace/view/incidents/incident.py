@@ -49,6 +49,7 @@ class Effects(NamedTuple):
     gap: int = 0  # an instance that the partners kept open, until this fault stopped its proposer
     longest_wait: float = 0.0
     peak_waits: tuple[Wait, ...] = ()  # of answered commands, each longer than all before it
+    has_ended: bool = False  # whether the cause has ended while the incident went on
 
     @property
     def is_notable(self) -> bool:

@@ -198,7 +198,20 @@ class IncidentRecord:
         if incident := self._incidents.get(newest.incident_id):
             before = incident.effects_with(tuple(it.condition for it in partners))
             if (after := change(before)) != before:
-                self._store(incident.with_effects(after))
+                self._store(self._with_endings(incident.with_effects(after)))
+
+    def _with_endings(self, incident: Incident) -> Incident:
+        """Return `incident` with those effects marked whose partners or outage it has outlasted."""
+        if incident.is_over:
+            return incident
+        older = {condition for condition, key in self._current.items() if key < incident.id}
+        is_outage = any(condition.kind in OUTAGES for condition in self._current)
+        marked = []
+        for effects in incident.effects:
+            is_outage_over = (effects.lost_quorum or effects.lost_leaders) and not is_outage
+            has_ended = is_outage_over or not older.issuperset(effects.partners)
+            marked.append(effects._replace(has_ended=has_ended))
+        return incident._replace(effects=tuple(marked))
 
     def _members(self, faults: Sequence[Fault]) -> list[Incident]:
         """Return the incidents of a cause, as far as they are kept."""
@@ -278,6 +291,9 @@ class IncidentRecord:
             causes, self._current, entry.t, first_new_id
         )
         self._credit_outages(entry.t)
+        for incident in self.current:
+            if (marked := self._with_endings(incident)) != incident:
+                self._store(marked)
 
     def _is_being_amended(self, incident: Incident, present: list[Condition], now: float) -> bool:
         """Return whether a `present` fault of the same kind replaces `incident` right away.

@@ -77,7 +77,8 @@ def tell(incident: Incident) -> str:
     if incident.causes:
         text += f", with {' and then with '.join(map(name_cause, incident.causes))}"
     for position, effects in enumerate(reported_effects(incident)):
-        text += f"{_lead_in(effects, is_first=not position)}{', '.join(consequences(effects))}"
+        text += _lead_in(name_partners(incident, effects), is_first=not position)
+        text += ", ".join(consequences(effects))
     return text
 
 
@@ -91,15 +92,21 @@ def reported_effects(incident: Incident) -> list[Effects]:
     return sorted((it for it in effects if it.is_notable), key=lambda it: len(it.partners))
 
 
-def name_partners(effects: Effects) -> str:
-    """Return the rest of a cause, as in "with A1 A2 down"; empty if it is a single fault."""
-    if not effects.partners:
-        return ""
-    return f"with {name_cause(effects.partners)}{' before' if effects.gap else ''}"
+def name_partners(incident: Incident, effects: Effects) -> str:
+    """Return the rest of a cause, as in "with A1 A2 down"; empty if there is nothing to add.
+
+    It begins with "earlier" where "A3 is down" would put effects that have ended in the present.
+    """
+    partners = f"with {name_cause(effects.partners)}" if effects.partners else ""
+    if partners and effects.gap:
+        return f"{partners} before"
+    if effects.has_ended and not incident.is_over:
+        return f"earlier {partners}".rstrip()
+    return partners
 
 
-def _lead_in(effects: Effects, *, is_first: bool) -> str:
-    if partners := name_partners(effects):
+def _lead_in(partners: str, *, is_first: bool) -> str:
+    if partners:
         return f"{',' if is_first else ';'} {partners}: "
     return ": " if is_first else ", "
 
