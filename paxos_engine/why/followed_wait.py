@@ -1,25 +1,21 @@
-"""Keeps the explanation of a blocked command true while the run goes on."""
+"""Keeps the explanation of a waiting command true while the run goes on."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
-from typing import Final
 
 from paxos_engine.trace.pending import PendingCommand
 from paxos_engine.trace.view.cluster import ClusterView
+from paxos_engine.why.outdated import WAITING, after_a_while, after_the_wait
 from paxos_engine.why.reason import Explanation, Reason, because, worded
 from paxos_engine.why.sentences import IN_SHORT
 from paxos_engine.why.unseen import with_missing_events
 from paxos_engine.why.waits import command_label, first_cause, oldest_blocked, wait_title
 
-_IN_FLIGHT: Final = (
-    "not arrived", "still delayed", "will arrive", "will arrive late", "will be lost",
-)  # fmt: skip
-
 
 class FollowedWait:
-    """The explanation of a wait. It is left as it is unless a command is blocked at some time.
+    """The explanation of a wait. It keeps its reasons unless a command is blocked at some time.
 
     Once its command is over, it turns to the oldest blocked one.
 
@@ -50,8 +46,12 @@ class FollowedWait:
         before = self.explanation
         if not self._is_pending(view) and (blocked := oldest_blocked(view)):
             self._turn_to(blocked)
-        if not self.is_over and (present := self._explain(view)) and self.was_blocked:
+        if self.is_over or (present := self._explain(view)) is None:
+            return False
+        if self.was_blocked:
             self.explanation = with_missing_events(worded(present, before.title.wording), view)
+        elif self.is_over:  # it was only slow, so its reasons may not have been read yet
+            self.explanation = after_the_wait(before)
         return self.explanation != before
 
     def _is_pending(self, view: ClusterView) -> bool:
@@ -89,7 +89,7 @@ class FollowedWait:
 
 def follow_wait(explanation: Explanation, view: ClusterView) -> FollowedWait | None:
     """Return what follows `explanation`; None unless that says why a command waits in `view`."""
-    wait = next((it for it in explanation.lines if it.kind in ("waits", "wants session")), None)
+    wait = next((it for it in explanation.lines if it.kind in WAITING), None)
     says_why = any(_is_cause(it) or it.kind == "answer is missing" for it in explanation.lines)
     if wait is None or not says_why:
         return None
@@ -102,11 +102,8 @@ def follow_wait(explanation: Explanation, view: ClusterView) -> FollowedWait | N
 
 def _history(lines: Iterable[Reason]) -> Iterator[Reason]:
     """Yield the sentences before the cause, as far as they stay true."""
-    for line in takewhile(lambda line: not _is_cause(line), lines):
-        if line.kind == "asked again":
-            yield line._replace(given={**line.given, "times": f"at least {line.given['times']}"})
-        elif line.kind not in (*_IN_FLIGHT, "events missing"):
-            yield line
+    history = takewhile(lambda line: not _is_cause(line), lines)
+    yield from after_a_while(line for line in history if line.kind != "events missing")
 
 
 def _is_cause(line: Reason) -> bool:

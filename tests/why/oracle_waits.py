@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from functools import partial
 
 from paxos_engine.faults.plan import FaultPlan
 from paxos_engine.roles import events as ev
+from paxos_engine.why.sentences.waits import CAUSES, SENTENCES
 from tests.why.oracle_commands import is_preparing
-from tests.why.oracle_instances import SentenceFields, confirms
+from tests.why.oracle_instances import SENTENCE_CHECKS, SentenceFields, confirms
 from tests.why.oracle_nodes import last_applied, last_of, leads_since
 from tests.why.trace_prefix import TracePrefix
 
@@ -461,3 +463,13 @@ def _nobody_has(moment: TracePrefix, given: SentenceFields) -> bool:
     return _is_dropped(moment, given) and not any(
         has_history(moment, n, given["last"]) for n in leaders
     )
+
+
+def _held_earlier(kind: str, moment: TracePrefix, given: SentenceFields) -> bool:
+    earlier = (TracePrefix(moment.entries[:end]) for end in range(len(moment.entries), 0, -1))
+    return any(SENTENCE_CHECKS[kind](then, given) for then in earlier)
+
+
+for _kind in CAUSES:
+    if f"past {_kind}" in SENTENCES:
+        confirms(f"past {_kind}")(partial(_held_earlier, _kind))

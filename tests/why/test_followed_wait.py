@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
-from paxos_engine import Entry, Evidence, explain_command
+import re
+
+import pytest
+
+from paxos_engine import Entry, Evidence, Explanation, explain_command
 from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.events import Skipped
 from paxos_engine.why.followed_wait import follow_wait
+from paxos_engine.why.outdated import after_the_wait
+from paxos_engine.why.reason import because
+from paxos_engine.why.sentences import SENTENCES
 from tests.why.oracle import unconfirmed
 from tests.why.simulated import SimulatedCluster
 from tests.why.trace_prefix import TracePrefix
@@ -53,10 +60,31 @@ def test_a_slow_command_keeps_its_explanation_until_it_is_blocked():
     assert text_of(wait).endswith("Bring A1 back.")
 
 
-def test_a_command_that_was_only_slow_keeps_its_explanation_after_the_answer():
+def test_a_command_that_was_only_slow_keeps_its_reasons_after_the_answer():
     cluster, wait = followed("L2", seconds=0.01)
+    title, submitted, *_ = wait.explanation.lines
     assert cluster.is_answered(10)
+    assert wait.update(cluster.view)
+    assert [line.text for line in wait.explanation.lines] == [
+        "C1 no longer waits for its answer to 'second'.",
+        submitted.text,
+        "L2 no longer led, and nobody had taken over yet.",
+    ]
+    assert wait.explanation.title.events == title.events
+    assert not unconfirmed(TracePrefix(cluster.entries), wait.explanation)
     assert not wait.update(cluster.view)
+
+
+def test_a_sentence_in_the_past_tense_needs_no_other_fields():
+    for kind, past in SENTENCES.items():
+        present = SENTENCES[kind.removeprefix("past ")]
+        assert all(field in present for field in re.findall(r"{\w+}", past))
+
+
+@pytest.mark.parametrize(("verb", "stays"), [("calm", True), ("fail", False), ("fill gaps", False)])
+def test_a_remedy_outlasts_the_wait_only_if_it_ends_a_fault(verb, stays):
+    later = after_the_wait(Explanation(because("waits"), (because(f"help: {verb}"),), (verb,)))
+    assert bool(later.remedy) == bool(later.reasons) == stays
 
 
 def test_the_text_has_no_counters_that_would_change_in_every_frame():

@@ -45,6 +45,7 @@ class TracePrefix:
         is_whole: bool = True,
         now: float = 0.0,
     ) -> None:
+        self.entries = entries
         self.end = end or self
         self.is_whole = is_whole
         self.last = entries[-1].seq

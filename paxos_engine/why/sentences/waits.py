@@ -122,6 +122,17 @@ SENTENCES: Final = {
     "whole cause": "The cause: {faults}.",
     "away": "{nodes} cannot answer ({standing}).",
     "reaches": "{leader} reaches {acceptors}.",
+    # --- causes that end with the wait ---------------------------------------------------
+    "past full for now": "The logs were full, and waited for a snapshot from {leaders}.",
+    "past open gap": "Nothing was chosen[ for #{instance}] yet, and later commands waited for it.",
+    "past unknown gap": (
+        "{leader} did not know yet what was chosen[ for #{instance}], and later commands waited."
+    ),
+    "past duel": "{leaders} had outbid each other: rounds {first} to {last} in {seconds}.",
+    "past claim": "Nobody led yet: {leader} was asking for promises under {number}.",
+    "past nobody yet": "Nobody had led yet.",
+    "past leader gone": "{leader} no longer led, and nobody had taken over yet.",
+    "past leader cut off": "{leader} reached {count} of {total} acceptors, and needed {needed}.",
     # --- remedies ------------------------------------------------------------------------
     "help: recover": "Bring {nodes} back.",
     "help: resume": "Resume {nodes}.",

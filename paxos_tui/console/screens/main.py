@@ -207,7 +207,7 @@ class MainScreen(UsesLatestSize, Screen[None]):
         if not self.is_explaining or timeline is None:
             return
         if wait and timeline.follows and wait.update(timeline.latest):
-            self.why.replace_reasons(wait.explanation.lines)
+            self.why.replace_reasons(wait.explanation.lines, keeps_place=not wait.was_blocked)
         if timeline.reaches_no_quorum:  # the trace hides silent acceptors
             self.why.drop_reassurances()
         advice = self._advice()

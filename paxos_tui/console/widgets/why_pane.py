@@ -9,9 +9,10 @@ from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import VerticalScroll
-from textual.geometry import Size
+from textual.geometry import Region, Size
 
 from paxos_engine import Explanation, Reason, words_in
+from paxos_engine.why.outdated import without_reassurances
 from paxos_engine.why.wording import Wording
 from paxos_tui.console.textual_private.widgets import install_vertical_scrollbar
 from paxos_tui.console.widgets.do import Do
@@ -26,12 +27,6 @@ MAX_GLOSSARY_TERMS: Final = 4
 
 INDENT: Final = 2
 """The cells by which the sentences below the title are indented."""
-
-REASSURANCES: Final = ("goes on", "help: wait", "help: fail")
-"""The kinds of reason which say that a command will be answered without help."""
-
-WITHOUT_TAKEOVER: Final = {"leader gone": "no longer leads", "leader cut off": "reaches too few"}
-"""The kinds that promise a takeover before "help: wait", and those with only their facts."""
 
 Legend: TypeAlias = Sequence[tuple[str, str]]
 """Pairs of a glyph or heading and its meaning."""
@@ -126,28 +121,40 @@ class WhyPane(VerticalScroll, can_focus=True):
             self._advice_line.show([line] if advice else [])
             self._place_advice()
 
-    def replace_reasons(self, reasons: Sequence[Reason]) -> None:
-        """Show other sentences, and select the one that is most like the selected one."""
+    def replace_reasons(self, reasons: Sequence[Reason], *, keeps_place: bool) -> None:
+        """Show other sentences, and select the one that is most like the selected one.
+
+        With `keeps_place`, what is in view stays there. Otherwise a new title scrolls into view.
+        """
         old = self.reasons[max(0, self.body.selected)]
         likeness = {
-            at: (new.kind == old.kind, len({*new.events} & {*old.events}))
+            at: (new == old, new.kind == old.kind, len({*new.events} & {*old.events}))
             for at, new in enumerate(reasons)
             if new.events
         }
-        if reasons[0].text != self.reasons[0].text:  # a new title must not go unseen
+        if reasons[0].text != self.reasons[0].text and not keeps_place:
             self.scroll_home(animate=False, immediate=True)
+        before = self._sentence_regions()
         self.reasons = reasons
         self._draw(max(likeness, key=lambda at: likeness[at], default=-1))
+        if keeps_place and self.scroll_y:
+            self._scroll_with_text(before)
+
+    def _sentence_regions(self) -> dict[str, Region]:
+        return dict(zip(self.sentences, self.body.regions(), strict=False))
+
+    def _scroll_with_text(self, before: dict[str, Region]) -> None:
+        """Scroll as far as the first sentence in view has moved from its region in `before`."""
+        for text, region in self._sentence_regions().items():
+            if text in before and before[text].bottom > self.scroll_y:
+                self.scroll_relative(y=region.y - before[text].y, animate=False, immediate=True)
+                return
 
     def drop_reassurances(self) -> None:
         """Remove the sentences which say that waiting is enough, and keep the selection."""
-        dropped = {at for at, reason in enumerate(self.reasons) if reason.kind in REASSURANCES}
-        if not dropped:
-            return
-        selected = self.body.selected
-        kept = [it for at, it in enumerate(self.reasons) if at not in dropped]
-        self.reasons = [it._replace(kind=WITHOUT_TAKEOVER.get(it.kind, it.kind)) for it in kept]
-        self._draw(selected - sum(at < selected for at in dropped))
+        kept = list(without_reassurances(self.reasons))
+        if len(kept) < len(self.reasons):
+            self.replace_reasons(kept, keeps_place=True)
 
     def _draw(self, selected: int) -> None:
         texts = [_sentence(reason, is_title=not at) for at, reason in enumerate(self.reasons)]

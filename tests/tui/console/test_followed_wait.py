@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 
 import pytest
 
+from paxos_engine.faults.profiles import LinkFaults
 from paxos_engine.why.waits import explain_wait
 from paxos_tui.console.frame_rate import MAX_INTERVAL
 from paxos_tui.picture.status import GRACE_SECONDS, current_outage
@@ -186,6 +187,53 @@ async def test_the_keys_are_pinned_only_if_they_do_not_fit_below_their_sentence(
         assert "Press 1." in pane(console).splitlines()[-1]
 
 
+async def test_a_slow_commands_reasons_key_and_place_outlast_its_answer():
+    async with open_console((80, 24)) as console:
+        await console.submit("set x 1")
+        await console.wait_for_answers(1)
+        console.cluster.faults.set_everywhere(LinkFaults(delay=0.4))
+        await console.submit("incr x")
+        await asyncio.sleep(0.6)
+        await console.press("E", "down", "down", "pagedown")
+        why = console.app.main.why
+        assert "has waited" in why.text
+        selected = why.body.selected
+        await console.wait_for_answers(2)
+        await asyncio.sleep(0.3)
+        assert why.body.selected == selected > 0
+        assert why.scroll_y > 0
+        await play(console, "pageup pageup")
+        assert "C1 no longer waits" in pane(console)
+        assert "The network delays" in pane(console)
+        assert first_key(console) == "a"
+
+
+async def test_the_log_tells_an_outage_that_is_over_as_past():
+    async with open_console((80, 24)) as console:
+        await console.press("W")
+        await console.type("4")
+        for key in "1231p":
+            await console.press(key)
+            await asyncio.sleep(2)
+        assert re.search(r"A3 is down, earlier with A1 A2 down: no quorum, .* s ", painted(console))
+
+
+def assert_what_is_over_is_past(console, was_pending):
+    """`was_pending` has the commands that waited before the last repaint."""
+    view = console.view
+    screen = painted(console)
+    for partners in re.findall(r"▸ [AL\d ]+ (?:is|are) down, with ([AL\d ]+) down:", screen):
+        assert all(map(console.cluster.is_failed, partners.split())), screen
+    if not current_outage(view):
+        assert not re.search(r"▸ [AL\d ]+ (is|are) (?!.*earlier)[^;\n]*: no quorum", screen), screen
+    stale = "has waited for its answer|only have to wait|has not reached C1|It is under way"
+    if console.app.main.is_explaining and re.search(stale, pane(console)):
+        title = console.app.main.why.reasons[0]
+        assert (title.given["client"], title.given["sequence"]) in {*was_pending, *view.pending}, (
+            screen
+        )
+
+
 def assert_way_out_is_painted(console):
     view = console.view
     waited = max((view.now - it.since for it in view.pending.values()), default=0)
@@ -207,8 +255,10 @@ async def take_step(console, step):
     was_explaining = console.app.main.is_explaining
     blocked = set(console.view.pending) if current_outage(console.view) else set()
     await (console.submit(step) if " " in step else play(console, step))
+    was_pending = set(console.view.pending)
     await asyncio.sleep(0.4)
     assert_way_out_is_painted(console)
+    assert_what_is_over_is_past(console, was_pending)
     if was_explaining and current_outage(console.view) and blocked & set(console.view.pending):
         assert console.app.main.is_explaining, painted(console)
 
@@ -238,6 +288,8 @@ async def test_the_painted_advice_alone_leads_out_of_two_random_outages(seeds, s
                     await take_step(console, advice[1] if advice else "")
                 assert blocked.isdisjoint(console.view.pending), painted(console)
                 assert console.view.unknown == unknown
+            for step in ["a", "E", "", "", "", "p", "E", "", "", ""]:  # slow, rather than blocked
+                await take_step(console, step)
 
 
 @pytest.mark.slow

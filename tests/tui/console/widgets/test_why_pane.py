@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from paxos_engine import Explanation
@@ -46,3 +48,16 @@ async def test_a_sentence_keeps_the_markup_and_the_glyphs_of_a_user():
         await console.next_frame()
         assert "[/] [b] $y " in painted(console)
         assert f"$y {ASCII.sender} " not in painted(console)
+
+
+async def test_the_text_in_view_stays_there_when_sentences_above_it_go():
+    async with open_trace("gap", (80, 24)) as console:
+        main = console.app.main
+        main.explain(explanation(12))
+        await console.next_frame()
+        await console.press(*["down"] * 6)
+        before = re.findall(r"end\d+", painted(console))
+        main.why.replace_reasons(main.why.reasons[1:], keeps_place=True)
+        await console.next_frame()
+        assert re.findall(r"end\d+", painted(console)) == before
+        assert main.why.event == 7
