@@ -193,3 +193,41 @@ def test_old_votes_are_stale_unless_a_restart_keeps_the_number(tmp_path, test, r
         focus = narrate(program, play(program, script)).focus
     assert focus.kind == ("stale vote" if is_stale else "wrong value learned")
     assert (focus.method == "on_accepted") == is_stale
+
+
+HELPERS = """
+import logging
+
+def show(text, number):
+    print(text, number)
+
+def count(proposer, acceptor, round):
+    if round >= 0:
+        proposer.voted = acceptor
+
+class Proposer"""
+
+
+@pytest.mark.parametrize(
+    ("line", "is_output"),
+    [
+        ("print(f'vote of {acceptor} for {number}')", True),
+        ("logging.debug('vote for %s', number)", True),
+        ("print(number == self.number)", True),
+        ("if __debug__: print(number)", True),
+        ("text = f'vote for {number}'; print(text)", True),
+        ("show('vote', number)", True),
+        ("if number < (0, 0): print(number); return", False),
+        ("count(self, acceptor, number[0])", False),
+    ],
+)
+def test_a_print_is_no_use_of_a_votes_number(tmp_path, line, is_output):
+    edits = {
+        "class Proposer": HELPERS,
+        "self.begin(None)": "self.begin(None); self.proposal = node.value",
+        "if number == self.number:": f"{line}\n        if True:",
+    }
+    script = f"{X_CHOSEN}, {L2_ASKS}, {L2_WINS}, crash L2, accepted A2 L2, accepted A3 L2"
+    with loaded(tmp_path, edits) as program:
+        focus = narrate(program, play(program, script)).focus
+    assert focus.method == ("on_accepted" if is_output else "__init__")

@@ -247,13 +247,21 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
 
 
 def counts_forgotten_number(evidence: Evidence, learn: Sent, proposal: Sent) -> bool:
-    """Return whether a proposer has lost its number in a crash, and never reads that of a vote."""
+    """Return whether a proposer has lost its number in a crash, and never uses that of a vote."""
     number = proposal.message.number
     ran = evidence.ran(learn)
-    reads_number = any(point.sees(is_number(number)) for point in ran)
+    uses_number = any(_uses(evidence.trace(learn.node), point, number) for point in ran)
     state = (text for point in ran for text in point.before.attributes.values())
     has_number = any(occurrences(number_text(number), text) for text in state)
-    return not (reads_number or has_number) and bool(evidence.crashes_that_matter(proposal, learn))
+    return not (uses_number or has_number) and bool(evidence.crashes_that_matter(proposal, learn))
+
+
+def _uses(trace: ExecutionTrace, point: Point, number: Number) -> bool:
+    """Return whether a statement does more with `number` than to print it, also in a helper."""
+    ran = trace.with_calls(point)
+    has_effect = any(it.changed or it.after.sends > it.before.sends for it in ran)
+    names = point.statement.reads if has_effect else point.statement.uses
+    return any(map(is_number(number), map(point.text, names)))
 
 
 def _missing_check(trace: ExecutionTrace, ran: list[Point], number: Number) -> Point | None:

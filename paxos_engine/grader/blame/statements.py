@@ -54,6 +54,7 @@ class Statement:
         line: that line.
         code: their text.
         reads: the names that they read.
+        uses: those of them that they do not just print, format or pass to a function.
         writes: the names that they assign or change.
         guard: the line of the innermost `if`, `while` or `case` around them, or 0.
         is_condition: whether one of them is such a header.
@@ -72,6 +73,7 @@ class Statement:
     line: int
     code: str = ""
     reads: list[str] = field(default_factory=list)
+    uses: list[str] = field(default_factory=list)
     writes: set[str] = field(default_factory=set)
     guard: int = 0
     is_condition: bool = False
@@ -189,6 +191,7 @@ class Statements:
         for part in parts:
             statement.code += f" {ast.unparse(part)}"
             statement.reads += _reads(part)
+            statement.uses += () if _only_passes_on(node) else _reads(part)
             statement.writes.update(_writes(part))
             for inner in ast.walk(part):
                 if isinstance(inner, ast.Compare):
@@ -196,6 +199,16 @@ class Statements:
                 elif isinstance(inner, ast.Call):
                     statement.dispatches |= isinstance(inner.func, ast.Subscript | ast.Call)
         return statement
+
+
+def _only_passes_on(node: ast.AST) -> bool:
+    """Return whether a statement is a call that stores nothing, or puts a text in a variable."""
+    match node:
+        case ast.Expr(ast.Call()):
+            return not any(_writes(node))
+        case ast.Assign([ast.Name()], ast.JoinedStr()):
+            return True
+    return False
 
 
 def _note_comparison(statement: Statement, comparison: ast.Compare) -> None:
