@@ -27,11 +27,12 @@ from paxos_tui.console.widgets.footer import KeyLine
 from paxos_tui.console.widgets.heads import NodeChosen
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.line_table import LineTable
-from paxos_tui.console.widgets.lines import StatusLine, TopLine
+from paxos_tui.console.widgets.lines import TopLine
 from paxos_tui.console.widgets.pane_tabs import PaneTabs
 from paxos_tui.console.widgets.paragraphs import Paragraph
 from paxos_tui.console.widgets.quoting import Field
 from paxos_tui.console.widgets.sizing import Stack
+from paxos_tui.console.widgets.status_line import StatusLine
 from paxos_tui.console.widgets.why_pane import WhyPane
 from paxos_tui.course.detect import as_lesson
 from paxos_tui.picture.columns import Columns

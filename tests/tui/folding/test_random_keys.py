@@ -14,7 +14,7 @@ from paxos_engine import ClusterConfig
 from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.ladder import LadderPane
-from paxos_tui.console.widgets.lines import MAX_MESSAGE_LINES, StatusLine
+from paxos_tui.console.widgets.status_line import MAX_MESSAGE_LINES, StatusLine
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console, warnings_of
 from tests.tui.folding.log_oracle import Run, Screen

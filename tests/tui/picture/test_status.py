@@ -6,8 +6,8 @@ import pytest
 
 from paxos_engine import ClusterView, Command, Entry, Event, ProposalNumber
 from paxos_engine.roles import events as ev
-from paxos_tui.console.widgets.lines import fit_sentences, fit_status
 from paxos_tui.console.widgets.state_pane import progress
+from paxos_tui.console.widgets.status_line import fit_sentences, fit_status
 from paxos_tui.picture.columns import Columns, lay_out
 from paxos_tui.picture.heads import heads
 from paxos_tui.picture.parts import Part, text_of
