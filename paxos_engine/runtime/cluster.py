@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from typing import Literal
 
@@ -309,12 +309,7 @@ class Cluster:
         Raises:
             ValueError: it is not a leader, or is up, or is the last one whose snapshots count.
         """
-        # A subclass may override either name. If one called the other, an override could recurse.
-        checks = [self.check_write_off]
-        if self.may_write_off not in checks:
-            checks.append(self.may_write_off)
-        overrides = [check for check in checks if check != self._default_write_off_check]
-        for check in overrides or checks:
+        for check in self._write_off_checks():
             check(leader)
         self._parts.write_offs.add(leader, f"{leader} is gone for good")
 
@@ -475,6 +470,15 @@ class Cluster:
         if archive is None:
             return ClusterView(kept=kept)
         return ClusterView(archive.block_of, "are read from the recording", kept)
+
+    def _write_off_checks(self) -> Sequence[Callable[[str], None]]:
+        """Return the overrides of `check_write_off` and of its released name, or else our own."""
+        # If one name called the other, an override could recurse.
+        checks = [self.check_write_off]
+        if self.may_write_off not in checks:
+            checks.append(self.may_write_off)
+        overrides = [check for check in checks if check != self._default_write_off_check]
+        return overrides or checks
 
     def _status(self, node: str) -> Status | Literal["joining"]:
         status = self._node(node).status
