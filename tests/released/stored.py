@@ -26,6 +26,7 @@ COMMITS = {
     "1.3.2": "09ed423",
     "1.4.0": "54e34e5",
     "1.5.0": "fdc0df0",
+    "1.6.0": "4133b38",
 }
 """The commit whose code wrote each folder. Two commits were released as 0.1.0."""
 

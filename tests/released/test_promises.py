@@ -295,6 +295,7 @@ def test_a_recording_in_which_large_values_are_sent_again_replays_whole(release:
         "1.3.2",
         "1.4.0",
         "1.5.0",
+        "1.6.0",
     ),
 )
 def test_a_file_for_grade_keeps_its_verdict(release: Path, tmp_path: Path) -> None:
