@@ -20,7 +20,7 @@ from tests.distributed.harness import TIMEOUT, LocalCluster
 pytestmark = pytest.mark.real_time
 
 MACHINE = """
-import asyncio, atexit, fcntl, os, sys, threading, time
+import asyncio, atexit, fcntl, logging, os, sys, threading, time
 from paxos_engine import ConfigError
 from paxos_engine.roles.history.machine import KeyValueStore
 
@@ -78,11 +78,12 @@ def test_only_a_leader_with_a_users_machine_needs_a_trial(machine, node, tmp_pat
     check(plan_cluster(tmp_path, machine=machine), node)
 
 
-@pytest.mark.quick_one_in(3)
+@pytest.mark.quick_one_in(4)
 @pytest.mark.parametrize(
     ("habit", "reason"),
     [
         (f"{WORKER}; os.kill(os.getpid(), 9)", "its process has ended (killed by SIGKILL)"),
+        ("os._exit(0)", "its process has ended"),
         ("os._exit(3)", "its process has ended (exited with code 3)"),
         ("raise asyncio.CancelledError('late')", "asyncio.exceptions.CancelledError: late"),
     ],
@@ -107,10 +108,12 @@ def test_the_machines_exit_handlers_run(cluster, preload, monkeypatch):
 def test_a_refused_machine_with_a_thread_keeps_its_prints(cluster, capfd, monkeypatch):
     monkeypatch.setattr(machine_trial, "STOP_SECONDS", 0.1)
     refusal = "def Shop(): raise ConfigError('no prices')"
-    write_machine(THREAD, "print('set SHOP_URL')", refusal)
+    write_machine(THREAD, "print('set SHOP_URL')", "logging.info('why')", refusal)
     with pytest.raises(ConfigError, match=r"^no prices$"):
         check(cluster.spec)
-    assert capfd.readouterr().out == "set SHOP_URL\n"
+    printed, log = capfd.readouterr()
+    assert printed == "set SHOP_URL\n"
+    assert log.endswith("INFO why\n")
 
 
 def test_a_stop_makes_no_disks_and_says_so(cluster, caplog, monkeypatch):
@@ -125,7 +128,7 @@ def test_a_stop_makes_no_disks_and_says_so(cluster, caplog, monkeypatch):
 
 @pytest.mark.slow
 def test_after_ctrl_c_during_the_import_another_first_start_works(cluster):
-    write_machine("print(flush=True)", "threading.Event().wait()")
+    write_machine("print(flush=True)", "try: threading.Event().wait()", "finally: os.mkdir('tidy')")
     with first_start() as up:
         up.stdout.readline()
         os.killpg(up.pid, signal.SIGINT)
@@ -133,6 +136,8 @@ def test_after_ctrl_c_during_the_import_another_first_start_works(cluster):
     assert up.returncode == 0
     (line,) = log.splitlines()
     assert line.endswith("needs --new again")
+    assert Path("tidy").exists()
     write_machine(LOCK, THREAD)
     with cluster:
         assert cluster.stop() == 0
+    assert "daemon=True" in cluster.log_file.read_text()

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
+import signal
 import sys
 from multiprocessing.connection import Connection
 from pathlib import Path
@@ -33,6 +35,8 @@ class Trial(msgspec.Struct):
 
 def run_trial(channel: Connection) -> None:
     """Answer the `Trial` on `channel` with why the machine cannot run, or with None if it can."""
+    logging.getLogger().setLevel(logging.INFO)  # such lines may explain a refusal
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores it
     refusal = _find_refusal(msgspec.msgpack.decode(channel.recv_bytes(), type=Trial))
     # If a thread of the machine keeps this process alive, it is killed with its buffers.
     for stream in (sys.stdout, sys.stderr):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import signal
 from collections.abc import Sequence
@@ -17,6 +18,8 @@ from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor.child import STOP_SECONDS, exit_reason
 from paxos_engine.distributed.supervisor.launcher import LaunchedProcess, Launcher, NodeOutput
 from paxos_engine.runtime.config import ConfigError
+
+_log = logging.getLogger(__name__)
 
 
 class TrialStopped(Exception):
@@ -43,15 +46,23 @@ def check_machine(
             process = launcher.launch(TRIAL, theirs.fileno())
         answer = _ask(process, ours, trial, stop)
         process.wait(STOP_SECONDS)  # for the machine's exit handlers
+        if answer is None:  # let an import that still runs clean up
+            process.send_signal(signal.SIGINT)
+            process.wait(STOP_SECONDS)
+        is_lingering = process.returncode is None
         process.send_signal(signal.SIGKILL)
         process.wait(STOP_SECONDS)  # until its ports and locks are free
     if stop.is_set:
         raise TrialStopped
     if answer is None:
-        ending = f"its process has ended ({exit_reason(process.returncode or 0)})"
+        ending = "its process has ended"
+        if process.returncode:
+            ending += f" ({exit_reason(process.returncode)})"
         raise ConfigError(f"the machine {spec.machine} cannot be loaded: {ending}")
     if (refusal := msgspec.msgpack.decode(answer)) is not None:
         raise ConfigError(refusal)
+    if is_lingering:
+        _log.warning("%s is slow to exit: start any threads of it with daemon=True", spec.machine)
 
 
 def _ask(
