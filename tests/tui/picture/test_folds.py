@@ -143,6 +143,23 @@ def test_a_short_sentence_keeps_a_long_wait_and_a_typed_command(width, seconds_w
     assert text_of(sentence(width, seconds_waited)) == f"L2 was down for 6.0 s: {ending}"
 
 
+@pytest.mark.parametrize(
+    ("lost_quorum", "width", "ending"),
+    [
+        (False, 44, "earlier with A1 down: wait 2.0 s"),
+        (False, 43, "with A1 down: wait 2.0 s"),
+        (True, 54, "earlier with A1 down: no quorum …"),
+    ],
+)
+def test_only_an_outage_needs_the_word_earlier_more_than_a_fact(lost_quorum, width, ending):
+    row = Row(1, 2.0, "fails", FaultState())
+    partner, own = (Condition(IncidentKind.DOWN, (node,)) for node in ("A1", "A2"))
+    effects = Effects((partner,), lost_quorum, longest_wait=2.0, has_ended=True)
+    incident = Incident(1, own, 1, 2.0, 1, effects=(effects,))
+    fold = IncidentFold(row, row, row, incidents=[incident], incident_count=1)
+    assert text_of(incident_label(fold, width)) == f"A2 is down, {ending}"
+
+
 def test_an_incident_that_is_over_is_plain():
     assert "fault" not in {part.paint for part in sentence(97, 5.0)}
 
