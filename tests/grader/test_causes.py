@@ -217,6 +217,9 @@ class Proposer"""
         ("if __debug__: print(number)", True),
         ("text = f'vote for {number}'; print(text)", True),
         ("show('vote', number)", True),
+        ("text = 'vote for ' + str(number); print(text)", True),
+        ("__debug__ and print(number)", True),
+        ("text = f'{number}'\n        if text < '(0': return", False),
         ("if number < (0, 0): print(number); return", False),
         ("count(self, acceptor, number[0])", False),
     ],
@@ -231,3 +234,4 @@ def test_a_print_is_no_use_of_a_votes_number(tmp_path, line, is_output):
     with loaded(tmp_path, edits) as program:
         focus = narrate(program, play(program, script)).focus
     assert focus.method == ("on_accepted" if is_output else "__init__")
+    assert "print" not in (tmp_path / "mine.py").read_text().splitlines()[focus.line - 1]

@@ -239,6 +239,7 @@ def stale_answer(evidence: Evidence, action: Sent, number: Number, outcome: str)
     before = [
         point for point in trace.of(step) if recorder is None or point.index <= recorder.index
     ]
+    before = [point for point in before if not _is_output(point, message.number)]
     check = number_test(before, message.number) or (selection if is_loose else None)
     check = check or _missing_check(trace, before if recorder else [], message.number)
     return Cause(
@@ -250,18 +251,32 @@ def counts_forgotten_number(evidence: Evidence, learn: Sent, proposal: Sent) -> 
     """Return whether a proposer has lost its number in a crash, and never uses that of a vote."""
     number = proposal.message.number
     ran = evidence.ran(learn)
-    uses_number = any(_uses(evidence.trace(learn.node), point, number) for point in ran)
+    uses_number = _uses_number(evidence.trace(learn.node), ran, number)
     state = (text for point in ran for text in point.before.attributes.values())
     has_number = any(occurrences(number_text(number), text) for text in state)
     return not (uses_number or has_number) and bool(evidence.crashes_that_matter(proposal, learn))
 
 
-def _uses(trace: ExecutionTrace, point: Point, number: Number) -> bool:
-    """Return whether a statement does more with `number` than to print it, also in a helper."""
-    ran = trace.with_calls(point)
-    has_effect = any(it.changed or it.after.sends > it.before.sends for it in ran)
-    names = point.statement.reads if has_effect else point.statement.uses
-    return any(map(is_number(number), map(point.text, names)))
+def _uses_number(trace: ExecutionTrace, ran: list[Point], number: Number) -> bool:
+    """Return whether `ran` does more than to print `number`, or what it derives from that."""
+    derived: set[str] = set()
+    for point in ran:
+        statement = point.statement
+        read = {it for it in statement.reads if it in derived or is_number(number)(point.text(it))}
+        if not read:
+            continue
+        called = trace.with_calls(point)
+        has_effect = any(it.changed or it.after.sends > it.before.sends for it in called)
+        if has_effect or read.intersection(statement.uses):
+            return True
+        derived |= statement.writes
+    return False
+
+
+def _is_output(point: Point, number: Number) -> bool:
+    """Return whether a line is for debugging. An `if` that tests `number` may lack its `return`."""
+    tests_number = point.statement.is_condition and number_test([point], number)
+    return point.statement.only_prints and not tests_number
 
 
 def _missing_check(trace: ExecutionTrace, ran: list[Point], number: Number) -> Point | None:

@@ -27,6 +27,7 @@ _PURE_CALLS: Final = frozenset(
 _NODE_METHODS: Final = frozenset(
     {"save", "prepare", "promise", "accept", "accepted", "nack", "learn"}
 )
+_OUTPUT_CALLS: Final = frozenset({"print", "pprint", "debug", "info", "warning"})
 _ORDERINGS: Final = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
 
 _MAX_SETTER_SIZE: Final = 3
@@ -54,7 +55,7 @@ class Statement:
         line: that line.
         code: their text.
         reads: the names that they read.
-        uses: those of them that they do not just print, format or pass to a function.
+        uses: those of them that they do not just print, or pass to a function or a variable.
         writes: the names that they assign or change.
         guard: the line of the innermost `if`, `while` or `case` around them, or 0.
         is_condition: whether one of them is such a header.
@@ -65,6 +66,7 @@ class Statement:
         calculates: whether a comparison contains arithmetic.
         dispatches: whether they only pass the call on: as all of a function, or through a table.
         only_stores: whether they store the arguments of a helper that several lines call.
+        only_prints: whether they only print or log, or decide whether to.
         function_size: the number of statements in their function.
         idle: why one of them has no effect, if so.
         meant: the names that it was probably meant to change.
@@ -84,6 +86,7 @@ class Statement:
     calculates: bool = False
     dispatches: bool = False
     only_stores: bool = False
+    only_prints: bool = False
     function_size: int = 0
     idle: Idle | None = None
     meant: set[str] = field(default_factory=set)
@@ -180,8 +183,9 @@ class Statements:
         first = (node.pattern if isinstance(node, ast.match_case) else node).lineno
         last = max((part.end_lineno or first for part in parts), default=first)
         line = self._offset + first
-        statement = self._by_line.setdefault(line, Statement(line, guard=guard))
+        statement = self._by_line.setdefault(line, Statement(line, guard=guard, only_prints=True))
         self._by_line.update(dict.fromkeys(range(line, self._offset + last + 1), statement))
+        statement.only_prints &= _only_prints(node)
         statement.is_loop |= isinstance(node, ast.For)
         statement.is_case |= isinstance(node, ast.match_case)
         if isinstance(node, ast.Return):
@@ -202,12 +206,23 @@ class Statements:
 
 
 def _only_passes_on(node: ast.AST) -> bool:
-    """Return whether a statement is a call that stores nothing, or puts a text in a variable."""
+    """Return whether a statement is a call that stores nothing, or only sets variables."""
     match node:
         case ast.Expr(ast.Call()):
             return not any(_writes(node))
-        case ast.Assign([ast.Name()], ast.JoinedStr()):
-            return True
+        case ast.Assign() | ast.AnnAssign():
+            return not any(map(is_attribute, _writes(node)))
+    return _only_prints(node)
+
+
+def _only_prints(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Name(name) | ast.Attribute(_, name)):
+            return name in _OUTPUT_CALLS
+        case ast.Expr(inner) | ast.BoolOp(values=[*_, inner]):
+            return _only_prints(inner)
+        case ast.If(_, body, orelse):
+            return all(map(_only_prints, (*body, *orelse)))
     return False
 
 
