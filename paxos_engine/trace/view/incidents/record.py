@@ -201,16 +201,13 @@ class IncidentRecord:
                 self._store(self._with_endings(incident.with_effects(after)))
 
     def _with_endings(self, incident: Incident) -> Incident:
-        """Return `incident` with those effects marked whose partners or outage it has outlasted."""
+        """Return `incident` with those effects marked of which it has outlasted a partner."""
         if incident.is_over:
             return incident
         older = {condition for condition, key in self._current.items() if key < incident.id}
-        is_outage = any(condition.kind in OUTAGES for condition in self._current)
-        marked = []
-        for effects in incident.effects:
-            is_outage_over = (effects.lost_quorum or effects.lost_leaders) and not is_outage
-            has_ended = is_outage_over or not older.issuperset(effects.partners)
-            marked.append(effects._replace(has_ended=has_ended))
+        marked = (
+            it._replace(has_ended=not older.issuperset(it.partners)) for it in incident.effects
+        )
         return incident._replace(effects=tuple(marked))
 
     def _members(self, faults: Sequence[Fault]) -> list[Incident]:

@@ -93,15 +93,17 @@ def reported_effects(incident: Incident) -> list[Effects]:
 
 
 def name_partners(incident: Incident, effects: Effects) -> str:
-    """Return the rest of a cause, as in "with A1 A2 down"; empty if there is nothing to add.
+    """Return the rest of a cause, as in "with A1 A2 down"; empty if it is a single fault.
 
     It begins with "earlier" where "A3 is down" would put effects that have ended in the present.
     """
-    partners = f"with {name_cause(effects.partners)}" if effects.partners else ""
-    if partners and effects.gap:
+    if not effects.partners:
+        return ""
+    partners = f"with {name_cause(effects.partners)}"
+    if effects.gap:
         return f"{partners} before"
     if effects.has_ended and not incident.is_over:
-        return f"earlier {partners}".rstrip()
+        return f"earlier {partners}"
     return partners
 
 
