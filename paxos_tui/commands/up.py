@@ -33,8 +33,9 @@ def up(
 
     A process that dies is restarted. Ctrl-C or SIGTERM stops them all, with exit code 0. Client
     nodes first get 5 seconds to answer the commands that they have; a second signal skips that.
-    The exit code is 2 if a node cannot start, or all are broken. A disk that hangs or gives I/O
-    errors stops only its own node.
+    The exit code is 2 if a node cannot start, if all are broken, or if --new is stopped while it
+    tries your state machine, and so makes no disks. A disk that hangs or gives I/O errors stops
+    only its own node.
     """
     from paxos_engine.distributed.keys import load_key
     from paxos_engine.distributed.log_format import log_to_stderr

@@ -116,24 +116,25 @@ def test_a_refused_machine_with_a_thread_keeps_its_prints(cluster, capfd, monkey
     assert log.endswith("INFO why\n")
 
 
-def test_a_stop_makes_no_disks_and_says_so(cluster, caplog, monkeypatch):
+def test_a_stop_makes_no_disks_and_says_so(cluster, monkeypatch):
     monkeypatch.setattr(machine_trial, "STOP_SECONDS", 0.1)
     write_machine("threading.Event().wait()")
     supervisor = Supervisor(cluster.spec, cluster.key)
     supervisor.stop()
-    supervisor.run(pytest.fail, new=True)
-    assert "no disks were made, so the next start needs --new again" in caplog.text
+    with pytest.raises(ConfigError, match="no disks were made, so the next start needs --new"):
+        supervisor.run(pytest.fail, new=True)
     assert not has_disks(cluster)
 
 
 @pytest.mark.slow
-def test_after_ctrl_c_during_the_import_another_first_start_works(cluster):
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])
+def test_after_a_signal_during_the_import_another_first_start_works(cluster, name):
     write_machine("print(flush=True)", "try: threading.Event().wait()", "finally: os.mkdir('tidy')")
     with first_start() as up:
         up.stdout.readline()
-        os.killpg(up.pid, signal.SIGINT)
+        os.killpg(up.pid, signal.Signals[name])
         _, log = up.communicate(timeout=TIMEOUT)
-    assert up.returncode == 0
+    assert up.returncode == 2
     (line,) = log.splitlines()
     assert line.endswith("needs --new again")
     assert Path("tidy").exists()

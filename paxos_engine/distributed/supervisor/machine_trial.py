@@ -22,18 +22,13 @@ from paxos_engine.runtime.config import ConfigError
 _log = logging.getLogger(__name__)
 
 
-class TrialStopped(Exception):
-    """The supervisor was told to stop during the trial."""
-
-
 def check_machine(
     spec: ClusterSpec, names: Sequence[str], output: NodeOutput, stop: StopRequest
 ) -> None:
     """Try the user's machine if `names` has a leader. Once a disk exists, its name is final.
 
     Raises:
-        ConfigError: the machine cannot run.
-        TrialStopped: `stop` was set meanwhile.
+        ConfigError: the machine cannot run, or `stop` was set meanwhile.
     """
     leaders = [name for name in names if name in spec.leaders]
     if not (spec.machine and leaders):
@@ -53,7 +48,10 @@ def check_machine(
         process.send_signal(signal.SIGKILL)
         process.wait(STOP_SECONDS)  # until its ports and locks are free
     if stop.is_set:
-        raise TrialStopped
+        raise ConfigError(
+            f"stopped while trying the machine {spec.machine}: no disks were made, so the next"
+            " start needs --new again"
+        )
     if answer is None:
         ending = "its process has ended"
         if process.returncode:

@@ -42,7 +42,7 @@ from paxos_engine.distributed.supervisor.child import STOP_SECONDS, Child
 from paxos_engine.distributed.supervisor.deferred import Deferred, DeferredReplies
 from paxos_engine.distributed.supervisor.ip_versions import VersionMismatchWarner
 from paxos_engine.distributed.supervisor.launcher import INHERITED, Launcher, NodeOutput
-from paxos_engine.distributed.supervisor.machine_trial import TrialStopped, check_machine
+from paxos_engine.distributed.supervisor.machine_trial import check_machine
 from paxos_engine.distributed.supervisor.node_files import NodeFiles
 from paxos_engine.distributed.supervisor.twins import check_no_twins
 from paxos_engine.distributed.transport import READABLE, Listeners
@@ -128,7 +128,8 @@ class Supervisor:
             accept_damaged_tail: see `read_log`.
 
         Raises:
-            ConfigError: the cluster file differs from that of the peers, or has a mistake.
+            ConfigError: the cluster file differs from that of the peers, or has a mistake; or
+                the trial of the state machine failed or was stopped, so no disks were made.
             StorageError: a disk is missing or unusable, or a node is already running.
             PortInUse: a node cannot listen on its address.
             NodeFailure: a node could not start, or all are broken.
@@ -142,15 +143,7 @@ class Supervisor:
         with preflight.advising(spec, key), contextlib.ExitStack() as resources:
             resources.enter_context(handing_over(spec.directory, service_user(spec.directory)))
             self._replies = resources.enter_context(contextlib.closing(DeferredReplies()))
-            try:
-                node_files = self._open_files(resources, new=new)
-            except TrialStopped:
-                _log.warning(
-                    "stopped while trying the machine %s: no disks were made, so the next start"
-                    " needs --new again",
-                    spec.machine,
-                )
-                return
+            node_files = self._open_files(resources, new=new)
             for name in self.names:
                 write_listen_host(spec.directory, name, spec.nodes[name], self._listen)
             listeners = resources.enter_context(contextlib.closing(Listeners(key)))
