@@ -46,6 +46,7 @@ class Dialogs:
         self._clock = clock
         self._message = Part("")
         self._expires_at = 0.0
+        self._until: Callable[[], bool] | None = None
         self._guide: Callable[[], str] | None = None
 
     def show_status(
@@ -55,6 +56,7 @@ class Dialogs:
         warning: bool = False,
         background: bool = False,
         seconds: float = MESSAGE_SECONDS,
+        until: Callable[[], bool] | None = None,
     ) -> None:
         """Replace the status message.
 
@@ -63,11 +65,13 @@ class Dialogs:
             warning: whether the message reports that an action failed.
             background: the message is no response to a key, so it must not replace a warning.
             seconds: how long the message stays, unless it is a warning.
+            until: ends the message early, as soon as it returns True.
         """
         if background and self.status_message.paint == "fault":
             return
         self._message = Part(text, "fault" if warning else "result" if background else "strong")
         self._expires_at = self._clock() + (WARNING_SECONDS if warning else seconds)
+        self._until = until
         self._redraw()
 
     def warn(self, text: str) -> None:
@@ -77,6 +81,8 @@ class Dialogs:
     @property
     def status_message(self) -> Part:
         """The current status message; once it has expired, the guide's text or nothing."""
+        if self._until is not None and self._until():
+            self.clear_status()
         if self._clock() < self._expires_at:
             return self._message
         if self._guide is not None and (text := self._guide()):

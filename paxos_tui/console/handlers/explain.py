@@ -51,6 +51,7 @@ from paxos_tui.folding.notices import NOTICE
 from paxos_tui.picture.legend import HEADINGS
 from paxos_tui.picture.nodes.instances import describe_run
 from paxos_tui.picture.parts import Part
+from paxos_tui.picture.status import NO_COMMAND_WAITING, has_late_command
 from paxos_tui.picture.wipe_warnings import why_no_new_disk
 from paxos_tui.text import visible
 from paxos_tui.timeline.lab import as_lab
@@ -123,7 +124,10 @@ class ExplainHandler(Handler):
         """Explain why the oldest pending command is waiting."""
         view = self.timeline.view
         if not view.pending:
-            self.dialogs.show_status("No command is waiting.")
+            self.dialogs.show_status(
+                NO_COMMAND_WAITING,
+                until=lambda: self.timeline.is_live and has_late_command(self.timeline.view),
+            )
             return
         oldest = next(iter(view.pending.values()))
         self._seek.read(self._command(oldest.client, oldest.sequence))

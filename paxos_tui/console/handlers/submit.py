@@ -18,7 +18,7 @@ from paxos_tui.console.handlers.seek import SeekHandler
 from paxos_tui.console.load_pacer import Bottleneck, LoadPacer, Reading
 from paxos_tui.folding.notable_commands import BURST_PREFIX, LOAD_PREFIX
 from paxos_tui.live_cluster import LiveCluster
-from paxos_tui.picture.status import load_note
+from paxos_tui.picture.status import NO_COMMAND_WAITING, has_late_command, load_note
 from paxos_tui.text import answer_text, visible
 
 BURST_CHUNK = 400
@@ -279,7 +279,9 @@ class SubmitHandler(ClusterHandler):
         """Abandon unanswered commands, and discard the rest of any paste or burst."""
         to_go = self._pasted or self._burst_left
         if not self.view.pending and not self._pending and not to_go:
-            self.dialogs.warn("No command is waiting.")
+            self.dialogs.show_status(
+                NO_COMMAND_WAITING, warning=True, until=lambda: has_late_command(self.view)
+            )
             return
         self._pasted.clear()
         self._burst_left = 0

@@ -30,7 +30,7 @@ from paxos_tui.console.handlers.submit import (
     validate_lines,
 )
 from paxos_tui.console.view_spec import view_spec
-from paxos_tui.picture.status import failed_primary
+from paxos_tui.picture.status import NO_COMMAND_WAITING, failed_primary
 from paxos_tui.picture.wipe_warnings import wiped_text
 from paxos_tui.text import sentence
 
@@ -105,7 +105,7 @@ class FaultHandler(LabHandler):
         if clients := {command.client for command in self.timeline.view.pending.values()}:
             self.do(*(f"give-up {client}" for client in sorted(clients)))
         else:
-            self.refuse("No command is waiting.")
+            self.refuse(NO_COMMAND_WAITING)
 
     # --- nodes ---------------------------------------------------------------------------
 
