@@ -146,12 +146,16 @@ def heartbeat_line(view: ClusterView, columns: Columns, glyphs: Glyphs) -> Canva
     width = columns.step - _spacing(columns)
     starts = {x - (width - 1) // 2: node for x, node in _servers(view, columns).items()}
     first = min(starts, default=columns.label_x)
-    _write_title(line, ("heartbeats", "beats"), first)
+    titles = ("heartbeats", "beats")
     if clock is None:
         is_recorded = view.header is None or view.header.level != "counters"
         none = "none seen" if view.skipped else "none so far"
-        line.write(first + 1, none if is_recorded else "not recorded", "dim")
+        note = none if is_recorded else "not recorded"
+        start = min(first + 1, columns.label_x - len(note))
+        _write_title(line, titles, min(first, start))
+        line.write(start, note, "dim")
         return line
+    _write_title(line, titles, first)
     for start, node in starts.items():
         x = start
         for part in labelled_strip(node, clock, width, glyphs):
@@ -169,7 +173,7 @@ def _numbers(view: ClusterView, columns: Columns) -> Canvas:
     paints = {x: "plain" if node.status == "up" else "dim" for x, node in servers.items()}
     if any(len(number) >= columns.step for number in numbers.values()):
         words = _with_dittos(numbers, servers)
-        starts, crowded = _place(words, 1)
+        starts, crowded = _place(words, 1, columns.label_x)
         if not crowded:
             return _placed_line(["number"], starts, words, paints, columns)
     cells: dict[int, Labels] = {
@@ -204,7 +208,7 @@ def _spaced_line(titles: Sequence[str], cells: Mapping[int, Labels], columns: Co
             x: next((word for word in labels if word not in too_long), "")
             for x, (labels, _) in cells.items()
         }
-        starts, crowded = _place(words, _spacing(columns))
+        starts, crowded = _place(words, _spacing(columns), columns.label_x)
         if not crowded:
             break
         too_long.add(crowded)
@@ -226,8 +230,8 @@ def _placed_line(
     return line
 
 
-def _place(words: Mapping[int, str], spacing: int) -> tuple[dict[int, int], str]:
-    """Centre each word on its column, or one cell off if a neighbour is too near.
+def _place(words: Mapping[int, str], spacing: int, width: int) -> tuple[dict[int, int], str]:
+    """Centre each word on its column, or one cell off if a neighbour is too near, within `width`.
 
     Return where each word starts, and a word that has to be shorter, or "".
     """
@@ -243,6 +247,8 @@ def _place(words: Mapping[int, str], spacing: int) -> tuple[dict[int, int], str]
         starts[x] = max(start, free)
         if starts[x] > centred[x] + 1 and (word or previous):
             return starts, max(previous, word, key=len)
+        if word and starts[x] + len(word) > width:
+            return starts, word
         free = starts[x] + len(word) + spacing
         previous = word
     return starts, ""
