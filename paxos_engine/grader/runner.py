@@ -255,7 +255,7 @@ class Runner:
     def moments(self, state: int, given: Input) -> list[tuple[Any, ...]]:
         """Make a call again, and return a `Moment` for each line and for its end."""
         moments: list[Moment] = []
-        results: list[str] = []
+        results: dict[int, str] = {}
 
         def add(line: int, frames: list[FrameType]) -> None:
             if self._object is None and frames:  # the `self` of `__init__`
@@ -266,13 +266,13 @@ class Runner:
             own = flat_texts(attributes(self._object), self._modules.defines, self._object)
             paths = flat_paths(attributes(self._object), self._modules.defines)
             counts = (len(self._sent), self._saves)
-            result = "".join(results[:1])
-            moments.append(Moment(line, len(frames), local, own, paths, *counts, result))
+            moments.append(Moment(line, len(frames), local, own, paths, *counts, results.copy()))
             results.clear()
 
         def probe(frame: FrameType, event: str, argument: object) -> None:
             if event == "return":
-                results.append(value_text(argument))
+                depth = len(list(self._user_frames(frame)))
+                results.setdefault(depth, value_text(argument))
             elif event == "line" and len(moments) < MAX_MOMENTS:
                 add(self._line_in(frame), list(self._user_frames(frame)))
 

@@ -131,7 +131,7 @@ class Moment(NamedTuple):
         paths: the path from `self` to each of those, such as ".attempt.phase".
         sends: how many messages have left.
         saves: how often `node.save` has been called.
-        result: what the line before has returned from its function, or empty.
+        results: what functions have returned since the line before, by depth, innermost first.
     """
 
     line: int
@@ -141,7 +141,12 @@ class Moment(NamedTuple):
     paths: dict[str, str]
     sends: int
     saves: int
-    result: str
+    results: dict[int, str]
+
+    @property
+    def result(self) -> str:
+        """What the line before has returned from its function, or nothing."""
+        return next(iter(self.results.values()), "")
 
     def attribute(self, name: str) -> str:
         """Return the value of an attribute such as ".phase", or nothing if it is not set."""

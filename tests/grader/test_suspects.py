@@ -494,6 +494,40 @@ def test_the_line_at_fault_is_named(tmp_path: Path, style, edits, script, kind) 
     assert (focus.kind, focus.line) == (kind, line_with(path, "# here")), focus.detail
 
 
+@pytest.mark.parametrize(
+    ("decorator", "call", "result"),
+    [
+        ("", "self.ballot()", "self.n"),
+        ("@property", "self.ballot", "self.n"),
+        ("", "self.ballot()", "self.base() + 1"),
+    ],
+)
+def test_a_helper_that_returns_the_number_has_not_chosen_the_value(
+    tmp_path, decorator, call, result
+):
+    edits = {
+        "    def on_timeout": f"    {decorator}\n    def ballot(self):\n        return {result}\n\n"
+        "    def base(self):\n        return self.n - 1\n\n    def on_timeout",
+        "if number > best:": "if number < best:  # here",
+        "accept(self.n,": f"accept({call},",
+    }
+    focus = _focus(path := tmp_path / "mine.py", "integers", edits, X_THEN_Y)
+    assert focus.line == line_with(path, "# here")
+
+
+def test_a_helper_that_chooses_by_numbers_alone_is_blamed(tmp_path):
+    edits = {
+        "    def on_timeout": "    def newest(self):\n        return min(self.numbers)  # here\n\n"
+        "    def on_timeout",
+        "self.node.accept(": "values = dict(self.oks.values())\n"
+        "            self.numbers = list(values)\n"
+        "            self.sent = values[self.newest()] or self.node.value\n"
+        "            self.node.accept(",
+    }
+    focus = _focus(path := tmp_path / "mine.py", "integers", edits, X_THEN_Y)
+    assert focus.line == line_with(path, "# here")
+
+
 @pytest.mark.quick_one_in(3)
 @pytest.mark.parametrize(
     ("edits", "script", "ending"),

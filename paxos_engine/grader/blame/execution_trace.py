@@ -207,8 +207,18 @@ class ExecutionTrace:
             ]
         return None
 
-    def _source(self, point: Point, test: Callable[[str], bool]) -> Point | None:
-        """Return the writer of a value that passes a test, or the `return` of a call."""
+    def _returns(self, point: Point, number: Number) -> bool:
+        """Return whether a statement returns `number` from its function."""
+        end = self.with_calls(point)[-1].after
+        return is_number(number)(end.results.get(point.before.depth, ""))
+
+    def _source(
+        self, point: Point, test: Callable[[str], bool], ignored: Number | None = None
+    ) -> Point | None:
+        """Return the writer of a value that passes a test, or the `return` of a call.
+
+        A call that returns the number `ignored` does not count.
+        """
         # Locals come first, since an attribute of one may share its name with the node's.
         for name in sorted(point.statement.reads, key=lambda name: name.startswith(".")):
             writer = self.writer(point, name)
@@ -216,6 +226,8 @@ class ExecutionTrace:
                 continue
             if _ALIAS.fullmatch(writer.statement.code) and is_object(point.text(name)):
                 continue  # only a shorter name, so the object's fields tell more
+            if ignored is not None and self._returns(writer, ignored):
+                continue
             if test(point.text(name)) or (writer.index > point.index and not point.text(name)):
                 return writer
         return None
@@ -247,6 +259,7 @@ class ExecutionTrace:
     def choice(self, step: int, message: Message, right: str, known_since: int) -> Point | None:
         """Return the statement that passes over the right value for the one in a message."""
         wrong = repr(message.value)
+        number = message.number if message.kind == "accept" else None  # a learn has none
 
         def is_right(text: str) -> bool:
             return repr(right) in text
@@ -260,7 +273,7 @@ class ExecutionTrace:
         while chain:
             point = chain[-1]
             guard = self._guard_of(chain[-1], quorum)
-            source = self._source(point, wrong.__eq__)
+            source = self._source(point, wrong.__eq__, ignored=number)
             replaced = point.statement.writes & set(point.changed)
             replaces = any(is_right(point.text(name)) for name in replaced)
             # An object may hold the right value in a field that the statement does not touch.
@@ -272,8 +285,8 @@ class ExecutionTrace:
                     inner.statement.orders for inner in self.with_calls(guard)
                 )
                 return guard if replaces and is_blind else self._sorter(point) or point
-            source = source or self._source(point, is_wrong)
-            source = source or (guard and self._source(guard, is_wrong))
+            source = source or self._source(point, is_wrong, ignored=number)
+            source = source or (guard and self._source(guard, is_wrong, ignored=number))
             if source is None or source in chain or source.step < known_since:
                 break
             chain.append(source)
