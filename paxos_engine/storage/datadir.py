@@ -363,9 +363,8 @@ class DataDir:
             leaders = len(found.leaders)
             acceptors = len(found.acceptors)
             raise StorageError(
-                f"{self.path} holds a cluster of {leaders} leaders and {acceptors} acceptors:"
-                f" start it with --leaders {leaders} --acceptors {acceptors}, or give another"
-                " --data-dir"
+                f"{self.path} holds a cluster of another size: start it with --leaders {leaders}"
+                f" --acceptors {acceptors}, or give another --data-dir"
             )
         if found.quorum_sizes != self._quorums:
             phase1, phase2 = found.quorum_sizes

@@ -29,7 +29,7 @@ NODES = ["L1", "A1", "A2", "A3"]
 
 
 def test_a_data_directory_knows_its_cluster(path: Path) -> None:
-    with pytest.raises(StorageError, match="--leaders 1 --acceptors 3"):
+    with pytest.raises(StorageError, match="another size: start it with --leaders 1 --acceptors 3"):
         DataDir(path, ["L1"], ["A1"])
     (path / "cluster.json").unlink()
     with pytest.raises(StorageError, match=r"cluster\.json is missing"):
