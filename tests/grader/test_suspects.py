@@ -515,6 +515,37 @@ def test_a_helper_that_returns_the_number_has_not_chosen_the_value(
     assert focus.line == line_with(path, "# here")
 
 
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("accept(self.n, self.sent)", "accept(self.ballot(), self.node.value)  # here"),
+        ("learn(self.sent)", "learn({}.get(self.ballot(), self.node.value))  # here"),
+        (
+            "self.node.accept(",
+            "if best < self.ballot():  # here\n"
+            "                self.sent = self.node.value\n            self.node.accept(",
+        ),
+    ],
+)
+def test_the_line_that_misuses_the_number_or_the_value_is_blamed(tmp_path, old, new):
+    helper = "    def ballot(self):\n        return self.n\n\n"
+    edits = {"    def on_timeout": f"{helper}    def on_timeout", old: new}
+    script = f"{X_THEN_Y}, accepted A2 L2, accepted A3 L2"
+    focus = _focus(path := tmp_path / "mine.py", "integers", edits, script)
+    assert focus.line == line_with(path, "# here")
+
+
+def test_a_helper_that_returns_the_number_in_an_empty_report_is_blamed(tmp_path):
+    edits = {
+        "    def on_timeout": "    def pick(self):\n"
+        "        return max([*self.oks.values(), (self.n, None)])  # here\n\n    def on_timeout",
+        "self.node.accept(": "self.sent = self.pick()[1] or self.node.value\n"
+        "            self.node.accept(",
+    }
+    focus = _focus(path := tmp_path / "mine.py", "integers", edits, X_THEN_Y)
+    assert focus.line == line_with(path, "# here")
+
+
 def test_a_helper_that_chooses_by_numbers_alone_is_blamed(tmp_path):
     edits = {
         "    def on_timeout": "    def newest(self):\n        return min(self.numbers)  # here\n\n"

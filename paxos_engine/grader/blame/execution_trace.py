@@ -210,7 +210,8 @@ class ExecutionTrace:
     def _returns(self, point: Point, number: Number) -> bool:
         """Return whether a statement returns `number` from its function."""
         end = self.with_calls(point)[-1].after
-        return is_number(number)(end.results.get(point.before.depth, ""))
+        result = end.results.get(point.before.depth, "")
+        return is_number(number)(result) and "None" not in result  # (number, None) is a report
 
     def _source(
         self, point: Point, test: Callable[[str], bool], ignored: Number | None = None
@@ -256,10 +257,14 @@ class ExecutionTrace:
                     return writer
         return chain[-1] if chain else None
 
-    def choice(self, step: int, message: Message, right: str, known_since: int) -> Point | None:
-        """Return the statement that passes over the right value for the one in a message."""
+    def choice(
+        self, step: int, message: Message, number: Number, right: str, known_since: int
+    ) -> Point | None:
+        """Return the statement that passes over the right value for the one in a message.
+
+        `number` is that of the proposal, which a learn does not carry.
+        """
         wrong = repr(message.value)
-        number = message.number if message.kind == "accept" else None  # a learn has none
 
         def is_right(text: str) -> bool:
             return repr(right) in text

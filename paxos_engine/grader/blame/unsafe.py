@@ -164,7 +164,7 @@ def _wrongly_learned(evidence: Evidence, learn: Sent) -> Cause:
         outcome = f"{evidence.learns} {value} from votes for a number from before its crash"
         if cause := stale_answer(evidence, learn, NO_NUMBER, outcome):
             return cause
-    point = evidence.trace(node).choice(last, learn.message, right, proposal.step)
+    point = evidence.trace(node).choice(last, learn.message, number, right, proposal.step)
     if point and point.step < last and not point.changed:
         point = None  # the rules were kept until the last step, so an earlier test was right
     text = f"{node} {evidence.learns} {value},"
@@ -526,7 +526,7 @@ def _ignored_report(evidence: Evidence, proposal: Sent, promises: dict[int, Sent
     if cause := stale_answer(evidence, proposal, number, f"proposes {value}, although {fact}"):
         return cause
     point = evidence.trace(node).choice(
-        proposal.step, proposal.message, promise.message.value, best
+        proposal.step, proposal.message, number, promise.message.value, best
     )
     lower = [other for other in promises.values() if other.message.value == value]
     if lower:
