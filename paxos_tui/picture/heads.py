@@ -105,14 +105,20 @@ def _names(
     view: ClusterView, columns: Columns, focus: str, glyphs: Glyphs, *, elections: bool
 ) -> Canvas:
     line = Canvas(columns.width)
+    stars = {node.name: glyphs.leads for node in view.leaders if elections and node.leads}
+    words = {name: name + stars.get(name, "") for name in columns.positions}
+    remaining = len(" ".join(words.values())) + (focus in words)  # cells that the rest needs
     free = 0
     for name, x in columns.positions.items():
         node = view.nodes.get(name)
-        star = glyphs.leads if elections and node is not None and node.leads else ""
+        word = words[name]
+        indent = int(name == focus)
         paint = "strong" if node is None or node.status == "up" else "down"
-        start = max(x - (len(name + star) - 1) // 2, free + (name == focus))
-        free = start + len(name + star) + 1
-        line.write(start, f"{name}{star}", "primary" if star else paint)
+        start = max(x - (len(word) - 1) // 2, free + indent)
+        start = min(start, columns.label_x - remaining + indent)
+        free = start + len(word) + 1
+        remaining -= indent + len(word) + 1
+        line.write(start, word, "primary" if name in stars else paint)
         if name == focus:
             line.put(start - 1, glyphs.focus, "primary")
     return line

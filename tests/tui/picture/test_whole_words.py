@@ -13,14 +13,18 @@ from paxos_tui.picture.parts import text_of
 from tests.tui.scripted_views import HEADER, view_of
 
 
-def cluster_view(leaders, acceptors, failed=(), level=HEADER.level):
+def cluster_view(leaders, acceptors, failed=(), level=HEADER.level, primaries=()):
     header = msgspec.structs.replace(
         HEADER,
         leaders=tuple(f"L{rank + 1}" for rank in range(leaders)),
         acceptors=tuple(f"A{rank + 1}" for rank in range(acceptors)),
         level=level,
     )
-    return view_of((0, "", header), *((1, name, ev.Failed("fail")) for name in failed))
+    takeovers = [
+        (1, f"L{rank}", ev.BecamePrimary(ProposalNumber(1, rank), "")) for rank in primaries
+    ]
+    failures = [(1, name, ev.Failed("fail")) for name in failed]
+    return view_of((0, "", header), *takeovers, *failures)
 
 
 @pytest.mark.parametrize("lay_out", [lay_out_overview, lay_out_lab])
@@ -55,3 +59,11 @@ def test_the_note_on_heartbeats_fits_under_two_nodes(level, note):
     columns = lay_out_overview(["C1", *view.nodes], 60)
     *_, heartbeats = heads(view, columns, rows=3)
     assert text_of(heartbeats)[: columns.label_x].strip() == f"heartbeats {note}"
+
+
+def test_stars_and_the_selection_do_not_push_a_name_over_the_edge():
+    view = cluster_view(11, 1, primaries=(10, 11))
+    columns = lay_out_overview(["C1", *view.nodes], 84)
+    (names,) = heads(view, columns, focus="A1", rows=1)
+    assert text_of(names).endswith(" L10★ L11★ ▸A1")
+    assert len(text_of(names)) == columns.label_x
