@@ -9,6 +9,7 @@ from pathlib import Path
 import click
 
 from paxos_tui.commands.shared.cluster_dir import directory_argument, listen_option, one_line_errors
+from paxos_tui.commands.shared.errors import fail
 from paxos_tui.commands.shared.options import node_names
 from paxos_tui.signals import handle_signals
 
@@ -38,9 +39,10 @@ def up(
     only its own node.
     """
     from paxos_engine.distributed.keys import load_key
-    from paxos_engine.distributed.log_format import log_to_stderr
+    from paxos_engine.distributed.log_format import log_to_stderr, printable
     from paxos_engine.distributed.spec import load_spec
     from paxos_engine.distributed.supervisor.supervisor import NodeFailure, Supervisor
+    from paxos_engine.runtime.config import ConfigError
     from paxos_tui.log_relay import relayed_log
 
     with one_line_errors(NodeFailure), relayed_log() as output:
@@ -49,8 +51,14 @@ def up(
         supervisor = Supervisor(spec, load_key(spec.directory), node_names(names), listen, output)
         signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
         with handle_signals(lambda number: supervisor.stop(), *signals):
-            supervisor.run(
-                lambda: click.echo(f"ready: {' '.join(supervisor.started_names)}"),
-                new=new,
-                accept_damaged_tail=accept_damaged_tail,
-            )
+            try:
+                supervisor.run(
+                    lambda: click.echo(f"ready: {' '.join(supervisor.started_names)}"),
+                    new=new,
+                    accept_damaged_tail=accept_damaged_tail,
+                )
+            except ConfigError as error:
+                if not supervisor.stop_request.is_set:
+                    raise
+                # Outside the relay, a stalled reader would block this line, or a signal lose it.
+                fail(printable(str(error)))

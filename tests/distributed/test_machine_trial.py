@@ -1,10 +1,11 @@
 """`up --new` tries a user's state machine in a process of its own."""
 
+import io
 import os
 import signal
 import subprocess
 import sys
-from contextlib import contextmanager
+from contextlib import contextmanager, redirect_stderr
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,7 @@ from paxos_engine.distributed.node_store import NodeStore
 from paxos_engine.distributed.stop_request import StopRequest
 from paxos_engine.distributed.supervisor import launcher, machine_trial
 from paxos_engine.distributed.supervisor.supervisor import Supervisor
+from paxos_tui.commands.up import up as up_command
 from tests.distributed.harness import TIMEOUT, LocalCluster
 
 pytestmark = pytest.mark.real_time
@@ -124,6 +126,20 @@ def test_a_stop_makes_no_disks_and_says_so(cluster, monkeypatch):
     with pytest.raises(ConfigError, match="no disks were made, so the next start needs --new"):
         supervisor.run(pytest.fail, new=True)
     assert not has_disks(cluster)
+
+
+def test_the_refusal_goes_through_the_relay_that_a_signal_can_end(cluster, monkeypatch):
+    def refuse(supervisor, *arguments, **options):
+        supervisor.stop()
+        raise ConfigError("no disks were made")
+
+    relay = io.StringIO()
+    monkeypatch.setattr(Supervisor, "run", refuse)
+    monkeypatch.setattr("paxos_tui.log_relay.relayed_log", lambda: redirect_stderr(relay))
+    monkeypatch.setattr("paxos_engine.distributed.log_format.log_to_stderr", lambda level: None)
+    with pytest.raises(SystemExit, match=r"^2$"):
+        up_command(["c", "--new"])
+    assert relay.getvalue() == "paxos-tui: no disks were made\n"
 
 
 @pytest.mark.slow

@@ -101,7 +101,7 @@ class Supervisor:
         self._replies: DeferredReplies  # exists during `run`
         self._output = output
         self._launcher = Launcher(output)
-        self._stop = StopRequest()
+        self.stop_request = StopRequest()
         self._listeners: Listeners | None = None
 
     @property
@@ -115,7 +115,7 @@ class Supervisor:
 
         The client nodes first answer the commands that they have, unless it is called again.
         """
-        self._stop.on_signal()
+        self.stop_request.on_signal()
 
     def run(
         self, on_ready: Callable[[], None], *, new: bool = False, accept_damaged_tail: bool = False
@@ -165,7 +165,7 @@ class Supervisor:
         hanging = find_hanging(spec, spec.nodes)
         if hanging and new:
             raise StorageError(hanging_refusal(hanging))
-        trial = partial(check_machine, spec, self.names, self._output, self._stop)
+        trial = partial(check_machine, spec, self.names, self._output, self.stop_request)
         check = partial(
             preflight.check_disks, spec, self._key, hanging=hanging, new=new, before_create=trial
         )
@@ -194,14 +194,14 @@ class Supervisor:
         for child in self._children:
             child.start()
         deadline = time.monotonic() + START_SECONDS
-        while not self._stop.is_set:
+        while not self.stop_request.is_set:
             nodes = self._serve()
             for child, node in zip(self._children, nodes, strict=True):
                 if node.disk_lost:
                     raise LostDisk(f"{node.name} cannot start: {node.reason}", node.name)
                 if node.disk_error and not _all_broken(nodes):
                     continue
-                if node.status == "broken" or (child.will_restart and not self._stop.is_set):
+                if node.status == "broken" or (child.will_restart and not self.stop_request.is_set):
                     raise NodeFailure(f"{node.name} cannot start: {node.reason}")
             late = [node for node in nodes if node.status == "starting"]
             only_hanging = len(late) < len(nodes) and all(node.hanging_disk for node in late)
@@ -211,7 +211,7 @@ class Supervisor:
 
     def _watch_children(self) -> None:
         log = _ChangeLog(self._spec)
-        while not self._stop.is_set:
+        while not self.stop_request.is_set:
             nodes = self._serve()
             log.update(nodes)
             if _all_broken(nodes) and self._linger():
@@ -222,7 +222,7 @@ class Supervisor:
     def _linger(self) -> bool:
         """Serve requests for a little longer; return whether all nodes are still broken."""
         deadline = time.monotonic() + LINGER_SECONDS
-        while not self._stop.is_set and time.monotonic() < deadline:
+        while not self.stop_request.is_set and time.monotonic() < deadline:
             if not _all_broken(self._serve()):
                 return False
         return True
@@ -233,7 +233,9 @@ class Supervisor:
         for child in clients:
             child.begin_stop()
         notice_at = time.monotonic() + NOTICE_SECONDS
-        while not self._stop.is_urgent and (names := [c.name for c in clients if c.status.pid]):
+        while not self.stop_request.is_urgent and (
+            names := [c.name for c in clients if c.status.pid]
+        ):
             if time.monotonic() >= notice_at:
                 notice_at = math.inf
                 _log.info(
@@ -284,7 +286,7 @@ class Supervisor:
                 child.read_reports()  # earlier requests may have taken long
                 status = yield from child.status_with_disks()
                 return msgspec.structs.replace(status, supervisor_id=self._id)
-            case Restart() | Control("recover") if self._stop.is_set:
+            case Restart() | Control("recover") if self.stop_request.is_set:
                 raise RpcError(f"the paxos-tui up of {child.name} is stopping")
             case Restart():
                 child.lease.check(request.owner)
