@@ -17,8 +17,9 @@ from paxos_engine.ladder.label_parts import (
     instances_part,
 )
 from paxos_engine.ladder.rounds import MAX_MESSAGES_PER_ROW, instances_of
-from paxos_engine.ladder.rows import Row, RowMessage, merged
+from paxos_engine.ladder.rows import Row, RowMessage
 from paxos_engine.roles.messages import AcceptedReport, Promise
+from paxos_engine.trace.holes import merged
 from paxos_engine.trace.reports import highest_reports
 from paxos_engine.trace.value_text import text_of, words
 

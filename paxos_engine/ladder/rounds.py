@@ -8,10 +8,10 @@ from typing import Any, Final, TypeAlias
 
 from msgspec import Struct
 
-from paxos_engine.ladder.rows import FaultState, Row, RowMessage, merged
+from paxos_engine.ladder.rows import FaultState, Row, RowMessage
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import Command
-from paxos_engine.trace.holes import Spans
+from paxos_engine.trace.holes import Spans, merged
 from paxos_engine.trace.value_text import words
 
 MAX_MESSAGES_PER_ROW: Final = 200

@@ -17,7 +17,7 @@ from paxos_engine.ladder.totals import Totals
 from paxos_engine.roles.events import Crashed, Entry, Event, Failed, Paused, Violation
 from paxos_engine.roles.messages import Message
 from paxos_engine.roles.values import ProposalNumber
-from paxos_engine.trace.holes import Spans
+from paxos_engine.trace.holes import merged
 from paxos_engine.trace.store.packed import Shared
 
 NOW: Final = 1 << 62
@@ -295,15 +295,3 @@ class Row:
 
 
 _PROGRESS: Final = {"lost": 0, "": 1, "refused": 2, "delivered": 3}
-
-
-def merged(spans: Iterable[tuple[int, int]]) -> Spans:
-    """Return spans in ascending order, with those that touch or overlap joined."""
-    merged: list[tuple[int, int]] = []
-    for low, high in sorted(spans):
-        if merged and low <= merged[-1][1] + 1:
-            if high > merged[-1][1]:
-                merged[-1] = (merged[-1][0], high)
-        else:
-            merged.append((low, high))
-    return tuple(merged)

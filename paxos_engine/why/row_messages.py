@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from paxos_engine.ladder.rows import NOW, Row, RowMessage, merged
+from paxos_engine.ladder.rows import NOW, Row, RowMessage
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
+from paxos_engine.trace.holes import merged
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.journeys import Journey
 

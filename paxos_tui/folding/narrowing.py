@@ -7,10 +7,10 @@ from dataclasses import replace
 
 from paxos_engine.ladder.label_parts import instance_count
 from paxos_engine.ladder.rounds import instances_of
-from paxos_engine.ladder.rows import Row, RowMessage, VoteTally, merged
+from paxos_engine.ladder.rows import Row, RowMessage, VoteTally
 from paxos_engine.roles.messages import Replies, Reply, Request, Requests
 from paxos_engine.roles.values import Command, Value, commands_of
-from paxos_engine.trace.holes import Spans
+from paxos_engine.trace.holes import Spans, merged
 from paxos_engine.trace.value_text import text_of, words
 from paxos_tui.folding.importance import PHASE_ONE, is_classic_phase_one
 from paxos_tui.folding.notable_commands import CommandKey, NotableCommands, NotableProposal

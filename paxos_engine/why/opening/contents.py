@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from paxos_engine.ladder.rounds import instances_of
-from paxos_engine.ladder.rows import merged
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.new_disks.disks import describe_table
 from paxos_engine.roles.values import ZERO, ProposalNumber, Value
+from paxos_engine.trace.holes import merged
 from paxos_engine.why.evidence import Evidence
 from paxos_engine.why.journeys import Journey
 from paxos_engine.why.opening.phrases import (

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from paxos_engine.ladder.rows import merged
 from paxos_engine.roles.messages import AcceptedReport
 from paxos_engine.roles.values import Value
+from paxos_engine.trace.holes import merged
 from paxos_engine.trace.wording import listed
 from paxos_engine.why.reason import value_label
 
