@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import zip_longest
 from operator import attrgetter
 from typing import Final, NamedTuple
 
 from paxos_engine.ladder.rows import Row
 from paxos_engine.ladder.totals import SILENCE_SECONDS
+from paxos_engine.roles.values import Command
 from paxos_tui.folding.fold import Fold, RowOrFold
 from paxos_tui.folding.importance import Importance
 from paxos_tui.folding.notable_commands import CommandKey
@@ -25,12 +26,14 @@ class Line(NamedTuple):
         importance: how much the row matters.
         narrowed: the row with only its notable commands, if it also has others.
         commands: the notable commands that the row is about.
+        requests: in a row of requests, the entry that first sent each of those commands in it.
     """
 
     row: Row
     importance: Importance
     narrowed: Row | None = None
     commands: frozenset[CommandKey] = frozenset()
+    requests: Mapping[Command, int] = {}
 
     @classmethod
     def folded(cls, row: Row) -> Line:

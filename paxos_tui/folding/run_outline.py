@@ -17,7 +17,7 @@ from paxos_tui.folding.importance import (
     importance_of_notable,
 )
 from paxos_tui.folding.lines import SEQ, Line
-from paxos_tui.folding.narrowing import commands_in, narrow
+from paxos_tui.folding.narrowing import commands_in, narrow, requests_in
 from paxos_tui.folding.notable_commands import NotableCommands
 from paxos_tui.folding.notices import KINDS_WITHOUT_ROWS, notice_row
 from paxos_tui.folding.outline import Outline
@@ -107,7 +107,11 @@ class RunOutline:
         importance = max(importance, importance_of_notable(narrowed, at))
         is_whole = narrowed is row or importance is Importance.VIOLATION
         return Line(
-            row, importance, None if is_whole else narrowed, commands_in(narrowed, commands)
+            row,
+            importance,
+            narrowed=None if is_whole else narrowed,
+            commands=commands_in(narrowed, commands),
+            requests=requests_in(narrowed, commands, at),
         )
 
     def _open_lines(self) -> list[Line]:

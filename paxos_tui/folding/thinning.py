@@ -19,11 +19,13 @@ def thin(outline: Outline, max_lines: int) -> Outline:
     needed = (at for it in commands for at in (*it.steps, *it.quorum, *it.votes))
     steps = {outline.lines[at].seq for at in needed}
     faults = {outline.lines[at].seq for at in outline.key_positions[Importance.FAULT]}
+    requests = {outline.lines[at].seq for at in outline.key_positions[Importance.COMMAND]}
     thinned = Outline(outline.commands)
     thinned.extend(_thin_lines(outline.lines, max_lines, steps))
     kept = {line.seq for line in thinned.lines if not line.is_folded}
     thinned.faults_from = max((seq + 1 for seq in faults - kept), default=outline.faults_from)
     thinned.commands_from = max((seq + 1 for seq in steps - kept), default=outline.commands_from)
+    thinned.requests_from = max((seq + 1 for seq in requests - kept), default=outline.requests_from)
     return thinned
 
 

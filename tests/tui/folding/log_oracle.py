@@ -2,15 +2,27 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import defaultdict
 from dataclasses import dataclass, field
+from itertools import zip_longest
 
 from paxos_engine.roles import events as ev
 from paxos_engine.roles import messages as msg
 from paxos_engine.roles.values import commands_of
 
 TYPED = re.compile(r"set k\d+ 1")
+
+TYPED_QUICKLY = re.compile(r"set k9\d{3} 1")
+"""Values that are typed in quick succession. They share rows of retries, which makes a batch."""
+
+STAGED = ("X", "Y")
+"""The values that G submits, which the log treats as typed."""
+
+FOLDED_COMMANDS = re.compile(
+    r"(?:contains|then|also) (?:'(?P<quote>.*?)'(?: and (?P<more>\d+) more)?|(?P<count>\d+)\+? com)"
+)
 
 LANDMARKS = {
     ev.Failed: "fails",
@@ -43,7 +55,7 @@ class Run:
 
     def __init__(self):
         self.commands = {}  # by sequence number
-        self.staged = 0  # the commands that G has submitted, which the log treats as typed
+        self.first_requests = {}  # the time and the value, also of those that G has submitted
         self.landmarks = []  # the time, and words of the row
         self.voters = defaultdict(set)  # by instance and number
         self.fault_times = []
@@ -63,8 +75,6 @@ class Run:
                 self._plan = event.faults
             case ev.Submitted() if TYPED.fullmatch(str(event.command.value)):
                 self.commands[event.sequence] = TypedCommand(event.command.value)
-            case ev.Submitted() if event.command.value in ("X", "Y"):
-                self.staged += 1
             case ev.Sent():
                 self._read_message(entry, event.body)
             case ev.Delivered():
@@ -95,6 +105,9 @@ class Run:
                 self._requests[entry.event.message] = self._typed(body.commands)
                 for command in self._typed(body.commands):
                     command.requested_at = command.requested_at or entry.t
+                for it in body.commands:
+                    if it.sequence in self.commands or it.value in STAGED:
+                        self.first_requests.setdefault(it.sequence, (entry.t, it.value))
             case msg.Accept() | msg.Accepts():
                 for accept in body.each() if isinstance(body, msg.Accepts) else [body]:
                     for command in self._typed(commands_of(accept.value)):
@@ -170,6 +183,7 @@ class Screen:
             yield from self._proposed_unasked(command)
             yield from self._voted_unasked(command)
         yield from self._told_too_late()
+        yield from self._misquoted_or_miscounted()
         yield from self._chosen_by_too_few()
         for line in self.lines:
             if re.search(r"(#| |\.L)\d+ +[\d#+]", line.text[8:]):
@@ -286,20 +300,33 @@ class Screen:
                 yield f"values are chosen by only {sorted(line.up)}: {line.text}"
 
     def _told_too_late(self):
-        times = {it.value: it.requested_at for it in self.run.commands.values() if it.requested_at}
-        for line, end in self._spans():
+        for line in self.lines:
             names_fault = re.search("▸ .*(down|paused|cut off|network)", line.text)
             if names_fault and not any(
                 line.earliest <= t <= line.latest for t in self.run.fault_times
             ):
                 yield f"4: no fault has the time of: {line.text}"
-            inside = [value for value, t in times.items() if line.earliest <= t <= end]
-            named = re.search(r"(?:contains|then|also) '(.*?)'(?: and (\d+) more)?", line.text)
-            if line.is_sentence and named and TYPED.fullmatch(named[1]) and named[1] not in inside:
-                yield f"4: '{named[1]}' is not from the time of: {line.text}"
-            count = re.search(r"(?:contains|then|also) (\d+) command", line.text)
-            if line.is_sentence and count and int(count[1]) > len(inside) + self.run.staged:
-                yield f"4: only {len(inside)} commands are from the time of: {line.text}"
+
+    def _misquoted_or_miscounted(self):
+        requests = self.run.first_requests.values()
+        total = 0
+        for line, below in zip_longest(self.lines, self.lines[1:]):
+            phrases = list(FOLDED_COMMANDS.finditer(line.text))
+            if not phrases:
+                continue
+            surely_until, end = (below.earliest, below.latest) if below else (math.inf, math.inf)
+            possible = [value for t, value in requests if line.earliest <= t <= end]
+            sure = [value for t, value in requests if line.latest < t < surely_until]
+            for quote in (it["quote"] for it in phrases if it["quote"] is not None):
+                if quote not in possible:
+                    yield f"4: '{quote}' is no command from the time of: {line.text}"
+            count = sum(int(it["count"] or 1 + int(it["more"] or 0)) for it in phrases)
+            is_partial = "…" in line.text or "+ commands" in line.text
+            if count > len(possible) or (count < len(sure) and not is_partial):
+                yield f"4: {len(sure)} to {len(possible)} commands are in: {line.text}"
+            total += count
+        if total > len(requests):
+            yield f"4: the folds count {total} of {len(requests)} commands"
 
     def folded_newest_command(self):
         """Yield a sentence if the newest command is folded, although no fault has followed it."""
@@ -310,5 +337,6 @@ class Screen:
         t = newest.requested_at
         faults = [at for at, words in self.run.landmarks if not words.endswith("leads")]
         is_alone = all(command.requested_at != t for command in older)  # a batch may not fit
+        is_alone = is_alone and not TYPED_QUICKLY.fullmatch(newest.value)
         if is_alone and t > max(faults, default=0) and not self._has_request(newest):
             yield f"the newest command, '{newest.value}', is folded"

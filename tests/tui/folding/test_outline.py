@@ -44,7 +44,9 @@ def message(seq, fate="delivered"):
 
 
 def typed(seq, what, key=KEY, **fields):
-    return Line(row(seq, what, **fields), Importance.REPEAT, commands=frozenset([key]))
+    its_row = row(seq, what, **fields)
+    requests = {Command(*key, its_row.subject): seq} if what == "request" else {}
+    return Line(its_row, Importance.REPEAT, commands=frozenset([key]), requests=requests)
 
 
 def outline_of(*lines, **fields):

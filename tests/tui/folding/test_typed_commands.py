@@ -134,6 +134,7 @@ def test_a_command_is_drawn_whole_or_not_at_all_after_the_outline_was_thinned(mo
         run.read(entry)
     texts = drawn(page(timeline, 1_000), timeline.seq)
     assert f"request {commands[-1].value}" in "".join(texts)
+    assert "contains 14+ commands" in "".join(drawn(page(timeline, 1_000), timeline.seq, 120))
     assert not list(Screen(NAMES, texts, run).faults()), "\n".join(texts)
 
 
