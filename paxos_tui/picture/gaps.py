@@ -80,18 +80,21 @@ def gap_lines(view: ClusterView, width: int, height: int, key: str = "") -> list
 
 
 def _heading_with_gaps(
-    view: ClusterView, gaps: Sequence[GapRange], width: int, key: str
+    view: ClusterView, all_gaps: Sequence[GapRange], width: int, key: str
 ) -> list[Part]:
     """Return a heading with as many of the first gaps as fit, and at least a part of one."""
+    gaps = _without_repeats(all_gaps)
+    # "filled" counts each leader's gap, so it says "in all" if an entry may stand for several.
+    hides_filled = len(gaps) < len(all_gaps) and view.filled_gap_count > 0
 
     def note(listed: int, key: str) -> str:
-        return _note(view, key, lists_all=listed >= len(gaps))
+        return _note(view, key, lists_all=listed >= len(gaps) and not hides_filled)
 
     def fits(listed: int, key: str) -> bool:
         return width_of(_inline(gaps[:listed])) <= heading_room(TITLE, width, note(listed, key))
 
     # One cause says more than a second catch-up, or than the note.
-    if (cause := cause_words(gaps[0])) and all(gap.is_missed for gap in gaps):
+    if (cause := cause_words(gaps[0])) and all(gap.is_missed for gap in all_gaps):
         explained = [*_inline(gaps[:1]), Part(f": {cause.short}", "dim")]
         for shown in (note(1, key), note(1, ""), ""):
             if width_of(explained) <= heading_room(TITLE, width, shown):
@@ -104,6 +107,14 @@ def _heading_with_gaps(
     shown = note(listed, key)
     inline = clipped(_inline(gaps[:listed]), heading_room(TITLE, width, shown))
     return pane_heading(TITLE, width, shown, inline)
+
+
+def _without_repeats(gaps: Sequence[GapRange]) -> list[GapRange]:
+    """Return the first of any gaps that read alike in a heading, as those of two leaders may."""
+    distinct: dict[tuple[int, int, str], GapRange] = {}
+    for gap in gaps:
+        distinct.setdefault((gap.first, gap.last, _action(gap, is_short=True)), gap)
+    return list(distinct.values())
 
 
 def instances_text(gap: GapRange) -> str:
@@ -154,7 +165,7 @@ def _no_gaps(view: ClusterView, key: str) -> list[Part]:
 def _note(view: ClusterView, key: str, *, lists_all: bool) -> str:
     """Return the end of the heading: the counts, and the key that makes a gap."""
     more = "+" if view.skipped else ""
-    open_count = len(view.open_gaps) + view.unlisted_gap_count
+    open_count = view.open_gap_count
     counts = {"open": open_count, "filled": view.filled_gap_count}
     note = "  ".join(f"{count:,}{more} {name}" for name, count in counts.items() if count)
     if note and not lists_all:

@@ -99,7 +99,7 @@ class NetworkHandler(ClusterHandler):
         self.cluster.fill_gaps()
         if any(reason.kind == "help: fill gaps" for reason in self.main.why.reasons):
             self.main.close_explanation()
-        count = len(self.view.open_gaps) + self.view.unlisted_gap_count
+        count = self.view.open_gap_count
         can_make = not refusal(self.timeline, "network.make_gap")
         hint = " To see one, press G." if can_make else ""
         self.show_present()

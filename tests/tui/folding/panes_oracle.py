@@ -29,6 +29,7 @@ class Panes(NamedTuple):
     log: list[str]
     gaps: list[str]
     gap_list: list  # the ranges that a click on the gap pane lists
+    open_gaps: set[int]
     table: list[str]
     status: str
     warnings: list[str]  # the parts of the log that have the warning colour
@@ -120,6 +121,13 @@ class Facts:
         return [(t, self.answered_at.get(key, now)) for key, t in self.submitted_at.items()]
 
 
+def open_instances(view):
+    """Return the instances that are an open gap of any leader."""
+    unlisted = (span for holes in view._gaps.unlisted.values() for span in holes)
+    rest = {instance for first, last in unlisted for instance in range(first, last + 1)}
+    return rest | {gap.instance for gap in view.open_gaps}
+
+
 def disagreements(panes, facts):
     """Yield a sentence for each way in which the panes disagree with the events."""
     lines = [Line(text, {}) for text in panes.log if text.strip()]
@@ -162,11 +170,17 @@ def _miscounted_gaps(panes):
     title = panes.gaps[0].replace(",", "")
     said = {name: int(count) for count, name in re.findall(r" (\d+) (open|filled)", title)}
     listed = {
-        "open": sum(gap.count for gap in panes.gap_list if gap.outcome == "open"),
+        "open": len(panes.open_gaps),
         "filled": sum(gap.count for gap in panes.gap_list if gap.outcome not in UNFILLED),
     }
     if said and said != {name: count for name, count in listed.items() if count}:
         yield f"the gap pane counts {said}, and lists {listed}"
+    entries = re.findall(r"#\d+(?: [^\s─]+)*", title)
+    if len(set(entries)) < len(entries):
+        yield "the heading repeats an entry"
+    status = re.search(r"#\d+(?: and ([\d,]+) more are| is) open\. Press g", panes.status)
+    if status and 1 + int((status[1] or "0").replace(",", "")) != listed["open"]:
+        yield f"the status line does not count {listed['open']} open gaps"
 
 
 def _periods(lines):

@@ -18,7 +18,7 @@ from paxos_tui.console.widgets.status_line import MAX_MESSAGE_LINES, StatusLine
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console, warnings_of
 from tests.tui.folding.log_oracle import Run, Screen
-from tests.tui.folding.panes_oracle import Facts, Panes, disagreements
+from tests.tui.folding.panes_oracle import Facts, Panes, disagreements, open_instances
 
 SIZES = [(80, 24), (120, 36), (200, 50)]
 
@@ -77,6 +77,7 @@ def screens(monkeypatch):
             log=lines_of(main.ladder)[1:],
             gaps=lines_of(main.query_one(GapSummary)),
             gap_list=timeline.view.gap_ranges,
+            open_gaps=open_instances(timeline.view),
             table=lines_of(main.picture.instances),
             status=" ".join(lines_of(main.query_one(StatusLine))),
             warnings=warnings_of(main.ladder),
