@@ -18,7 +18,7 @@ MAX_RECORDS: Final = 20
 
 class _Buffer(logging.Handler):
     def __init__(self) -> None:
-        super().__init__(logging.ERROR)  # warnings are about disks, which are shown anyway
+        super().__init__(logging.ERROR)  # what warnings report is shown anyway
         self.lines: list[str] = []
         self.count = 0
 

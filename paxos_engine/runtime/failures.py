@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final, NamedTuple
 
 from paxos_engine.node.node import Node
@@ -12,6 +12,7 @@ from paxos_engine.roles.assembly.config import ProtocolConfig
 from paxos_engine.roles.history.machine import error_text
 from paxos_engine.roles.leader import PaxosLeader
 from paxos_engine.roles.leading.election import LeaderState
+from paxos_engine.roles.quorum import majority
 from paxos_engine.roles.values import ProposalNumber
 from paxos_engine.storage.disk import StorageError
 
@@ -97,6 +98,7 @@ class Failures:
         self._fetched: dict[str, int] = {}  # leader with a new disk -> the end of its history
         self._refusals: dict[str, BaseException] = {}  # leader -> why it refused a snapshot
         self._claims: dict[str, _Claim | None] = {}  # None for a follower
+        self._awaited: set[str] = set()  # the leaders that the warning of a full log has named
         self._lock = threading.Lock()
 
     def report(self, summary: str, error: BaseException) -> None:
@@ -197,6 +199,26 @@ class Failures:
             with self._lock:
                 self._history_needed.pop(name, None)
                 self._refusals.pop(name, None)
+
+    def check_full_log(self, leader: PaxosLeader, statuses: Mapping[str, str]) -> None:
+        """Warn once if the primary's log is full, and too few leaders are up to compact it.
+
+        `statuses` has each leader whose snapshots count. Call it like `check_leader`.
+        """
+        if leader.state is not LeaderState.PRIMARY or statuses[leader.name] != "up":
+            return
+        down = {name for name, status in statuses.items() if status != "up"}
+        if len(statuses) - len(down) >= majority(len(statuses)):
+            self._awaited.clear()
+        elif leader.log.kept > self._config.retain and not down <= self._awaited:
+            self._awaited = down
+            _log.warning(
+                "new commands wait, because the log of %s is full (retain) and too few leaders are"
+                " up to compact it: call %s for %s",
+                leader.name,
+                "write_off" if "broken" in statuses.values() else "recover or write_off",
+                " and for ".join(sorted(down)),
+            )
 
     def guard_clock(self, clock: Callable[[], float], began: float) -> Callable[[], float]:
         """Return the trace's clock: it counts from `began` and stands still while `clock` raises.
