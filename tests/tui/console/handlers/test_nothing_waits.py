@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from paxos_engine import LinkFaults
+from paxos_tui.picture.parts import Part
 from paxos_tui.picture.status import NO_COMMAND_WAITING, has_late_command
 from tests.tui.driving import open_console, open_trace, painted
 
@@ -34,6 +35,21 @@ async def test_the_reply_outlasts_a_command_that_is_not_late(key):
         await console.until(lambda: console.view.pending)
         await asyncio.sleep(1)
         assert shows_reply(console)
+
+
+@pytest.mark.parametrize(("key", "paint"), [("u", "fault"), ("E", "strong")])
+async def test_only_the_reply_of_u_is_a_warning(key, paint):
+    async with open_console((80, 24)) as console:
+        await console.press(key)
+        assert console.app.dialogs.status_message == Part(NO_COMMAND_WAITING, paint)
+
+
+async def test_the_next_message_does_not_end_once_a_command_is_late():
+    async with open_console((80, 24)) as console:
+        await console.press("1", "2", "3", "E", "h")
+        console.cluster.submit("x")
+        await console.until(lambda: has_late_command(console.view))
+        assert console.app.dialogs.status_message.text == "There is no partition."
 
 
 async def test_u_answers_for_the_present_while_the_past_has_a_late_command():
