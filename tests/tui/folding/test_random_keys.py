@@ -15,6 +15,7 @@ from paxos_tui.console.screens.main import MainScreen
 from paxos_tui.console.widgets.gap_summary import GapSummary
 from paxos_tui.console.widgets.ladder import LadderPane
 from paxos_tui.console.widgets.status_line import MAX_MESSAGE_LINES, StatusLine
+from paxos_tui.folding.notable_commands import BY_HAND_SECONDS, MAX_BY_HAND
 from tests.runtime.driving import new_cluster
 from tests.tui.driving import ConsoleDriver, is_settled, lines_of, new_console, warnings_of
 from tests.tui.folding.log_oracle import Run, Screen
@@ -32,7 +33,10 @@ SHAPES = [
     {"thrifty": True, "distinguished": True},
 ]
 
-KEYS = "ssssssssss12345aaaAprrrwxhGv"
+LEADERS = [2, 2, 3, 4, 5]
+
+KEYS = "ssssssssssPPQQ12345aaaAprrrwxhGGgv"
+"""P stands for a paste, and Q for quick typing in an outage."""
 
 SOAK_SEEDS = range(105, 147)
 """Each shape twice at each size. Together they paint over 5,000 screens."""
@@ -111,11 +115,35 @@ async def press_on_primary(console, key, entries):
         assert primary in console.cluster.faults.rules.groups[0]
 
 
-async def press_keys(seed, keys):
+async def paste(console, values):
+    """Paste a list, and wait so long that the next one does not make a load of both."""
+    lines = "\n".join(values)
+    await console.press("s")
+    await console.send(f"\x1b[200~{lines}\x1b[201~\r")
+    await console.wait_for_question(f"Submit {len(values)} commands")
+    await console.press("enter")
+    await asyncio.sleep(BY_HAND_SECONDS)
+
+
+async def type_in_an_outage(console, values, rng):
+    """Fail all acceptors but one, type some values at once and others singly, and recover."""
+    up = [name for name in console.cluster.acceptors if not console.cluster.is_failed(name)]
+    keys = [name.removeprefix("A") for name in up[1:]]
+    await console.press(*keys)
+    while values:
+        count = rng.randint(1, 3)
+        await console.send("".join(f"s{value}\r" for value in values[:count]))
+        values = values[count:]
+        await asyncio.sleep(rng.uniform(0.1, 0.8))
+    await console.press(*keys)
+
+
+async def press_keys(seed, keys, **config):
     """Press keys in a console whose size and cluster depend on `seed`. Return the trace."""
     rng = random.Random(seed)
     snapshots = {"snapshot_every": 20} if seed % 2 else {}
-    cluster = new_cluster(ClusterConfig(seed=seed, **SHAPES[seed % len(SHAPES)], **snapshots))
+    shape = SHAPES[seed % len(SHAPES)] | snapshots | config
+    cluster = new_cluster(ClusterConfig(seed=seed, **shape))
     entries = []
     reader = cluster.trace.reader(limit=1_000_000)
     app = new_console(cluster)
@@ -124,7 +152,12 @@ async def press_keys(seed, keys):
         await console.until(lambda: app.main.is_fully_mounted and is_settled(console.view))
         for step, key in enumerate(keys):
             entries += reader.drain(1_000_000)
-            if key == "s":
+            if key == "P":
+                count = rng.randint(2, MAX_BY_HAND)
+                await paste(console, [f"set k8{step:02}{n} 1" for n in range(count)])
+            elif key == "Q":
+                await type_in_an_outage(console, [f"set k9{step:02}{n} 1" for n in range(6)], rng)
+            elif key == "s":
                 await console.submit(f"set k{step} 1")
             elif key in "px":
                 await press_on_primary(console, key, entries[: app.timeline.seq + 1])
@@ -179,7 +212,7 @@ def random_keys(seed, count):
 )
 async def test_all_panes_are_true_after_random_keys(seed, count, frames, screens):
     keys = random_keys(seed, count)
-    entries = await press_keys(seed, keys)
+    entries = await press_keys(seed, keys, leaders=LEADERS[seed % len(LEADERS)])
     print(f"keys {keys}: {len(frames)} folded logs, {len(screens)} screens")
     assert min(len(frames), len(screens)) >= count
     check(frames, entries)
