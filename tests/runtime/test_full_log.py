@@ -7,6 +7,7 @@ import re
 import pytest
 
 from paxos_engine import ClusterConfig
+from paxos_engine.roles.effects import Effects
 from tests.runtime.driving import new_cluster, primaries, submit_all, until
 
 RETAIN = 10
@@ -102,6 +103,21 @@ def test_a_log_that_is_full_while_enough_leaders_are_up_gets_no_warning(leaders,
         cluster.faults.partition([set(cluster.leaders) - {primary}])
         fill(cluster)
         assert cluster.kept(primary) > RETAIN
+        assert not caplog.messages
+
+
+def test_a_primary_that_is_going_down_does_not_name_itself(caplog):
+    def fail_during_its_turn(now):
+        cluster.fail("L2")
+        return Effects()
+
+    with small_cluster() as cluster:
+        submit_all(cluster, ["before"])
+        cluster.faults.partition([{"L1"}])
+        fill(cluster)
+        cluster._parts.running["L2"].post(fail_during_its_turn)
+        until(lambda: cluster.is_failed("L2"))
+        assert cluster.kept("L2") > RETAIN
         assert not caplog.messages
 
 

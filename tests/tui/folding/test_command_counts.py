@@ -11,6 +11,7 @@ from paxos_engine.roles import events as ev
 from paxos_engine.roles.messages import Request, Requests
 from paxos_engine.roles.values import Command
 from paxos_tui.folding.fold import Contents
+from paxos_tui.folding.notable_commands import LOAD_PREFIX
 from paxos_tui.folding.thinning import thin
 from paxos_tui.picture.incident_lines import command_phrases
 from tests.trace.gap_events import HEADER
@@ -18,13 +19,14 @@ from tests.tui.folding.runs import indexed
 
 
 def run_of(datagrams):
-    """Return the outline's builder for requests, each a word with a letter for each command."""
+    """Return the `RunOutline` of requests: words with a letter for each command, or 1 for load."""
     events = []
     commands = {}
     for number, letters in enumerate(datagrams.split()):
         for letter in letters:
             if letter not in commands:
-                commands[letter] = Command("C1", len(commands) + 1, letter)
+                value = letter if letter.isalpha() else f"{LOAD_PREFIX}{letter}"
+                commands[letter] = Command("C1", len(commands) + 1, value)
                 events.append(ev.Submitted("C1", len(commands), commands[letter]))
         sent = tuple(commands[letter] for letter in letters)
         body = Request(*sent) if len(sent) == 1 else Requests(sent)
@@ -47,11 +49,12 @@ NONE = ("", 0)
     ("datagrams", "expected"),
     [
         pytest.param("abc", [("a", 3)], id="a paste"),
+        pytest.param("1ab", [("a", 2)], id="beside a load"),
         pytest.param("a ab", [("a", 1), ("b", 1)], id="a first request beside a retry"),
         pytest.param("ab ab abc", [("a", 2), ("c", 1)], id="a first request joins the retries"),
         pytest.param("ab ab c abc", [("a", 2), NONE, ("c", 1)], id="a row gathers a later retry"),
         pytest.param("ab ab c abcd", [("a", 2), ("d", 1), ("c", 1)], id="it gathers both"),
-        pytest.param("ab ab abc c", [("a", 2), ("c", 1), NONE], id="a retry in a later row"),
+        pytest.param("ab ab abc c abc", [("a", 2), ("c", 1), NONE], id="a retry in a later row"),
     ],
 )
 def test_a_command_counts_in_the_row_of_its_first_request(datagrams, expected):
