@@ -214,9 +214,8 @@ class Failures:
             self._awaited = down
             _log.warning(
                 "new commands wait, because the log of %s is full (retain) and too few leaders are"
-                " up to compact it: call %s for %s",
+                " up to compact it: call recover for %s, or write_off for any that cannot return",
                 leader.name,
-                "write_off" if "broken" in statuses.values() else "recover or write_off",
                 " and for ".join(sorted(down)),
             )
 

@@ -42,7 +42,8 @@ def test_each_outage_gets_one_warning(stop, caplog):
             waiting.result()
             assert caplog.messages == [
                 "new commands wait, because the log of L2 is full (retain) and too few leaders"
-                " are up to compact it: call recover or write_off for L1"
+                " are up to compact it: call recover for L1, or write_off for any that cannot"
+                " return"
             ]
 
 
@@ -83,12 +84,12 @@ def test_a_leader_that_goes_down_after_the_warning_gets_another(caplog):
         assert list(map(named, caplog.messages)) == [["L1"], ["L2"]]
 
 
-def test_a_broken_leader_can_only_be_written_off(caplog):
+def test_a_broken_leader_is_named_too(caplog):
     with small_cluster() as cluster:
         until(lambda: primaries(cluster))
         cluster._parts.running["L1"].post(lambda now: 1 / 0)
         waiting = fill(cluster)
-        assert caplog.messages[-1].endswith("call write_off for L1")
+        assert named(caplog.messages[-1]) == ["L1"]
         cluster.write_off("L1")
         waiting.result()
 
