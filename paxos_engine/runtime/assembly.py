@@ -230,8 +230,10 @@ class Assembly:
         self.histories.notify(name)
         leader = self.histories.leader(name)
         self.failures.check_leader(leader)
-        counted = (name, *self.write_offs.remaining_without(name))  # no leader writes itself off
-        self.failures.check_full_log(leader, {it: self.running[it].status for it in counted})
+        with self.write_offs.lock:
+            counted = (name, *self.write_offs.remaining_without(name))  # none writes itself off
+            statuses = {it: self.running[it].status for it in counted}
+        self.failures.check_full_log(leader, statuses)
         if self._config.allow_empty_disk:  # otherwise a leader without its disk counts as lost
             self.new_disks.check_history(leader)
 

@@ -258,9 +258,10 @@ class Cluster:
         """Wipe a disk like `crash(node, "wipe")`, but also that of a node that has crashed."""
         if self.is_wiped(node) or self._status(node) == "broken":
             return
-        self._node(node).crash("wipe")
-        if node in self.leaders and self._parts.write_offs.remaining_without(node):
-            self._parts.write_offs.add(node, f"{node} was wiped", by_wipe=True)
+        with self._parts.write_offs.lock:
+            self._node(node).crash("wipe")
+            if node in self.leaders and self._parts.write_offs.remaining_without(node):
+                self._parts.write_offs.add(node, f"{node} was wiped", by_wipe=True)
         self._parts.new_disks.on_wipe(node, may_vote=self.config.allow_empty_disk)
 
     def is_wiped(self, node: str) -> bool:
@@ -348,8 +349,9 @@ class Cluster:
             )
         if running.status == "broken" or (disk.refusal and not disk.wiped):
             raise ValueError(f"{node} stays down: {disk.refusal or 'it broke'}")
-        self._parts.write_offs.remove(node, f"{node} comes back")
-        running.recover()
+        with self._parts.write_offs.lock:
+            self._parts.write_offs.remove(node, f"{node} comes back")
+            running.recover()
 
     def why_down(self, node: str) -> str:
         """Return why a node is broken, or waits for a log that was moved; empty if neither."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable, Iterable
 
 from paxos_engine.roles.events import WrittenOff
@@ -25,6 +26,7 @@ class WriteOffs:
         notify_leaders: Callable[[tuple[str, ...]], None],
     ) -> None:
         self.names = tuple(sorted(set(initial)))
+        self.lock = threading.RLock()  # for changing or reading these together with a status
         self._leaders = tuple(leaders)
         self._publish = publish
         self._notify_leaders = notify_leaders

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+import time
 
 import pytest
 
 from paxos_engine import ClusterConfig
 from paxos_engine.roles.effects import Effects
+from paxos_engine.runtime.writeoffs import WriteOffs
 from tests.runtime.driving import new_cluster, primaries, submit_all, until
 
 RETAIN = 10
@@ -119,6 +121,36 @@ def test_a_primary_that_is_going_down_does_not_name_itself(caplog):
         cluster._parts.running["L2"].post(fail_during_its_turn)
         until(lambda: cluster.is_failed("L2"))
         assert cluster.kept("L2") > RETAIN
+        assert not caplog.messages
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.parametrize("change", ["wipe", "recover"])
+def test_no_warning_comes_between_a_change_of_status_and_of_the_write_off(
+    change, caplog, monkeypatch
+):
+    change_write_offs = WriteOffs._change
+
+    def slowly(*args):
+        time.sleep(0.3)  # the primary has turns meanwhile
+        change_write_offs(*args)
+        time.sleep(0.3)
+
+    with small_cluster(leaders=4) as cluster:
+        submit_all(cluster, ["before"])
+        (primary,) = primaries(cluster)
+        changed, down, cut_off = sorted(set(cluster.leaders) - {primary})
+        if change == "recover":
+            cluster.fail(changed)
+            cluster.write_off(changed)
+        cluster.fail(down)
+        cluster.faults.partition([{cut_off}])
+        for _ in range(3 * RETAIN):
+            cluster.submit("incr n")
+        until(lambda: cluster.kept(primary) > RETAIN)
+        monkeypatch.setattr(WriteOffs, "_change", slowly)
+        getattr(cluster, change)(changed)
         assert not caplog.messages
 
 
