@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cache, partial
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -83,12 +84,13 @@ def _heading_with_gaps(
     view: ClusterView, all_gaps: Sequence[GapRange], width: int, key: str
 ) -> list[Part]:
     """Return a heading with as many of the first gaps as fit, and at least a part of one."""
-    gaps = _without_repeats(all_gaps)
+    gaps = _without_repeats(all_gaps[:width])  # no more can fit, and wording them takes time
     # "filled" counts each leader's gap, so it says "in all" if an entry may stand for several.
     hides_filled = len(gaps) < len(all_gaps) and view.filled_gap_count > 0
+    cached_note = cache(partial(_note, view))
 
     def note(listed: int, key: str) -> str:
-        return _note(view, key, lists_all=listed >= len(gaps) and not hides_filled)
+        return cached_note(key, lists_all=listed >= len(gaps) and not hides_filled)
 
     def fits(listed: int, key: str) -> bool:
         return width_of(_inline(gaps[:listed])) <= heading_room(TITLE, width, note(listed, key))
